@@ -49,6 +49,7 @@ std::byte* Arena::take(size_t bytes) {
 }
 
 size_t ArenaHeap::round_up(size_t bytes) {
+  bytes = std::max(bytes, sizeof(std::byte*));  // A free piece points to the next one.
   if (bytes <= small_units * Arena::unit) return round_to(bytes, Arena::unit);
   return std::bit_ceil(bytes);
 }

@@ -15,7 +15,7 @@ namespace alloy {
 // Hands out chunks of the range; ArenaHeap cuts them up. Pages cost memory only once touched.
 class Arena {
  public:
-  static constexpr size_t unit = 8;  // Bytes for each step of the numbers.
+  static constexpr size_t unit = 4;  // Bytes for each step of the numbers.
   static constexpr size_t chunk_bytes = 1 << 16;
 
   Arena();
@@ -41,7 +41,7 @@ class Arena {
 };
 
 // Allocation out of an arena for one owner (not thread-safe): freed pieces are reused for the same
-// size.
+// size. New pieces follow each other, so what is made together is read from memory together.
 class ArenaHeap {
  public:
   explicit ArenaHeap(Arena& arena) : arena_(arena) {}
@@ -51,7 +51,7 @@ class ArenaHeap {
   size_t bytes_in_use() const { return in_use_; }
 
  private:
-  static constexpr size_t small_units = 64;
+  static constexpr size_t small_units = 128;
   static size_t round_up(size_t bytes);
 
   Arena& arena_;

@@ -53,16 +53,13 @@ Label decode(const char* text) {
 }  // namespace
 
 struct alignas(64) LabelPool::Shard {
-  explicit Shard(Arena& arena) : heap(arena) {}
-
   mutable std::mutex mutex;  // Guards everything below.
   IdTable table;
-  ArenaHeap heap;
 };
 
 LabelPool::LabelPool() : seed_(std::random_device{}()) {
   shards_.reserve(shard_count);
-  for (size_t i = 0; i < shard_count; ++i) shards_.push_back(std::make_unique<Shard>(arena_));
+  for (size_t i = 0; i < shard_count; ++i) shards_.push_back(std::make_unique<Shard>());
 }
 
 LabelPool::~LabelPool() = default;
@@ -89,10 +86,18 @@ LabelId LabelPool::intern(std::string_view name, std::string_view value) {
     acquire(id);
     return id;
   }
+  const LabelId id = arena_.number_of(&create(name, value));
+  shard.table.insert(key, id);
+  return id;
+}
+
+// Makes a pair with one reference.
+LabelPool::Entry& LabelPool::create(std::string_view name, std::string_view value) {
   const size_t inner =
       2 + varint_size(name.size()) + name.size() + varint_size(value.size()) + value.size();
-  std::byte* piece =
-      shard.heap.allocate(sizeof(std::atomic<uint32_t>) + 1 + varint_size(inner) + inner);
+  std::unique_lock lock(heap_mutex_);
+  std::byte* piece = heap_.allocate(sizeof(std::atomic<uint32_t>) + 1 + varint_size(inner) + inner);
+  lock.unlock();
   auto* created = new (piece) Entry;
   created->references.store(1, std::memory_order_relaxed);
   char* out = created->text;
@@ -104,9 +109,7 @@ LabelId LabelPool::intern(std::string_view name, std::string_view value) {
   *out++ = value_tag;
   out = write_varint(out, value.size());
   std::copy(value.begin(), value.end(), out);
-  const LabelId id = arena_.number_of(piece);
-  shard.table.insert(key, id);
-  return id;
+  return *created;
 }
 
 void LabelPool::release(LabelId id) {
@@ -122,8 +125,9 @@ void LabelPool::release(LabelId id) {
   const std::lock_guard lock(shard.mutex);
   if (held.references.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
   shard.table.erase(key, id);
-  shard.heap.free(reinterpret_cast<std::byte*>(&held),
-                  sizeof(std::atomic<uint32_t>) + encoded(id).size());
+  const std::lock_guard heap_lock(heap_mutex_);
+  heap_.free(reinterpret_cast<std::byte*>(&held),
+             sizeof(std::atomic<uint32_t>) + encoded(id).size());
 }
 
 size_t LabelPool::size() const {
@@ -139,9 +143,10 @@ size_t LabelPool::bytes() const {
   size_t total = 0;
   for (const auto& shard : shards_) {
     const std::lock_guard lock(shard->mutex);
-    total += shard->table.bytes() + shard->heap.bytes_in_use();
+    total += shard->table.bytes();
   }
-  return total;
+  const std::lock_guard lock(heap_mutex_);
+  return total + heap_.bytes_in_use();
 }
 
 }  // namespace alloy

@@ -60,10 +60,13 @@ class LabelPool {
   Entry& entry(LabelId id) const { return *reinterpret_cast<Entry*>(arena_.at(id)); }
   static std::string_view encoded_long(const char* text);
   uint64_t hash(std::string_view name, std::string_view value) const;
+  Entry& create(std::string_view name, std::string_view value);
 
   Arena arena_;
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
+  mutable std::mutex heap_mutex_;               // Guards the heap. Taken after a shard's.
+  ArenaHeap heap_{arena_};
 };
 
 }  // namespace alloy

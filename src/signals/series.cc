@@ -3,13 +3,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 #include <random>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "base/error.h"
-#include "signals/id_table.h"
+#include "base/protobuf.h"
 
 namespace alloy {
 
@@ -21,36 +22,41 @@ SeriesRef::~SeriesRef() {
   if (series_ != nullptr) store_->release(*series_);
 }
 
+// A hash table whose chains go through the series themselves.
 struct alignas(64) SeriesStore::Shard {
-  explicit Shard(Arena& arena) : heap(arena) {}
+  SeriesNumber& bucket_of(uint64_t hash) { return buckets[hash & (buckets.size() - 1)]; }
 
-  mutable std::mutex mutex;  // Guards everything below.
-  IdTable table;
-  ArenaHeap heap;
+  mutable std::mutex mutex;  // Guards everything below, and `next_` in its series.
+  std::vector<SeriesNumber> buckets = std::vector<SeriesNumber>(16);  // A power of two.
+  size_t size = 0;
 };
 
 namespace {
 
-size_t bytes_of(size_t label_count) {
-  constexpr size_t head = sizeof(uint64_t) + 3 * sizeof(uint32_t);
-  return head + label_count * sizeof(LabelId);
+// A series with more labels needs memory from the heap while it is looked up.
+constexpr size_t usual_count = 48;
+constexpr size_t id_bytes_max = 5;
+constexpr size_t series_per_bucket_max = 2;
+
+// The size of a series whose label ids take so many bytes.
+size_t bytes_of(size_t labels_bytes) {
+  return 4 * sizeof(uint32_t) + protobuf::varint_size(labels_bytes) + labels_bytes;
 }
 
 }  // namespace
 
 SeriesStore::SeriesStore() : seed_(std::random_device{}()) {
   shards_.reserve(shard_count);
-  for (size_t i = 0; i < shard_count; ++i) shards_.push_back(std::make_unique<Shard>(arena_));
+  for (size_t i = 0; i < shard_count; ++i) shards_.push_back(std::make_unique<Shard>());
 }
 
 SeriesStore::~SeriesStore() = default;
 
-uint64_t SeriesStore::hash(std::span<const LabelId> labels) const {
-  return XXH3_64bits_withSeed(labels.data(), labels.size_bytes(), seed_);
+uint64_t SeriesStore::hash(std::span<const uint8_t> labels) const {
+  return XXH3_64bits_withSeed(labels.data(), labels.size(), seed_);
 }
 
 SeriesRef SeriesStore::intern(std::span<const Label> labels) {
-  constexpr size_t usual_count = 48;
   LabelId usual[usual_count];
   std::vector<LabelId> many;
   if (labels.size() > usual_count) many.resize(labels.size());
@@ -64,30 +70,64 @@ SeriesRef SeriesStore::intern(std::span<const Label> labels) {
 }
 
 SeriesRef SeriesStore::intern_ids(std::span<const LabelId> labels) {
-  const uint64_t key = hash(labels);
+  char usual[usual_count * id_bytes_max];
+  std::vector<char> many;
+  if (labels.size() > usual_count) many.resize(labels.size() * id_bytes_max);
+  char* const begin = many.empty() ? usual : many.data();
+  char* end = begin;
+  for (const LabelId id : labels) end = protobuf::write_varint(end, id);
+  const std::span packed(reinterpret_cast<const uint8_t*>(begin), static_cast<size_t>(end - begin));
+
+  const uint64_t key = hash(packed);
   Shard& shard = *shards_[key >> 60];
   const std::lock_guard lock(shard.mutex);
-  const SeriesNumber found = shard.table.find(
-      key, [&](SeriesNumber number) { return std::ranges::equal(at(number).labels(), labels); });
-  if (found != IdTable::none) return share(at(found));
-  Series& series = create(shard, labels);
-  shard.table.insert(key, number_of(series));
+  SeriesNumber& first = shard.bucket_of(key);
+  for (SeriesNumber number = first; number != no_series; number = at(number).next_) {
+    if (std::ranges::equal(at(number).labels().bytes(), packed)) return share(at(number));
+  }
+  for (const LabelId id : labels) pool_.acquire(id);
+  Series& series = create(packed);
+  series.next_ = std::exchange(first, number_of(series));
+  if (++shard.size > shard.buckets.size() * series_per_bucket_max) grow(shard);
   return {*this, series};
 }
 
-Series& SeriesStore::create(Shard& shard, std::span<const LabelId> labels) {
-  std::byte* piece = shard.heap.allocate(bytes_of(labels.size()));
-  // Only the head is constructed: the struct's one label may lie beyond a series without any.
-  auto* series = reinterpret_cast<Series*>(piece);
-  series->uid_ = next_uid_.fetch_add(1, std::memory_order_relaxed);
+// Makes a series with one reference, which is in no bucket yet.
+Series& SeriesStore::create(std::span<const uint8_t> labels) {
+  const std::lock_guard lock(heap_mutex_);
+  auto* series = reinterpret_cast<Series*>(heap_.allocate(bytes_of(labels.size())));
   new (&series->references_) std::atomic<uint32_t>(1);
-  series->slot_ = take_slot();
-  series->count_ = static_cast<uint32_t>(labels.size());
-  for (size_t i = 0; i < labels.size(); ++i) {
-    pool_.acquire(labels[i]);
-    series->labels_[i] = labels[i];
-  }
+  if (free_slots_.empty()) free_slots_.push_back({slots_.fetch_add(1, std::memory_order_relaxed)});
+  series->slot_ = free_slots_.back().slot;
+  series->generation_ = free_slots_.back().generation + 1;
+  free_slots_.pop_back();
+  char* const ids = protobuf::write_varint(reinterpret_cast<char*>(series->labels_), labels.size());
+  std::memcpy(ids, labels.data(), labels.size());
   return *series;
+}
+
+// Frees a series that is in no bucket any more.
+void SeriesStore::destroy(Series& series) {
+  for (const LabelId label : series.labels()) pool_.release(label);
+  const std::lock_guard lock(heap_mutex_);
+  // A slot whose generations are used up stays empty, or uids would come again.
+  if (series.generation_ < UINT32_MAX) free_slots_.push_back({series.slot_, series.generation_});
+  heap_.free(reinterpret_cast<std::byte*>(&series), bytes_of(series.labels().bytes().size()));
+}
+
+// Doubles the number of buckets.
+void SeriesStore::grow(Shard& shard) {
+  const auto old =
+      std::exchange(shard.buckets, std::vector<SeriesNumber>(2 * shard.buckets.size()));
+  constexpr size_t ahead = 8;  // The series lie all over the memory, so they are fetched early.
+  for (size_t i = 0; i < old.size(); ++i) {
+    if (i + ahead < old.size()) __builtin_prefetch(arena_.at(old[i + ahead]));
+    for (SeriesNumber number = old[i]; number != no_series;) {
+      Series& series = changeable(number);
+      SeriesNumber& first = shard.bucket_of(hash(series.labels().bytes()));
+      number = std::exchange(series.next_, std::exchange(first, number));
+    }
+  }
 }
 
 void SeriesStore::release(const Series& borrowed) {
@@ -99,27 +139,15 @@ void SeriesStore::release(const Series& borrowed) {
       return;
     }
   }
-  const uint64_t key = hash(series.labels());
+  const uint64_t key = hash(series.labels().bytes());
   Shard& shard = *shards_[key >> 60];
   const std::lock_guard lock(shard.mutex);
   if (series.references_.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
-  shard.table.erase(key, number_of(series));
-  for (const LabelId label : series.labels()) pool_.release(label);
-  return_slot(series.slot_);
-  shard.heap.free(reinterpret_cast<std::byte*>(&series), bytes_of(series.count_));
-}
-
-uint32_t SeriesStore::take_slot() {
-  const std::lock_guard lock(slots_mutex_);
-  if (free_slots_.empty()) return slots_.fetch_add(1, std::memory_order_relaxed);
-  const uint32_t slot = free_slots_.back();
-  free_slots_.pop_back();
-  return slot;
-}
-
-void SeriesStore::return_slot(uint32_t slot) {
-  const std::lock_guard lock(slots_mutex_);
-  free_slots_.push_back(slot);
+  SeriesNumber* link = &shard.bucket_of(key);
+  while (*link != number_of(series)) link = &changeable(*link).next_;
+  *link = series.next_;
+  --shard.size;
+  destroy(series);
 }
 
 void SeriesStore::labels_of(const Series& series, std::vector<Label>& out) const {
@@ -148,7 +176,7 @@ size_t SeriesStore::size() const {
   size_t total = 0;
   for (const auto& shard : shards_) {
     const std::lock_guard lock(shard->mutex);
-    total += shard->table.size();
+    total += shard->size;
   }
   return total;
 }
@@ -157,9 +185,10 @@ size_t SeriesStore::bytes() const {
   size_t total = pool_.bytes();
   for (const auto& shard : shards_) {
     const std::lock_guard lock(shard->mutex);
-    total += shard->table.bytes() + shard->heap.bytes_in_use();
+    total += shard->buckets.size() * sizeof(SeriesNumber);
   }
-  return total;
+  const std::lock_guard lock(heap_mutex_);
+  return total + heap_.bytes_in_use();
 }
 
 }  // namespace alloy

@@ -9,25 +9,33 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "signals/label_ids.h"
 #include "signals/label_pool.h"
 
 namespace alloy {
 
 class SeriesStore;
 
-// 20 bytes and four more a label.
+// A series named by four bytes, for caches with millions of entries.
+using SeriesNumber = uint32_t;
+inline constexpr SeriesNumber no_series = 0;
+
+// Takes 17 bytes, and two or three more per label.
 class Series {
  public:
-  uint64_t uid() const { return uid_; }
+  uint64_t uid() const { return uint64_t{generation_} << 32 | slot_; }
   // Below SeriesStore::slots(); belongs to another series once this one is gone.
   uint32_t slot() const { return slot_; }
+  // Counts the series that have had the slot, this one included. It is never 0.
+  uint32_t generation() const { return generation_; }
   // Sorted by label name, without repetition and without empty values.
-  std::span<const LabelId> labels() const { return {labels_, count_}; }
+  LabelIds labels() const { return LabelIds(labels_); }
 
   Series(const Series&) = delete;
   Series& operator=(const Series&) = delete;
@@ -36,16 +44,12 @@ class Series {
   friend class SeriesStore;
   Series() = default;
 
-  uint64_t uid_;
   std::atomic<uint32_t> references_;
+  SeriesNumber next_;  // The next series in the same bucket of the store's table.
   uint32_t slot_;
-  uint32_t count_;
-  LabelId labels_[1];  // Goes on behind the struct.
+  uint32_t generation_;
+  uint8_t labels_[4];  // Goes on behind the struct.
 };
-
-// A series named by four bytes, for caches with millions of entries.
-using SeriesNumber = uint32_t;
-inline constexpr SeriesNumber no_series = 0;
 
 // A counted reference. Bulk holders count by hand with acquire() and release() instead.
 class SeriesRef {
@@ -126,19 +130,28 @@ class SeriesStore {
   struct Shard;
   static constexpr size_t shard_count = 16;
 
-  Series& create(Shard& shard, std::span<const LabelId> labels);
-  uint32_t take_slot();
-  void return_slot(uint32_t slot);
-  uint64_t hash(std::span<const LabelId> labels) const;
+  // A slot that no series has, and the generation of its last one.
+  struct FreeSlot {
+    uint32_t slot = 0;
+    uint32_t generation = 0;
+  };
+
+  Series& create(std::span<const uint8_t> labels);
+  void destroy(Series& series);
+  void grow(Shard& shard);
+  Series& changeable(SeriesNumber number) const {
+    return *reinterpret_cast<Series*>(arena_.at(number));
+  }
+  uint64_t hash(std::span<const uint8_t> labels) const;
 
   LabelPool pool_;
   Arena arena_;
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
-  std::atomic<uint64_t> next_uid_ = 1;
   std::atomic<uint32_t> slots_ = 0;
-  std::mutex slots_mutex_;  // Guards everything below.
-  std::vector<uint32_t> free_slots_;
+  mutable std::mutex heap_mutex_;  // Guards everything below. Taken after a shard's.
+  ArenaHeap heap_{arena_};
+  std::vector<FreeSlot> free_slots_;
 };
 
 }  // namespace alloy

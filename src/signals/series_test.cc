@@ -87,7 +87,32 @@ TEST_CASE("bytes of a steady set of series stay within the budget") {
     series.push_back(store.intern(labels));
   }
   CHECK(store.size() == 20000);
-  CHECK(store.bytes() / store.size() < 80);
+  CHECK(store.bytes() / store.size() < 48);
+}
+
+TEST_CASE("series are found again after the table has grown and others have gone") {
+  SeriesStore store;
+  std::vector<SeriesRef> series;
+  for (int i = 0; i < 5000; ++i) series.push_back(make(store, "m", std::to_string(i)));
+  for (size_t i = 0; i < series.size(); i += 3) series[i] = {};
+  for (size_t i = 0; i < series.size(); ++i) {
+    if (series[i]) REQUIRE(make(store, "m", std::to_string(i)).get() == series[i].get());
+  }
+  CHECK(store.size() == 3333);
+}
+
+TEST_CASE("a series keeps any number of labels") {
+  SeriesStore store;
+  std::vector<std::string> names;
+  for (int i = 0; i < 1000; ++i) names.push_back(std::to_string(1000 + i));
+  const std::string large(20'000, 'x');  // The ids of later pairs take more and more bytes.
+  std::vector<Label> labels;
+  for (const std::string& name : names) labels.push_back({name, large});
+  const SeriesRef series = store.intern(labels);
+  CHECK(store.labels_of(*series) == labels);
+  std::vector<LabelId> room;
+  CHECK(std::ranges::equal(series->labels().unpack(room), series->labels()));
+  CHECK(store.intern_ids(series->labels().unpack(room)).get() == series.get());
 }
 
 TEST_CASE("the table of ids finds what is there, through growth and removal") {

@@ -7,8 +7,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Tags of prometheus.WriteRequest and what is in it.
-constexpr char timeseries_tag = 0x0a;
+// Fields of a TimeSeries.
 constexpr uint32_t exemplars_field = 3;
 constexpr uint32_t histograms_field = 4;
 
@@ -160,12 +159,7 @@ void BatchWriter::write_labels(std::span<const LabelId> labels) {
     } else {
       pool_.acquire(labels[i]);
       held_.push_back(labels[i]);
-      if (packing_ == nullptr) [[likely]] {
-        out_.literal(plan.text, plan.size);
-      } else {
-        keep_piece(SeriesRun::Hole::text, labels[i]);
-        leave_out(plan.text, plan.size);
-      }
+      out_.literal(plan.text, plan.size);
     }
     if (plan.before == nullptr) place_of(labels[i]) = {*part, number};
   }
@@ -179,7 +173,7 @@ void BatchWriter::make_room_for_parts(size_t count) {
 
 void BatchWriter::write_head(size_t message_size) {
   char head[head_bytes_max];
-  head[0] = timeseries_tag;
+  head[0] = timeseries_1_tag;
   const char* end = protobuf::write_varint(head + 1, message_size);
   const auto size = static_cast<uint32_t>(end - head);
   const uint32_t position = out_.position();
@@ -194,7 +188,7 @@ void BatchWriter::write_head(size_t message_size) {
 }
 
 bool BatchWriter::begin_series(const Series& series, size_t field_size) {
-  const auto labels = series.labels();
+  const auto labels = series.labels().unpack(labels_);
   // Room first, so that nothing moves while it is being read.
   make_room_for_parts(labels.size());
   const size_t labels_size = measure(labels);

@@ -31,7 +31,7 @@ class BatchWriter final : public RequestWriter {
   bool add(const Exemplar& exemplar, const Series& series, const Extras& extras) override;
   bool add(const SeriesRun& run, const EncodedRun& encoded) override;
   // See encode_run().
-  static bool encode(LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
+  static bool encode(const LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
                      EncodedRuns& runs);
   size_t flush() override { return out_.flush(); }
   uint32_t unpacked() const override { return out_.position(); }
@@ -87,11 +87,6 @@ class BatchWriter final : public RequestWriter {
   uint32_t choose_source(size_t index, const Part* reference_end) const;
   void write_point(const Point& point, const char* text);
   bool add_message(const Series& series, std::string_view field);
-  static bool pack(LabelPool& pool, SeriesRun& run, std::span<const Sample> samples);
-  bool pack(std::span<const Sample> samples, size_t block_bytes);
-  void keep_piece(SeriesRun::Hole hole, LabelId text = 0);
-  void leave_out(const char* text, size_t size);
-  void fetch_texts(std::span<const EncodedRun::Gap> gaps);
   void write_text(LabelId id);
   void forget();
 
@@ -106,13 +101,12 @@ class BatchWriter final : public RequestWriter {
   // The first series of this request. The numbers continue from request to request.
   uint32_t first_series_ = 1;
   uint32_t reference_ = no_series;  // The other series to copy from.
+  std::vector<LabelId> labels_;     // Room for those of the current series.
   std::vector<Plan> plans_;
   char head_[head_bytes_max] = {};
   uint32_t head_size_ = 0;
   uint32_t head_position_ = 0;
   Point last_point_;
-  struct Packing;
-  Packing* packing_ = nullptr;  // Not null: what is written becomes a run.
   std::string scratch_;
   size_t bytes_wanted_ = 0;
 };

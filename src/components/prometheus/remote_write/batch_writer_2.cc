@@ -178,7 +178,7 @@ inline const BatchWriter2::Place* BatchWriter2::find_place(LabelId id) {
 }
 
 bool BatchWriter2::collect_references(const Series& series) {
-  const auto labels = series.labels();
+  const auto labels = series.labels().unpack(labels_);
   const size_t size_max = (labels.size() + 1) * sizeof(Place::text);
   if (references_.size() < size_max) references_.resize(2 * size_max);
   if (last_.size() < labels.size()) last_.resize(labels.size());

@@ -77,6 +77,7 @@ class BatchWriter2 final : public RequestWriter {
   uint32_t request_ = 0;
   std::vector<EncodedRun::Gap> unknown_;  // Those of a run that name new pairs.
   std::vector<LabelId> held_;             // Every pair of the request: their texts are symbols.
+  std::vector<LabelId> labels_;           // Room for those of the current series.
   std::vector<char> references_;
   size_t references_size_ = 0;
   std::string rest_;

@@ -1,224 +1,201 @@
-// Runs of series that come again: copies of what was written last time, with other values.
+// Runs of series that come again: they are written by their plan, with other values.
 #include <algorithm>
 #include <bit>
 
 #include "components/prometheus/remote_write/batch_writer.h"
-#include "components/prometheus/remote_write/fetch_text.h"
 #include "components/prometheus/remote_write/point_text.h"
+#include "components/prometheus/remote_write/run_plan.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
 
 constexpr uint32_t value_bytes = sizeof(double);
-// A time takes six bytes from 1971 to 2109, and its tag one.
-constexpr uint32_t time_bytes = 7;
-constexpr uint32_t usual_point_size = point_time_offset + time_bytes;
-constexpr size_t copy_step = 32;
-// The maximum size of a hole without its text: a value, or the tag of a literal and its length.
-constexpr size_t hole_bytes_max = 1 + value_bytes;
+// The most that one move adds to the compressed form, and how far it may write beyond that.
+constexpr size_t move_bytes_max = 16;
+// The most that a label takes besides its text: the tag of a literal, and its length.
+constexpr size_t label_head_bytes_max = 5;
 
-// All of one time, which is as long as it was when the run was packed.
+// All of one time, which is as long as plans expect it.
 bool have_one_time(std::span<const Sample> samples) {
   const int64_t time = samples.front().timestamp_ms;
   return point_size(time) == usual_point_size &&
          std::ranges::all_of(samples, [&](const Sample& s) { return s.timestamp_ms == time; });
 }
 
-}  // namespace
+// Makes the moves of a plan, as elements of a snappy block. A copy stays open until something else
+// follows, because it often goes on through the value.
+class RunEncoder {
+ public:
+  RunEncoder(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
+             EncodedRuns& runs)
+      : pool_(pool),
+        samples_(samples),
+        runs_(runs),
+        begin_(runs.begin_run((run.elements.size() / Move::bytes + 1) * move_bytes_max,
+                              run.elements.size() / Move::bytes)),
+        gap_(runs.gaps()),
+        begin_position_(runs.values().begin_run()) {}
 
-// A run that is being packed: its series are written as if a request began with them, and what
-// stands between values and texts is kept.
-struct BatchWriter::Packing {
-  SeriesRun run;
-  std::unique_ptr<char[]> block;
-  // The part of the block that is in the run, or omitted.
-  size_t packed = SnappyWriter::preamble_bytes;
-  uint32_t unpacked = 0;
-  bool fits = true;  // The pieces are not too large.
+  [[gnu::always_inline]] void make_moves(std::string_view plan) {
+    const char* const end = plan.data() + plan.size() - Move::bytes;
+    for (const char* at = plan.data(); at != end; at += Move::bytes) {
+      const Move move = Move::read(at);
+      if (move.is_copy()) {
+        if (move.number != copy_distance_) close_copy();
+        copy_distance_ = move.number;
+        copy_size_ += move.kind;
+        position_ += move.kind;
+      } else if (move.kind == Move::value) {
+        write_value(move.number, Move::read(at + Move::bytes));
+      } else if (move.kind == Move::label) {
+        leave_gap(move.number);
+      } else {
+        write_plain(move);
+      }
+    }
+    finish();
+  }
+
+ private:
+  // An element copies up to 64 bytes. Four of them are written whether they are needed or not,
+  // which takes less time than to ask.
+  [[gnu::always_inline]] void close_copy() {
+    if (copy_size_ == 0) return;
+    constexpr uint32_t size_max = SnappyWriter::copy_size_max;
+    const uint32_t element = copy_distance_ << 8 | 2;
+    const auto write = [&](size_t index, uint32_t size) {
+      const uint32_t bytes = element | (size - 1) << 2;
+      std::memcpy(out_ + index * SnappyWriter::long_copy_bytes, &bytes, sizeof bytes);
+    };
+    for (; copy_size_ > 4 * size_max; copy_size_ -= size_max) {
+      write(0, size_max);
+      out_ += SnappyWriter::long_copy_bytes;
+    }
+    const uint32_t full = (copy_size_ - 1) / size_max;
+    for (size_t i = 0; i < 3; ++i) write(i, size_max);
+    write(full, copy_size_ - full * size_max);
+    out_ += (full + 1) * SnappyWriter::long_copy_bytes;
+    copy_size_ = 0;
+  }
+
+  // The copies on both sides take the bytes that are as in the series which they come from.
+  [[gnu::always_inline]] void write_value(size_t source, Move next) {
+    const auto bits = std::bit_cast<uint64_t>(samples_[series_].value);
+    const uint64_t difference =
+        source == 0 ? UINT64_MAX : bits ^ std::bit_cast<uint64_t>(samples_[series_ - source].value);
+    const uint32_t front = static_cast<uint32_t>(std::countr_zero(difference)) / 8;
+    copy_size_ += front;
+    if (difference != 0) {
+      close_copy();
+      const bool goes_on = next.is_copy() && next.number == copy_distance_;
+      copy_size_ = goes_on ? static_cast<uint32_t>(std::countl_zero(difference)) / 8 : 0;
+      const uint32_t size = value_bytes - front - copy_size_;
+      out_ = write_value_part(out_, bits >> (8 * front), size,
+                              runs_.values().distance(bits, position_));
+      runs_.values().set(bits, position_);
+    }
+    position_ += value_bytes;
+    ++series_;
+  }
+
+  // The request knows whether it has the label already.
+  [[gnu::always_inline]] void leave_gap(size_t index) {
+    close_copy();
+    if (labelled_ != series_) {
+      labelled_ = series_;
+      labels_ = samples_[series_].series->labels().unpack(runs_.labels());
+    }
+    *gap_++ = {.offset = static_cast<uint32_t>(out_ - begin_),
+               .position = position_ - begin_position_,
+               .id = labels_[index]};
+    position_ += static_cast<uint32_t>(pool_.encoded(labels_[index]).size());
+  }
+
+  [[gnu::always_inline]] void write_plain(Move move) {
+    close_copy();
+    char text[point_size_max];
+    std::string_view bytes;
+    if (move.kind == Move::series_head) {
+      text[0] = timeseries_1_tag;
+      bytes = {text, protobuf::write_varint(text + 1, move.number)};
+    } else {
+      const std::string_view point(text, write_point_text(text, samples_[0].timestamp_ms, 0));
+      bytes = move.kind == Move::time ? point.substr(point_time_offset)
+                                      : point.substr(0, point_value_offset);
+    }
+    out_ = write_literal(out_, bytes.data(), bytes.size());
+    position_ += static_cast<uint32_t>(bytes.size());
+  }
+
+  [[gnu::always_inline]] void finish() {
+    close_copy();
+    runs_.values().end_run(position_);
+    const uint32_t unpacked = position_ - begin_position_;
+    runs_.end_run(out_, gap_,
+                  {.samples = samples_.size(),
+                   .unpacked = unpacked,
+                   .time_min_ms = samples_.front().timestamp_ms,
+                   .time_max_ms = samples_.front().timestamp_ms,
+                   .last = samples_.back(),
+                   .last_position = unpacked - usual_time_field_size - value_bytes});
+  }
+
+  const LabelPool& pool_;
+  const std::span<const Sample> samples_;  // The caller's.
+  EncodedRuns& runs_;
+  char* const begin_;
+  char* out_ = begin_;
+  EncodedRun::Gap* gap_;
+  const uint32_t begin_position_;
+  uint32_t position_ = begin_position_;  // Before compression, and behind the open copy.
+  uint32_t copy_distance_ = 0;
+  uint32_t copy_size_ = 0;
+  size_t series_ = 0;                // The index of the current one.
+  size_t labelled_ = SIZE_MAX;       // The index of the series that `labels_` is from.
+  std::span<const LabelId> labels_;  // In the memory of `runs_`.
 };
 
-void BatchWriter::keep_piece(SeriesRun::Hole hole, LabelId text) {
-  Packing& packing = *packing_;
-  const size_t size = out_.flush(SnappyWriter::CopyForm::long_copy) - packing.packed;
-  const uint32_t unpacked_size = out_.position() - packing.unpacked;
-  const size_t text_size = hole == SeriesRun::Hole::text ? pool_.encoded(text).size() : 0;
-  if (size > UINT16_MAX || unpacked_size > UINT16_MAX) packing.fits = false;
-  packing.run.elements.append(packing.block.get() + packing.packed, size);
-  packing.run.pieces.push_back(
-      {.packed_bytes = static_cast<uint16_t>(size),
-       .unpacked_bytes = static_cast<uint16_t>(unpacked_size),
-       .text_bytes = static_cast<uint16_t>(std::min<size_t>(text_size, UINT16_MAX)),
-       .hole = hole,
-       .text = text});
-}
-
-// Writes what is no part of the run.
-void BatchWriter::leave_out(const char* text, size_t size) {
-  out_.literal(text, size);
-  packing_->packed = out_.flush();
-  packing_->unpacked = out_.position();
-  packing_->run.text_bytes += size;
-}
-
-// False: there is no room in the block of this size.
-bool BatchWriter::pack(std::span<const Sample> samples, size_t block_bytes) {
-  using Hole = SeriesRun::Hole;
-  packing_->block.reset(new char[block_bytes]);
-  start({packing_->block.get(), block_bytes});
-  char text[point_size_max];
-  write_point_text(text, samples.front().timestamp_ms, 0);
-  for (const Sample& sample : samples) {
-    if (!begin_series(*sample.series, usual_point_size)) return false;
-    const Point before = last_point_;
-    last_point_ = {.position = out_.position(), .size = usual_point_size};
-    if (before.size == 0) {
-      out_.literal(text, point_value_offset);
-      keep_piece(Hole::value);
-      leave_out(text + point_value_offset, value_bytes);
-      leave_out(text + point_time_offset, time_bytes);
-      continue;
-    }
-    out_.copy(before.position, point_value_offset);
-    keep_piece(last_point_.position - before.position <= UINT16_MAX ? Hole::prolonged_value
-                                                                    : Hole::value);
-    leave_out(text + point_value_offset, value_bytes);
-    out_.copy(before.position + point_time_offset, time_bytes);
-  }
-  keep_piece(Hole::nothing);
-  return true;
-}
-
-// Gives the run its compressed form; false: it has none.
-bool BatchWriter::pack(LabelPool& pool, SeriesRun& run, std::span<const Sample> samples) {
-  for (size_t block_bytes = samples.size() * 1024;; block_bytes *= 2) {
-    BatchWriter packer(pool);
-    Packing packing;
-    packer.packing_ = &packing;
-    if (!packer.pack(samples, block_bytes)) continue;
-    if (!packing.fits) return false;
-    run.pieces = std::move(packing.run.pieces);
-    run.pieces.shrink_to_fit();
-    run.elements = std::move(packing.run.elements).append(copy_step, '\0');
-    run.elements.shrink_to_fit();
-    run.text_bytes = packing.run.text_bytes;
-    return true;
-  }
-}
-
-namespace {
-
-// Writes a value but for its first bytes, which stand there already.
-inline char* write_value(char* out, uint64_t bits, size_t bytes_done, uint32_t distance) {
-  const size_t rest = value_bytes - bytes_done;
-  if (rest == 0) return out;
-  if (rest >= 4 && distance != 0) {
-    *out++ = static_cast<char>(2 | (rest - 1) << 2);
-    std::memcpy(out, &distance, sizeof(uint16_t));
-    return out + sizeof(uint16_t);
-  }
-  const uint64_t left = bits >> (8 * bytes_done);
-  return write_literal(out, &left, rest);
-}
-
 }  // namespace
 
-bool BatchWriter::encode(LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
+bool BatchWriter::encode(const LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
                          EncodedRuns& runs) {
   if (run.is_new || run.is_unfit || !have_one_time(samples)) return false;
-  if (!run.is_packed() && !pack(pool, run, samples)) {
+  if (!run.is_packed() && !plan_run(pool, run, samples)) {
     run.is_unfit = true;
     return false;
   }
-  char* const begin = runs.begin_run(
-      run.elements.size() + run.pieces.size() * hole_bytes_max + time_bytes, run.pieces.size());
-  EncodedRun::Gap* gap = runs.gaps();
-  ValuePlaces& values = runs.values();
-  const uint32_t begin_position = values.begin_run();
-  char* out = begin;
-  uint32_t position = begin_position;
-  const char* piece_text = run.elements.data();
-  uint64_t before = 0;
-  auto sample = samples.begin();
-  for (const SeriesRun::Piece& piece : run.pieces) {
-    out = copy_piece<copy_step>(out, piece_text, piece.packed_bytes);
-    piece_text += piece.packed_bytes;
-    position += piece.unpacked_bytes;
-    if (piece.hole == SeriesRun::Hole::text) {
-      *gap++ = {.offset = static_cast<uint32_t>(out - begin),
-                .position = position - begin_position,
-                .id = piece.text};
-      position += piece.text_bytes < UINT16_MAX
-                      ? piece.text_bytes
-                      : static_cast<uint32_t>(pool.encoded(piece.text).size());
-      continue;
-    }
-    if (piece.hole == SeriesRun::Hole::nothing) break;
-    const auto bits = std::bit_cast<uint64_t>(sample->value);
-    size_t done = 0;
-    if (piece.hole == SeriesRun::Hole::prolonged_value) {
-      done = prolong_copy(out - SnappyWriter::long_copy_bytes,
-                          static_cast<size_t>(std::countr_zero(bits ^ before)) / 8);
-    }
-    out = write_value(out, bits, done, values.distance(bits, position));
-    values.set(bits, position);
-    before = bits;
-    position += value_bytes;
-    if (sample++ != samples.begin()) continue;
-    char text[point_size_max];
-    write_point_text(text, samples.front().timestamp_ms, 0);
-    out = write_literal(out, text + point_time_offset, time_bytes);
-    position += time_bytes;
-  }
-  values.end_run(position);
-  // The time comes after the value.
-  const uint32_t last_position = position - begin_position - time_bytes - value_bytes;
-  runs.end_run(out, gap,
-               {.samples = samples.size(),
-                .unpacked = position - begin_position,
-                .time_min_ms = samples.front().timestamp_ms,
-                .time_max_ms = samples.front().timestamp_ms,
-                .last = samples.back(),
-                .last_position = last_position});
+  RunEncoder(pool, run, samples, runs).make_moves(run.elements);
   return true;
-}
-
-// Those that the request doesn't have yet.
-void BatchWriter::fetch_texts(std::span<const EncodedRun::Gap> gaps) {
-  for (const EncodedRun::Gap& gap : gaps) {
-    const Place& place = place_of(gap.id);
-    if (place.series < first_series_ || place.part.id != gap.id) fetch_text(pool_, gap.id);
-  }
 }
 
 // Writes a pair that comes for the first time in a run, though maybe not in the request.
 void BatchWriter::write_text(LabelId id) {
   Place& place = place_of(id);
+  const uint32_t position = out_.position();
   if (place.series >= first_series_ && place.part.id == id) {
     out_.copy(place.part.position, place.part.size);
-  } else {
-    pool_.acquire(id);
-    held_.push_back(id);
-    const std::string_view text = pool_.encoded(id);
-    place = {{id, static_cast<uint32_t>(text.size()), out_.position()},
-             first_series_ + series_count()};
-    out_.literal(text.data(), text.size());
+    place.part.position = position;  // Copies from nearby take fewer bytes.
+    return;
   }
-  out_.flush();
+  pool_.acquire(id);
+  held_.push_back(id);
+  const std::string_view text = pool_.encoded(id);
+  place = {{id, static_cast<uint32_t>(text.size()), position}, first_series_ + series_count()};
+  out_.literal(text.data(), text.size());
 }
 
 bool BatchWriter::add(const SeriesRun& run, const EncodedRun& encoded) {
-  const size_t gaps_bytes = run.text_bytes + encoded.gaps.size() * hole_bytes_max;
-  if (out_.room() < encoded.bytes.size() + gaps_bytes) return false;
-  fetch_texts(encoded.gaps);
-  out_.flush();
+  const size_t gaps_bytes = run.text_bytes + encoded.gaps.size() * label_head_bytes_max;
+  if (out_.room() < encoded.bytes.size() + gaps_bytes + move_bytes_max) return false;
   const uint32_t begin = out_.position();
   const char* from = encoded.bytes.data();
   const auto copy_until = [&](size_t offset, uint32_t position) {
-    const char* const until = encoded.bytes.data() + offset;
-    const auto size = static_cast<size_t>(until - from);
+    const auto size = static_cast<size_t>(encoded.bytes.data() + offset - from);
+    if (size == 0) return;  // Labels next to each other may become one element.
+    out_.flush();
     std::memcpy(out_.end(), from, size);
     out_.set_end(out_.end() + size, begin + position);
-    from = until;
+    from += size;
   };
   for (const EncodedRun::Gap& gap : encoded.gaps) {
     copy_until(gap.offset, gap.position);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "components/prometheus/remote_write/series_runs.h"
+#include "components/prometheus/remote_write/snappy_writer.h"
 
 namespace alloy::prometheus::remote_write {
 
@@ -114,6 +115,8 @@ class EncodedRuns {
   void add_unencoded() { runs_.emplace_back(); }
 
   ValuePlaces& values() { return values_; }
+  // Room for the labels of a series.
+  std::vector<LabelId>& labels() { return labels_; }
   // For a pool of them.
   friend size_t used_bytes(const EncodedRuns& runs) { return runs.used_; }
   friend size_t held_bytes(const EncodedRuns& runs) {
@@ -135,6 +138,7 @@ class EncodedRuns {
   size_t gaps_used_ = 0;
   std::vector<Run> runs_;
   ValuePlaces values_;
+  std::vector<LabelId> labels_;
 };
 
 // What both protocols write between pieces of runs, in snappy's format.
@@ -150,6 +154,24 @@ char* copy_piece(char* out, const char* piece, size_t size) {
 inline char* write_literal(char* out, const void* bytes, size_t size) {
   *out++ = static_cast<char>((size - 1) << 2);
   std::memcpy(out, bytes, size);
+  return out + size;
+}
+
+// Writes the part of a value that no copy next to it contains. An equal value is so far before it,
+// or 0.
+inline char* write_value_part(char* out, uint64_t part, size_t size, uint32_t distance) {
+  if (distance != 0 && size >= 4 && distance < 2048) {
+    *out++ = static_cast<char>(1 | (size - 4) << 2 | (distance >> 8) << 5);
+    *out++ = static_cast<char>(distance);
+    return out;
+  }
+  if (distance != 0 && size >= SnappyWriter::long_copy_bytes) {
+    *out++ = static_cast<char>(2 | (size - 1) << 2);
+    std::memcpy(out, &distance, sizeof(uint16_t));
+    return out + sizeof(uint16_t);
+  }
+  *out++ = static_cast<char>((size - 1) << 2);
+  std::memcpy(out, &part, sizeof part);
   return out + size;
 }
 

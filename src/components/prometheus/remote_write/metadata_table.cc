@@ -43,10 +43,8 @@ void MetadataTable::learn(std::span<const SeriesMetadata> metadata) {
     if (before == nullptr || before->metadata != fresh.metadata) content = intern(fresh.metadata);
     before = &fresh;
     const uint32_t slot = fresh.series->slot();
-    if (slot >= entries_.size()) {
-      entries_.resize(std::max<size_t>(slot + 1, entries_.size() + entries_.size() / 4));
-    }
-    entries_[slot] = {short_uid(*fresh.series), content};
+    if (slot >= entries_.size()) entries_.resize(slot + 1);
+    entries_[slot] = {fresh.series->generation(), content};
   }
 }
 

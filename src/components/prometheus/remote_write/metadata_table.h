@@ -17,7 +17,7 @@ class MetadataTable {
   // Null if none is known.
   const FamilyMetadata* find(const Series& series) const {
     const uint32_t slot = series.slot();
-    if (slot >= entries_.size() || entries_[slot].uid != short_uid(series)) return nullptr;
+    if (slot >= entries_.size() || entries_[slot].generation != series.generation()) return nullptr;
     return entries_[slot].metadata;
   }
 
@@ -32,12 +32,9 @@ class MetadataTable {
     FamilyMetadata metadata;  // Points to the texts above.
   };
   struct Entry {
-    uint32_t uid = 0;  // Made of the series'; 0: none.
+    uint32_t generation = 0;  // That of the series in the slot; 0: none.
     const FamilyMetadata* metadata = nullptr;
   };
-  static uint32_t short_uid(const Series& series) {
-    return static_cast<uint32_t>(series.uid() % UINT32_MAX) + 1;  // Never 0.
-  }
   const FamilyMetadata* intern(const FamilyMetadata& fresh);
 
   // Series share what says the same.

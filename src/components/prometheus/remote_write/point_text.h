@@ -9,9 +9,13 @@
 
 namespace alloy::prometheus::remote_write {
 
+constexpr char timeseries_1_tag = 0x0a;  // That of the TimeSeries around it.
 constexpr uint32_t point_value_offset = 3;
 constexpr uint32_t point_time_offset = 11;
 constexpr uint32_t point_size_max = 22;
+// A time takes six bytes from 1971 to 2109, and its tag one.
+constexpr uint32_t usual_time_field_size = 7;
+constexpr uint32_t usual_point_size = point_time_offset + usual_time_field_size;
 
 inline uint32_t point_size(int64_t timestamp_ms) {
   const size_t time_bytes = protobuf::varint_size(static_cast<uint64_t>(timestamp_ms));

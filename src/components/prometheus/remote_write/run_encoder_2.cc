@@ -15,24 +15,6 @@ constexpr size_t step_copy_bytes = 16;
 // Most bytes that a sample adds to its step: two literals, for a time of its own and for the value.
 constexpr size_t sample_literal_bytes_max = 2 * (1 + sizeof(double));
 
-// Writes the part of a value that no copy next to it contains. An equal value is so far before it,
-// or 0.
-inline char* write_value_part(char* out, uint64_t part, size_t size, uint32_t distance) {
-  if (distance != 0 && size >= 4 && distance < 2048) {
-    *out++ = static_cast<char>(1 | (size - 4) << 2 | (distance >> 8) << 5);
-    *out++ = static_cast<char>(distance);
-    return out;
-  }
-  if (distance != 0 && size >= long_copy_bytes) {
-    *out++ = static_cast<char>(2 | (size - 1) << 2);
-    std::memcpy(out, &distance, sizeof(uint16_t));
-    return out + sizeof(uint16_t);
-  }
-  *out++ = static_cast<char>((size - 1) << 2);
-  std::memcpy(out, &part, sizeof part);
-  return out + size;
-}
-
 void write_time(char* out, int64_t timestamp_ms) {
   protobuf::write_varint(out, static_cast<uint64_t>(timestamp_ms));
 }

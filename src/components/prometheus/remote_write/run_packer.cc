@@ -89,7 +89,7 @@ void RunPacker::note_last_series(Pair& pair) {
 
 // Adds all of a TimeSeries up to its value.
 void RunPacker::add_series(const Series& series, size_t description_size) {
-  const auto labels = series.labels();
+  const auto labels = series.labels().unpack(labels_);
   const size_t size = labels.size() * 2 * reference_bytes;
   constexpr size_t point_size = usual_time_bytes + 2 + sizeof(double);
   tokens_.push_back(timeseries_2_tag);

@@ -74,6 +74,7 @@ class RunPacker {
   const LabelPool& pool_;
   SeriesRun* run_ = nullptr;
   std::vector<Token> tokens_;
+  std::vector<LabelId> labels_;  // Room for those of the current series.
   std::vector<Symbol> symbols_;
   std::unordered_map<std::string_view, uint32_t> names_;  // The numbers of symbols.
   std::unordered_map<LabelId, Pair> pairs_;

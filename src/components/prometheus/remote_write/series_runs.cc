@@ -1,23 +1,37 @@
 #include "components/prometheus/remote_write/series_runs.h"
 
 #include <algorithm>
+#include <array>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "base/error.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
 
-bool agrees(const SeriesRun& run, std::span<const Sample> samples) {
-  if (run.size() > samples.size()) return false;
-  for (size_t i = 0; i < run.size(); ++i) {
-    if (samples[i].series->uid() != run.uids[i]) return false;
+// Tells series apart from all others, and from themselves in another order.
+uint64_t fingerprint_of(std::span<const Sample> samples) {
+  std::array<uint64_t, 256> uids;
+  uint64_t hash = 0;
+  while (!samples.empty()) {
+    const size_t count = std::min(samples.size(), uids.size());
+    for (size_t i = 0; i < count; ++i) uids[i] = samples[i].series->uid();
+    hash = XXH3_64bits_withSeed(uids.data(), count * sizeof(uint64_t), hash);
+    samples = samples.subspan(count);
   }
-  return true;
+  return hash;
+}
+
+bool agrees(const SeriesRun& run, std::span<const Sample> samples) {
+  return run.size() <= samples.size() &&
+         run.fingerprint == fingerprint_of(samples.first(run.size()));
 }
 
 // Returns the number of samples before this run begins, or all of them.
 size_t distance_to(const SeriesRun& run, std::span<const Sample> samples) {
-  const auto found = std::ranges::find(samples, run.uids.front(),
+  const auto found = std::ranges::find(samples, run.first_uid,
                                        [](const Sample& sample) { return sample.series->uid(); });
   return static_cast<size_t>(found - samples.begin());
 }
@@ -38,7 +52,6 @@ void SentSeries::add(const Series* series) {
 void SeriesRun::unpack() {
   elements = {};
   text_bytes = 0;
-  pieces = {};
   steps = {};
   references = {};
 }
@@ -90,8 +103,9 @@ SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   if (size == near.size()) size = std::min(size, size_);
   SeriesRun& run = runs_[next_++];
   run = {};
-  run.uids.reserve(size);
-  for (const Sample& sample : samples.first(size)) run.uids.push_back(sample.series->uid());
+  run.count = size;
+  run.first_uid = samples.front().series->uid();
+  run.fingerprint = fingerprint_of(samples.first(size));
   return run;
 }
 

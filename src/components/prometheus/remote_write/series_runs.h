@@ -43,22 +43,6 @@ class SentSeries {
 
 // Some series one after another. It is packed when it comes for the second time.
 struct SeriesRun {
-  // The data after a piece, which isn't part of it.
-  enum class Hole : uint8_t {
-    value,            // The value of the next sample.
-    prolonged_value,  // The same; the piece ends in a copy that may go on into the value before.
-    text,             // A label pair that occurs for the first time in this run.
-    nothing,
-  };
-  // Protocol 1.0: what stands between values and texts.
-  struct Piece {
-    uint16_t packed_bytes = 0;
-    uint16_t unpacked_bytes = 0;
-    uint16_t text_bytes = 0;  // UINT16_MAX stands for all larger sizes, too.
-    Hole hole = Hole::nothing;
-    LabelId text = 0;
-  };
-
   // Protocol 2.0: what stands between two values.
   struct Step {
     uint16_t packed_bytes = 0;
@@ -85,7 +69,7 @@ struct SeriesRun {
     bool operator==(const Family&) const = default;
   };
 
-  size_t size() const { return uids.size(); }
+  size_t size() const { return count; }
   bool is_packed() const { return !elements.empty(); }
   // Forgets the packed form.
   void unpack();
@@ -93,14 +77,15 @@ struct SeriesRun {
   // be packed anew.
   bool describe(std::span<const FamilyMetadata* const> metadata);
 
-  std::vector<uint64_t> uids;
-  SentSeries sent;  // Empty: the series are sent as they are.
+  size_t count = 0;
+  uint64_t first_uid = 0;
+  uint64_t fingerprint = 0;  // A hash of the uids of all series, in their order.
+  SentSeries sent;           // Empty: the series are sent as they are.
   bool is_new = true;
   bool is_unfit = false;  // It can't be packed.
 
-  std::string elements;   // The encoded pieces or steps, one after another.
+  std::string elements;   // The moves of protocol 1.0 (run_plan.h), or the encoded steps of 2.0.
   size_t text_bytes = 0;  // The total size of all texts that a request may lack.
-  std::vector<Piece> pieces;
   std::vector<Step> steps;
   std::vector<Reference> references;
   std::vector<Family> families;  // Of all series, or empty.

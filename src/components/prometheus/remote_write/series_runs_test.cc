@@ -154,17 +154,68 @@ TEST_CASE("samples with times of their own are written one by one") {
   f.check_request();
 }
 
-TEST_CASE("series that repeat too much for a run are written one by one") {
+TEST_CASE("a label that is too far up in its run is taken from the request") {
   Fixture f(10);
-  const std::string text(70'000, 'x');
-  const auto large = [&](const char* name) {
-    return f.store.intern(std::vector<Label>{{"__name__", name}, {"text", text}});
+  const std::string text(40'000, 'x');
+  const std::string other(40'000, 'y');
+  const auto large = [&](const char* name, const std::string& value) {
+    return f.store.intern(std::vector<Label>{{"__name__", name}, {"text", value}});
   };
-  f.series[5] = large("one");
+  f.series[4] = large("one", text);
+  f.series[5] = large("two", text);
+  f.series[6] = large("three", other);
+  f.series[7] = large("four", text);
   const auto one = [] { return 1.0; };
   f.add(f.scrape(first_time_ms, one));
+  f.check_request();
   CHECK(f.add(f.scrape(first_time_ms, one)) == 10);
-  f.series[6] = large("another");
+  CHECK(f.writer.flush() < 2 * text.size() + 5000);
+  f.check_request();
+}
+
+TEST_CASE("runs of any labels and values give the same request as their series one by one") {
+  std::mt19937 random(11);
+  for (int round = 0; round < 40; ++round) {
+    Fixture f(0);
+    const uint32_t variety = 1 + random() % 20;
+    for (int i = 0; i < 120; ++i) {
+      LabelBuilder labels;
+      for (const char* name : {"a", "b", "c", "d", "e", "f"}) {
+        if (random() % 8 == 0) continue;
+        const uint32_t choice = random() % variety;
+        labels.set(name, labels.keep(std::string(1 + choice * choice, 'v')));
+      }
+      f.series.push_back(f.store.intern(labels.labels()));
+    }
+    // Values have some of their bytes in common, at either end.
+    const auto value = [&] {
+      return std::bit_cast<double>(uint64_t{random() % 3} << 8 * (random() % 8) |
+                                   uint64_t{random() % 2} << 8 * (random() % 8));
+    };
+    f.add(f.scrape(first_time_ms, value));
+    REQUIRE(f.add(f.scrape(first_time_ms + 1, value)) == 120);
+    f.check_request();
+  }
+}
+
+TEST_CASE("a request of runs is smaller than what snappy makes of it") {
+  Fixture f(2000);
+  std::mt19937 random(3);
+  const auto count = [&]() -> double { return random() % 100'000; };
+  f.add(f.scrape(first_time_ms, count));
+  f.start();
+  REQUIRE(f.add(f.scrape(first_time_ms, count)) == 2000);
+  const std::string plain = Fixture::unpack(f.writer, f.block);
+  std::string packed;
+  snappy::Compress(plain.data(), plain.size(), &packed);
+  CHECK(f.writer.flush() < packed.size());
+}
+
+TEST_CASE("the series of a run with a huge one are written one by one") {
+  Fixture f(10);
+  const std::string text(70'000, 'x');
+  f.series[5] = f.store.intern(std::vector<Label>{{"__name__", "huge"}, {"text", text}});
+  const auto one = [] { return 1.0; };
   for (int i = 0; i < 4; ++i) CHECK(f.add(f.scrape(first_time_ms, one)) == 0);
   f.check_request();
   // That it can't be packed is remembered.

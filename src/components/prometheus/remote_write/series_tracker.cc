@@ -21,32 +21,30 @@ void SeriesTracker::see(const MetricBatch& batch) {
 
 void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended) {
   const uint32_t slot = series.slot();
-  if (slot >= entries_.size()) {
-    entries_.resize(std::max<size_t>(slot + 1, entries_.size() + entries_.size() / 4));
-  }
+  if (slot >= entries_.size()) entries_.resize(slot + 1);
   Entry& entry = entries_[slot];
-  const uint32_t uid = static_cast<uint32_t>(series.uid() % UINT32_MAX) + 1;  // Never 0.
-  if (entry.uid == uid && !ended) {
+  const uint32_t generation = series.generation();
+  if (entry.generation == generation && !ended) {
     entry.last_seconds = std::max(entry.last_seconds, in_seconds(time_ms));
     return;
   }
-  if (entry.uid != 0) {
+  if (entry.generation != 0) {
     ++counts_.removed;
     --counts_.active;
   }
-  const bool was_known = entry.uid == uid;
+  const bool was_known = entry.generation == generation;
   entry = {};
   if (ended) return;
   if (!was_known) ++counts_.created;
   ++counts_.active;
-  entry = {uid, in_seconds(time_ms)};
+  entry = {generation, in_seconds(time_ms)};
 }
 
 void SeriesTracker::sweep(int64_t oldest_ms) {
   const std::lock_guard lock(mutex_);
   counts_.removed += std::exchange(inactive_, 0);
   for (Entry& entry : entries_) {
-    if (entry.uid == 0 || entry.last_seconds >= in_seconds(oldest_ms)) continue;
+    if (entry.generation == 0 || entry.last_seconds >= in_seconds(oldest_ms)) continue;
     entry = {};
     ++inactive_;
     --counts_.active;

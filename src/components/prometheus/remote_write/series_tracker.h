@@ -25,7 +25,7 @@ class SeriesTracker {
 
  private:
   struct Entry {
-    uint32_t uid = 0;           // Made of the series'; 0: none.
+    uint32_t generation = 0;    // That of the series in the slot; 0: none.
     uint32_t last_seconds = 0;  // The time of its last sample in seconds since 1970.
   };
   void see(const Series& series, int64_t time_ms, bool ended);
