@@ -1,5 +1,6 @@
 #include "services/heap_profile.h"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cmath>
@@ -8,6 +9,7 @@
 #include <mutex>
 #include <new>
 #include <unordered_map>
+#include <utility>
 
 #include "services/pprof_profile.h"
 
@@ -15,6 +17,9 @@ namespace alloy {
 namespace {
 
 constexpr int64_t bytes_between_samples = 512 << 10;
+// Buffers that come and go with each request would be sampled all the time, which takes longer than
+// to fill them. While that goes on, a thread's samples are up to this far apart.
+constexpr int64_t bytes_between_samples_max = 8 << 20;
 constexpr int heap_frames_max = 48;
 // take_sample() and operator new itself.
 constexpr int frames_of_sampler = 2;
@@ -22,6 +27,7 @@ constexpr size_t live_max = 1 << 17;
 
 struct Allocation {
   size_t bytes = 0;
+  int64_t mean_distance = 0;  // That of its thread when it was sampled.
   std::array<void*, heap_frames_max> stack{};
   int depth = 0;
 };
@@ -68,6 +74,8 @@ constinit Filter filter;
 
 struct ThreadState {
   int64_t bytes_left = bytes_between_samples;
+  int64_t mean_distance = bytes_between_samples;
+  void* last_sample = nullptr;
   uint64_t random = 0;
   bool is_sampling = false;  // Allocations of the sampling itself are not sampled.
 };
@@ -80,21 +88,24 @@ int64_t next_distance(ThreadState& state) {
   state.random ^= state.random >> 7;
   state.random ^= state.random << 17;
   const double uniform = (static_cast<double>(state.random >> 11) + 1) * 0x1p-53;
-  return 1 + static_cast<int64_t>(-std::log(uniform) * bytes_between_samples);
+  return 1 + static_cast<int64_t>(-std::log(uniform) * static_cast<double>(state.mean_distance));
 }
 
 [[gnu::noinline, maybe_unused]] void take_sample(void* memory, size_t bytes) {
   ThreadState& state = thread_state;
   if (state.is_sampling) return;
   state.is_sampling = true;
-  state.bytes_left = next_distance(state);
-  Allocation allocation{.bytes = bytes};
+  Allocation allocation{.bytes = bytes, .mean_distance = state.mean_distance};
   allocation.depth = ::backtrace(allocation.stack.data(), heap_frames_max);
   {
     std::lock_guard lock(table().mutex);
+    const bool was_kept = table().live.contains(std::exchange(state.last_sample, memory));
+    state.mean_distance = was_kept ? bytes_between_samples
+                                   : std::min(2 * state.mean_distance, bytes_between_samples_max);
     if (table().live.size() < live_max && filter.add(memory))
       table().live.emplace(memory, allocation);
   }
+  state.bytes_left = next_distance(state);
   state.is_sampling = false;
 }
 
@@ -125,7 +136,7 @@ std::string heap_profile() {
   for (const Allocation& allocation : live) {
     // A sample represents all allocations of its size that weren't sampled.
     const auto bytes = static_cast<double>(allocation.bytes);
-    const double scale = 1 / (1 - std::exp(-bytes / static_cast<double>(bytes_between_samples)));
+    const double scale = 1 / (1 - std::exp(-bytes / static_cast<double>(allocation.mean_distance)));
     const uint64_t values[] = {static_cast<uint64_t>(scale), static_cast<uint64_t>(scale * bytes)};
     const int skipped = std::min(frames_of_sampler, allocation.depth);
     profile.add(
