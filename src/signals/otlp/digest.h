@@ -31,6 +31,8 @@ class Digest {
 
 // For tables with digests as keys.
 struct DigestHash {
+  using is_avalanching = void;  // Tells flat tables that they needn't mix it any further.
+
   size_t operator()(const Digest& digest) const { return digest.hash(); }
 };
 

@@ -3,11 +3,26 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
 
 #include "base/protobuf.h"
 
 namespace alloy::otlp {
+
+// The numbers of some fields of a span.
+struct SpanField {
+  static constexpr uint32_t trace_id = 1;
+  static constexpr uint32_t trace_state = 3;
+  static constexpr uint32_t parent_id = 4;
+  static constexpr uint32_t name = 5;
+  static constexpr uint32_t kind = 6;
+  static constexpr uint32_t start_time = 7;
+  static constexpr uint32_t end_time = 8;
+  static constexpr uint32_t attribute = 9;
+  static constexpr uint32_t event = 11;
+  static constexpr uint32_t status = 15;
+};
 
 struct FoundField {
   uint32_t number = 0;
@@ -15,6 +30,12 @@ struct FoundField {
   const char* end = nullptr;      // Null: the field is broken.
 
   std::string_view bytes() const { return {content, static_cast<size_t>(end - content)}; }
+  // Only for a field of that type.
+  uint64_t fixed64() const {
+    uint64_t value = 0;
+    std::memcpy(&value, end - sizeof value, sizeof value);
+    return value;
+  }
 };
 
 // A field of any form.
@@ -27,19 +48,50 @@ inline FoundField first_long_field(std::string_view fields) {
 
 // The field at `at`, which is before `end`. Telemetry consists of very many short ones.
 [[gnu::always_inline]] inline FoundField first_field(const char* at, const char* end) {
-  // By wire type: the size of a field whose tag, number or length takes one byte each.
-  constexpr unsigned char sizes[] = {2, 9, 2, 0, 0, 5, 0, 0};
+  // Branches instead of a table: the processor guesses them, and is at the next field sooner.
   const auto tag = static_cast<unsigned char>(*at);
-  const auto type = static_cast<WireType>(tag & 7);
-  if (tag >= 8 && tag < 0x80 && end - at >= 2) {
+  if (tag >= 8 && tag < 0x80 && end - at >= 2) [[likely]] {
     const auto second = static_cast<unsigned char>(at[1]);
-    const ptrdiff_t size = sizes[tag & 7] + (type == WireType::bytes ? second : 0);
-    const bool is_short = second < 0x80 || (type != WireType::bytes && type != WireType::varint);
-    if (is_short && size > 0 && size <= end - at) {
-      return {.number = uint32_t{tag} >> 3, .content = at + 2, .end = at + size};
-    }
+    const auto found = [&](ptrdiff_t size) {
+      return FoundField{.number = uint32_t{tag} >> 3, .content = at + 2, .end = at + size};
+    };
+    const auto type = static_cast<WireType>(tag & 7);
+    if (type == WireType::bytes && second < 0x80 && second + 2 <= end - at)
+      return found(second + 2);
+    if (type == WireType::fixed64 && end - at >= 9) return found(9);
+    if (type == WireType::varint && second < 0x80) return found(2);
   }
   return first_long_field({at, static_cast<size_t>(end - at)});
+}
+
+// Returns the code in an encoded Status, or `before` if it has none: a status may come in parts.
+inline uint32_t status_code_in(std::string_view status, uint32_t before) {
+  constexpr uint32_t code_field = 3;
+  for (ProtobufReader fields(status); fields.next();) {
+    if (fields.field() == code_field) before = static_cast<uint32_t>(fields.number());
+  }
+  return before;
+}
+
+// Returns the key of an encoded attribute, without looking at its value.
+[[gnu::always_inline]] inline std::string_view key_of_attribute(std::string_view pair) {
+  constexpr char key_tag = 1 << 3 | static_cast<char>(WireType::bytes);
+  constexpr char value_tag = 2 << 3 | static_cast<char>(WireType::bytes);
+  constexpr size_t size_max = 0x7f;  // As long as sizes take one byte.
+  // Nearly always, the key comes first, and a short value is all that follows.
+  const char* const at = pair.data();
+  if (pair.size() >= 4 && pair.size() <= size_max && at[0] == key_tag) [[likely]] {
+    const size_t value = size_t{2} + static_cast<unsigned char>(at[1]);
+    if (value + 2 <= pair.size() && at[value] == value_tag &&
+        value + 2 + static_cast<unsigned char>(at[value + 1]) == pair.size()) [[likely]] {
+      return {at + 2, value - 2};
+    }
+  }
+  std::string_view key;
+  for (ProtobufReader fields(pair); fields.next();) {
+    if (fields.field() == 1) key = fields.bytes();
+  }
+  return key;
 }
 
 }  // namespace alloy::otlp

@@ -29,9 +29,11 @@ class List {
   const T& back() const { return data_[size_ - 1]; }
   std::span<const T> span() const { return {data_, size_}; }
 
-  T& push_back(Scratch& scratch, const T& value) {
+  // Inlined, so that the value is made in its place.
+  [[gnu::always_inline]] T& push_back(Scratch& scratch, const T& value) {
     static_assert(std::is_trivially_destructible_v<T> && std::is_trivially_copyable_v<T>);
-    if (size_ == capacity_) reserve(scratch, std::max<uint32_t>(4, capacity_ * 2));
+    if (size_ == capacity_) [[unlikely]]
+      grow(scratch);
     return *new (data_ + size_++) T(value);
   }
   void reserve(Scratch& scratch, uint32_t capacity) {
@@ -57,6 +59,10 @@ class List {
   }
 
  private:
+  [[gnu::noinline]] void grow(Scratch& scratch) {
+    reserve(scratch, std::max<uint32_t>(4, capacity_ * 2));
+  }
+
   T* data_ = nullptr;
   uint32_t size_ = 0;
   uint32_t capacity_ = 0;

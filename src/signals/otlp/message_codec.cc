@@ -328,6 +328,8 @@ PartialMessage<T>::PartialMessage(const UsedFields& used, Scratch& scratch)
 template <class T>
 void PartialMessage<T>::clear() {
   message_ = unchanged_;
+  // Mostly, attributes are all that is in use.
+  if (used_.numbers() == 1U << attributes_number_) return content_.attributes.clear();
   Attributes attributes = content_.attributes;
   attributes.clear();
   content_ = T();
@@ -339,7 +341,7 @@ void PartialMessage<T>::clear() {
 template <class T>
 void PartialMessage<T>::end_fields(uint32_t numbers, const char* at) {
   for (; numbers != 0; numbers &= numbers - 1) {
-    places_.push_back({static_cast<uint32_t>(std::countr_zero(numbers)), at, at});
+    places_.emplace_back(static_cast<uint32_t>(std::countr_zero(numbers)), at, at);
   }
 }
 
@@ -363,15 +365,19 @@ bool PartialMessage<T>::read(std::string_view encoded) {
       expected &= ~over;
     }
     if ((expected & bit) == 0) continue;
-    if (last == attributes_number_ && !used_.has_attribute(field.bytes())) continue;
-    places_.push_back({last, begin, at});
-    ProtobufReader reader({begin, at});
-    reader.next();
-    decode_any_field(present_field(reader), decoding, content_, all_field_numbers);
-    // A key that isn't there has no address, by which encode() knows attributes.
-    if (last == attributes_number_ && content_.attributes.back().key.empty()) {
-      content_.attributes.back().key = {begin, 0};
+    if (last != attributes_number_) {
+      ProtobufReader reader({begin, at});
+      reader.next();
+      decode_any_field(present_field(reader), decoding, content_, all_field_numbers);
+    } else if (used_.has_attribute(key_of_attribute(field.bytes()))) {
+      KeyValue& pair = content_.attributes.push_back(scratch_, {});
+      new (&pair) KeyValue(decode_key_value(field.bytes(), scratch_));  // Without a copy.
+      // A key that isn't there has no address, by which encode() knows attributes.
+      if (pair.key.empty()) pair.key = {begin, 0};
+    } else {
+      continue;
     }
+    places_.emplace_back(last, begin, at);
   }
   end_fields(expected, end);
   return true;

@@ -54,17 +54,24 @@ class UsedFields {
   void add_attribute(Attributes T::* member, std::string_view key) {
     numbers_ |= uint32_t{1} << field_number(member);
     if (std::ranges::find(keys_, key) == keys_.end()) keys_.emplace_back(key);
+    key_sizes_ |= size_bit(key);
   }
 
   // A bit for the number of each field.
   uint32_t numbers() const { return numbers_; }
-  // Tells whether one of the attributes is used, which is encoded as a KeyValue.
-  bool has_attribute(std::string_view encoded) const;
+  // Tells whether the attribute with this key is used. For most others, their size says that.
+  bool has_attribute(std::string_view key) const {
+    if (has_all_attributes_) return true;
+    return (key_sizes_ & size_bit(key)) != 0 && std::ranges::find(keys_, key) != keys_.end();
+  }
 
  private:
+  static uint64_t size_bit(std::string_view key) { return uint64_t{1} << key.size() % 64; }
+
   uint32_t numbers_ = 0;
   bool has_all_attributes_ = false;
   std::vector<std::string> keys_;
+  uint64_t key_sizes_ = 0;  // A bit for the size of each key.
 };
 
 }  // namespace alloy::otlp

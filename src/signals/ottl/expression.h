@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -33,8 +34,7 @@ class Expression {
 // A path with its keys: what editors change.
 class Path final : public Expression {
  public:
-  Path(const Field& field, std::vector<ExpressionPointer> keys)
-      : field_(field), keys_(std::move(keys)) {}
+  Path(const Field& field, std::vector<ExpressionPointer> keys);
 
   Result<Value> evaluate(Context& context) const override;
   // Tells whether the field already has this value. Only texts, bytes, numbers and booleans are
@@ -48,10 +48,13 @@ class Path final : public Expression {
   Result<Value> edit(Context& context) const;
 
  private:
+  Result<Value> evaluate_keyed(Context& context) const;
   Result<> set_keyed(Context& context, const AnyValue& value) const;
 
   const Field& field_;
   std::vector<ExpressionPointer> keys_;
+  // The key of a path such as attributes["name"], which most are. Owned by `keys_`.
+  std::optional<std::string_view> attribute_;
 };
 
 enum class MissingKey : uint8_t { is_nil, is_error };

@@ -106,8 +106,23 @@ Result<Value> element_of(const Value& container, const Value& key, MissingKey mi
   return fail(fmt::format("a {} can't be indexed with a {}", type_name(container), type_name(key)));
 }
 
+Path::Path(const Field& field, std::vector<ExpressionPointer> keys)
+    : field_(field), keys_(std::move(keys)) {
+  if (keys_.size() != 1 || !is_plain() || field_.edit_map == nullptr) return;
+  const Value* key = keys_[0]->constant();
+  if (key != nullptr && key->is(AnyKind::text)) attribute_ = key->any().as_text();
+}
+
 Result<Value> Path::evaluate(Context& context) const {
   if (keys_.empty()) return field_.get(context);
+  if (!attribute_) return evaluate_keyed(context);
+  const Value map = field_.get(context);
+  if (!map.is(AnyKind::map)) return evaluate_keyed(context);
+  const AnyValue* found = map.any().as_map().find(*attribute_);
+  return Result<Value>(std::in_place, found != nullptr ? *found : AnyValue());
+}
+
+Result<Value> Path::evaluate_keyed(Context& context) const {
   size_t next = 0;
   Value value;
   if (field_.get_key != nullptr) {
@@ -169,6 +184,10 @@ Result<> Path::set(Context& context, const Value& value) const {
 }
 
 Result<> Path::set_keyed(Context& context, const AnyValue& value) const {
+  if (attribute_ && !value.is(AnyKind::map) && !value.is(AnyKind::array)) {
+    field_.edit_map(context)->set(context.scratch, *attribute_, value);
+    return {};
+  }
   otlp::List<Value> keys;
   keys.reserve(context.scratch, static_cast<uint32_t>(keys_.size()));
   for (const ExpressionPointer& each : keys_) {

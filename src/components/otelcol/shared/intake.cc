@@ -31,16 +31,35 @@ Task<std::optional<Refusal>> Intake::take(otlp::Signal signal, std::string_view 
                                           std::shared_ptr<const otlp::ClientContext> client,
                                           std::string_view transport, StopToken stop,
                                           std::shared_ptr<void>* kept) {
-  if (items == 0) co_return std::nullopt;
-  Counters& counted = counters(signal, transport);
-  auto refusal = co_await deliver(outputs_,
-                                  otlp::Batch{.signal = signal,
-                                              .encoded = encoded,
-                                              .items = items,
-                                              .delivery = nullptr,
-                                              .client = std::move(client)},
-                                  std::move(stop), kept);
-  (refusal ? counted.refused : counted.accepted)->add(static_cast<double>(items));
+  return take_batch({.signal = signal,
+                     .encoded = encoded,
+                     .items = items,
+                     .delivery = nullptr,
+                     .client = std::move(client)},
+                    transport, std::move(stop), kept);
+}
+
+Task<std::optional<Refusal>> Intake::take_whole(otlp::Signal signal, std::string encoded,
+                                                size_t items,
+                                                std::shared_ptr<const otlp::ClientContext> client,
+                                                std::string_view transport, StopToken stop) {
+  const auto memory = std::make_shared<std::string>(std::move(encoded));
+  return take_batch({.signal = signal,
+                     .encoded = *memory,
+                     .items = items,
+                     .delivery = nullptr,
+                     .client = std::move(client),
+                     .memory = memory},
+                    transport, std::move(stop), nullptr);
+}
+
+Task<std::optional<Refusal>> Intake::take_batch(otlp::Batch batch, std::string_view transport,
+                                                StopToken stop, std::shared_ptr<void>* kept) {
+  if (batch.empty()) co_return std::nullopt;
+  Counters& counted = counters(batch.signal, transport);
+  const auto items = static_cast<double>(batch.items);
+  auto refusal = co_await deliver(outputs_, std::move(batch), std::move(stop), kept);
+  (refusal ? counted.refused : counted.accepted)->add(items);
   co_return refusal;
 }
 

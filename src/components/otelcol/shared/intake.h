@@ -28,6 +28,10 @@ class Intake {
                                     std::shared_ptr<const otlp::ClientContext> client,
                                     std::string_view transport, StopToken stop,
                                     std::shared_ptr<void>* kept = nullptr);
+  // The same for a request whose memory exporters may share, so that they needn't copy it.
+  Task<std::optional<Refusal>> take_whole(otlp::Signal signal, std::string encoded, size_t items,
+                                          std::shared_ptr<const otlp::ClientContext> client,
+                                          std::string_view transport, StopToken stop);
   // The same for callers that have their own delivery and send refused telemetry again.
   Result<> pass(const otlp::Batch& batch, std::string_view transport);
   // The same for callers that count when they know the answer.
@@ -50,6 +54,8 @@ class Intake {
     Counter* refused;
     Counter* failed;  // As in Grafana Alloy, only errors inside the receiver count.
   };
+  Task<std::optional<Refusal>> take_batch(otlp::Batch batch, std::string_view transport,
+                                          StopToken stop, std::shared_ptr<void>* kept);
   Counters& counters(otlp::Signal signal, std::string_view transport);
 
   MetricRegistry& metrics_;

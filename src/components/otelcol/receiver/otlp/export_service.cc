@@ -39,8 +39,8 @@ Task<net::grpc::Reply> answer_call(std::shared_ptr<Intake> intake, otlp::Signal 
   if (!client) co_return std::move(client).error();
   const auto items = otlp::check_and_count(signal, message);
   if (!items) co_return unreadable(items.error());
-  const auto refusal =
-      co_await intake->take(signal, message, *items, *std::move(client), "grpc", call.stop);
+  const auto refusal = co_await intake->take_whole(signal, std::move(message), *items,
+                                                   *std::move(client), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string(success_protobuf));
 }
@@ -143,21 +143,20 @@ class ExportService final : public HttpService {
                                                 : StatusCode::invalid_argument;
       co_return refuse(refused.status, code, trim(refused.body), *encoding);
     }
-    Result<std::string> converted;
-    std::string_view encoded = admitted->body;
+    std::string encoded = std::move(admitted->body);
     if (*encoding == Encoding::json) {
-      converted = wire::otlp_from_json(*signal, admitted->body);
+      auto converted = wire::otlp_from_json(*signal, encoded);
       if (!converted) {
         co_return refuse(400, StatusCode::invalid_argument, converted.error().message(), *encoding);
       }
-      encoded = *converted;
+      encoded = *std::move(converted);
     }
     const auto items = otlp::check_and_count(*signal, encoded);
     if (!items) {
       co_return refuse(400, StatusCode::invalid_argument, items.error().message(), *encoding);
     }
-    const auto refusal =
-        co_await intake_->take(*signal, encoded, *items, admitted->client, "http", request.stop);
+    const auto refusal = co_await intake_->take_whole(*signal, std::move(encoded), *items,
+                                                      admitted->client, "http", request.stop);
     if (refusal) co_return refuse(*refusal, *encoding);
     co_return make_answer(
         200, *encoding, std::string(*encoding == Encoding::json ? success_json : success_protobuf));
