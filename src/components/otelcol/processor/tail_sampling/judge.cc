@@ -56,16 +56,7 @@ Result<std::shared_ptr<const Judge>> Judge::create(const Settings& settings,
   return judge;
 }
 
-bool Judge::keeps(const TraceKey& key, const Spans& spans) const {
-  const otlp::Batch batch{.signal = otlp::Signal::traces,
-                          .encoded = spans.encoded,
-                          .items = static_cast<size_t>(spans.count),
-                          .delivery = nullptr};
-  EditedBatch edited(batch, component_.clock);
-  Trace trace{.id = key.id(),
-              .spans = edited,
-              .span_count = spans.count,
-              .size = static_cast<int64_t>(spans.encoded.size())};
+bool Judge::keeps(Trace& trace) const {
   bool is_kept = false;
   for (const std::unique_ptr<Rule>& rule : rules_) {
     const auto start = std::chrono::steady_clock::now();

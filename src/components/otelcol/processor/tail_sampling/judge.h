@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "components/otelcol/processor/tail_sampling/policies.h"
-#include "components/otelcol/processor/tail_sampling/waiting_traces.h"
 #include "components/otelcol/shared/policy_totals.h"
 
 namespace alloy::otelcol::tail_sampling {
@@ -22,7 +21,7 @@ class Judge {
                                                      const Options& component);
 
   // Returns true if the trace is kept. Not from several threads at once.
-  bool keeps(const TraceKey& key, const Spans& spans) const;
+  bool keeps(Trace& trace) const;
   // Since it was created. From any thread.
   PolicyTotals totals() const;
 

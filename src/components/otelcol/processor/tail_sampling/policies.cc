@@ -14,6 +14,7 @@ using otlp::AnyKind;
 using otlp::AnyValue;
 using otlp::Span;
 using Matches = std::function<Result<bool>(Trace&)>;
+using Measure = int64_t (Trace::*)() const;
 
 constexpr const char* default_salt = "default-hash-seed";
 
@@ -24,7 +25,8 @@ Result<> each_span(Trace& trace, const otlp::UsedFields& used, const Look& look)
     look(context);
     return ottl::Verdict::keep;
   };
-  return trace.spans.visit(ottl::Level::span, visit, ottl::Hollow::keep, &used);
+  TRY(EditedBatch * spans, trace.spans());
+  return spans->visit(ottl::Level::span, visit, ottl::Hollow::keep, &used);
 }
 
 // Tells whether `matches(context)` is true for any span.
@@ -61,16 +63,9 @@ Matches any_attribute(const std::string& key, bool is_inverted, Predicate matche
 }
 
 Matches latency(const LatencyArguments& arguments) {
-  otlp::UsedFields used;
-  used.add(&Span::start_time_unix_nano);
-  used.add(&Span::end_time_unix_nano);
-  return [arguments, used](Trace& trace) -> Result<bool> {
-    uint64_t start = UINT64_MAX;
-    uint64_t end = 0;
-    TRY(each_span(trace, used, [&](const ottl::Context& context) {
-      start = std::min(start, context.span->read().start_time_unix_nano);
-      end = std::max(end, context.span->read().end_time_unix_nano);
-    }));
+  return [arguments](Trace& trace) -> Result<bool> {
+    const uint64_t start = trace.outline().start;
+    const uint64_t end = trace.outline().end;
     const auto milliseconds = end > start ? static_cast<int64_t>((end - start) / 1'000'000) : 0;
     const bool is_below =
         arguments.upper_threshold_ms == 0 || milliseconds <= arguments.upper_threshold_ms;
@@ -87,7 +82,7 @@ Matches probabilistic(const ProbabilisticArguments& arguments) {
   const std::string salt = arguments.hash_salt.empty() ? default_salt : arguments.hash_salt;
   return [threshold, salt](Trace& trace) -> Result<bool> {
     uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
-    for (const std::string_view part : {std::string_view(salt), trace.id}) {
+    for (const std::string_view part : {std::string_view(salt), trace.id()}) {
       for (const char c : part) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
     }
     return hash <= threshold;
@@ -95,18 +90,18 @@ Matches probabilistic(const ProbabilisticArguments& arguments) {
 }
 
 Result<Matches> status_code(const StatusCodeArguments& arguments) {
-  std::vector<uint32_t> codes;
+  uint8_t codes = 0;
   for (const std::string& name : arguments.status_codes) {
     constexpr std::string_view names[] = {"UNSET", "OK", "ERROR"};
     const auto* found = std::ranges::find(names, name);
     if (found == std::end(names)) {
       return fail(fmt::format("unknown status code \"{}\", supported: OK, ERROR, UNSET", name));
     }
-    codes.push_back(static_cast<uint32_t>(found - names));
+    codes |= Outline::bit_of_status(static_cast<uint32_t>(found - names));
   }
-  if (codes.empty()) return fail("expected at least one status code to filter on");
-  return any_span(&Span::status, [codes](const ottl::Context& context) {
-    return std::ranges::find(codes, context.span->read().status.read().code) != codes.end();
+  if (codes == 0) return fail("expected at least one status code to filter on");
+  return Matches([codes](Trace& trace) -> Result<bool> {
+    return (trace.outline().status_codes & codes) != 0;
   });
 }
 
@@ -157,9 +152,9 @@ class Bucket {
   double level_;
 };
 
-Matches limiting(int64_t per_second, int64_t capacity, int64_t Trace::* size, Clock& clock) {
+Matches limiting(int64_t per_second, int64_t capacity, Measure size, Clock& clock) {
   return [bucket = std::make_shared<Bucket>(per_second, capacity, clock),
-          size](Trace& trace) -> Result<bool> { return bucket->take(trace.*size); };
+          size](Trace& trace) -> Result<bool> { return bucket->take((trace.*size)()); };
 }
 
 Result<Matches> condition(const ConditionArguments& arguments, const Logger& logger) {
@@ -179,6 +174,7 @@ Result<Matches> condition(const ConditionArguments& arguments, const Logger& log
   return [groups, mode = arguments.error_mode, &logger](Trace& trace) -> Result<bool> {
     bool found = false;
     ottl::Tally tally(logger);
+    TRY(EditedBatch * spans, trace.spans());
     for (const auto& group : groups) {
       const auto visit = [&](ottl::Context& context) -> Result<ottl::Verdict> {
         if (!found) {
@@ -186,7 +182,7 @@ Result<Matches> condition(const ConditionArguments& arguments, const Logger& log
         }
         return ottl::Verdict::keep;
       };
-      TRY(trace.spans.visit(group->level(), visit, ottl::Hollow::keep, group->used_fields()));
+      TRY(spans->visit(group->level(), visit, ottl::Hollow::keep, group->used_fields()));
     }
     return found;
   };
@@ -231,14 +227,14 @@ Matches boolean_attribute(const BooleanAttributeArguments& arguments) {
 
 Matches span_count(const SpanCountArguments& arguments) {
   return [arguments](Trace& trace) -> Result<bool> {
-    return trace.span_count >= arguments.min_spans &&
-           (arguments.max_spans == 0 || trace.span_count <= arguments.max_spans);
+    return trace.span_count() >= arguments.min_spans &&
+           (arguments.max_spans == 0 || trace.span_count() <= arguments.max_spans);
   };
 }
 
 // A policy without its block has the settings of an empty one.
 Result<Matches> simple(const SimplePolicy& policy, const Surroundings& around) {
-  const auto limited = [&](int64_t per_second, int64_t burst, int64_t Trace::* size) {
+  const auto limited = [&](int64_t per_second, int64_t burst, Measure size) {
     return limiting(per_second, burst > 0 ? burst : 2 * per_second, size, around.clock);
   };
   const std::string& type = policy.type;
@@ -336,8 +332,8 @@ Result<Matches> composite(const CompositeArguments& arguments, const Surrounding
     for (CompositeShare& share : state->shares) {
       TRY(const bool matches, share.matches(trace));
       if (!matches) continue;
-      if (static_cast<double>(share.spans + trace.span_count) > share.spans_max) return false;
-      share.spans += trace.span_count;
+      if (static_cast<double>(share.spans + trace.span_count()) > share.spans_max) return false;
+      share.spans += trace.span_count();
       return true;
     }
     return false;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "components/otelcol/shared/edited_batch.h"
+#include "components/otelcol/processor/tail_sampling/trace.h"
 #include "components/otelcol/shared/statement_mistakes.h"
 #include "schema/fields.h"
 #include "signals/ottl/program.h"
@@ -311,14 +311,6 @@ struct PolicyArguments {
                   block<&T::drop>("drop", "Drops traces, whatever the other policies say."));
   }
   bool operator==(const PolicyArguments&) const = default;
-};
-
-// A trace with all its spans that have come.
-struct Trace {
-  std::string_view id;
-  EditedBatch& spans;
-  int64_t span_count = 0;
-  int64_t size = 0;  // In bytes.
 };
 
 // Outlives the policies.

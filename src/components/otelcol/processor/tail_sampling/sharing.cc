@@ -167,7 +167,7 @@ Task<> Sharing::send_to(std::string name) {
     int64_t spans = 0;
     for (const Store::Part& part : parts) {
       hops = std::max(hops, part.spans.hops);
-      spans += part.spans.count;
+      spans += part.spans.outline.span_count;
     }
     std::string message = head_of(Kind::spans, hops + 1);
     for (const Store::Part& part : parts) message += part.spans.encoded;

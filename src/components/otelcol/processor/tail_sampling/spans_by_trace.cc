@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <span>
-#include <unordered_map>
 
 #include "signals/otlp/byte_writer.h"
 #include "signals/otlp/first_field.h"
@@ -21,26 +20,35 @@ struct PlacedSpan {
   std::string_view encoded;
 };
 
-struct SpanIds {
+struct OutlinedSpan {
   TraceKey trace;
-  bool is_root = true;
+  Outline outline = {.span_count = 1, .start = 0, .has_root = true};
 };
 
-// Only the ids of a span are looked at, the rest of it stays encoded.
-SpanIds ids_of(std::string_view span) {
-  constexpr uint32_t trace_id = 1;
-  constexpr uint32_t parent_span_id = 4;
-  SpanIds ids;
+// Only these few fields of a span are looked at, the rest of it stays encoded.
+OutlinedSpan outline_of(std::string_view span) {
+  using otlp::SpanField;
+  OutlinedSpan found;
+  uint32_t code = 0;
   const char* const end = span.data() + span.size();
   for (const char* at = span.data(); at != end;) {
     const otlp::FoundField field = otlp::first_field(at, end);
     if (field.end == nullptr) break;
     at = field.end;
-    if (field.number == trace_id) ids.trace = TraceKey(field.bytes());
-    if (field.number != parent_span_id) continue;
-    ids.is_root = field.bytes().find_first_not_of('\0') == std::string_view::npos;
+    if (field.number == SpanField::trace_id) {
+      found.trace = TraceKey(field.bytes());
+    } else if (field.number == SpanField::parent_id) {
+      found.outline.has_root = field.bytes().find_first_not_of('\0') == std::string_view::npos;
+    } else if (field.number == SpanField::start_time) {
+      found.outline.start = field.fixed64();
+    } else if (field.number == SpanField::end_time) {
+      found.outline.end = field.fixed64();
+    } else if (field.number == SpanField::status) {
+      code = otlp::status_code_in(field.bytes(), code);
+    }
   }
-  return ids;
+  found.outline.status_codes = Outline::bit_of_status(code);
+  return found;
 }
 
 // Takes the spans from the front that have the same parent.
@@ -86,23 +94,22 @@ SpansByTrace spans_by_trace(std::string_view encoded) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(encoded, scratch);
   SpansByTrace traces;
-  std::unordered_map<TraceKey, uint32_t, TraceKeyHash> indices;
+  boost::unordered_flat_map<TraceKey, uint32_t, TraceKeyHash> indices;
   std::vector<PlacedSpan> spans;
   uint32_t trace = 0;
   for (const Resource& resource : telemetry.read().resources) {
     for (const Scope& scope : resource.read().scopes) {
       spans.reserve(spans.size() + scope.read().items.size());
       for (const auto& span : scope.read().items) {
-        const SpanIds ids = ids_of(span.encoded());
+        const OutlinedSpan outlined = outline_of(span.encoded());
         // The spans of a trace often come one after another.
-        if (traces.empty() || traces[trace].first != ids.trace) {
+        if (traces.empty() || traces[trace].first != outlined.trace) {
           const auto [found, is_new] =
-              indices.try_emplace(ids.trace, static_cast<uint32_t>(traces.size()));
-          if (is_new) traces.emplace_back(ids.trace, Spans());
+              indices.try_emplace(outlined.trace, static_cast<uint32_t>(traces.size()));
+          if (is_new) traces.emplace_back(outlined.trace, Spans());
           trace = found->second;
         }
-        ++traces[trace].second.count;
-        traces[trace].second.has_root |= ids.is_root;
+        traces[trace].second.outline.add(outlined.outline);
         spans.push_back({trace, &resource, &scope, span.encoded()});
       }
     }
@@ -113,12 +120,12 @@ SpansByTrace spans_by_trace(std::string_view encoded) {
   size_t place = 0;
   for (const auto& [key, of_trace] : traces) {
     places.push_back(place);
-    place += static_cast<size_t>(of_trace.count);
+    place += static_cast<size_t>(of_trace.outline.span_count);
   }
   for (const PlacedSpan& span : spans) sorted[places[span.trace]++] = span;
   std::span<const PlacedSpan> rest = sorted;
   for (auto& [key, of_trace] : traces) {
-    const auto count = static_cast<size_t>(of_trace.count);
+    const auto count = static_cast<size_t>(of_trace.outline.span_count);
     append(rest.first(count), of_trace.encoded);
     rest = rest.subspan(count);
   }

@@ -141,10 +141,11 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
         std::erase_if(traces, [&](const auto& trace) {
           const bool is_kept = kept_.has(trace.first);
           if (!is_kept && !dropped_.has(trace.first)) return false;
-          (is_kept ? late_kept_ : late_dropped_).add(static_cast<double>(trace.second.count));
+          (is_kept ? late_kept_ : late_dropped_)
+              .add(static_cast<double>(trace.second.outline.span_count));
           if (!is_kept) return true;
           encoded += trace.second.encoded;
-          spans += static_cast<size_t>(trace.second.count);
+          spans += static_cast<size_t>(trace.second.outline.span_count);
           return true;
         });
         // Only when nothing can fail any more, so that nothing is added twice.
@@ -175,7 +176,7 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
     const SteadyTime now = options().clock.steady();
     const Duration after_root = arguments_.decision_wait_after_root_received;
     for (const auto& [key, spans] : traces) {
-      const bool is_hastened = spans.has_root && after_root > 0s;
+      const bool is_hastened = spans.outline.has_root && after_root > 0s;
       const Duration wait =
           is_hastened ? std::min(after_root, arguments_.decision_wait) : arguments_.decision_wait;
       if (!traces_.has(key)) received_.add();
@@ -256,13 +257,7 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
           const std::optional<TraceKey> key = traces_.first_due(by);
           is_done = !key;
           if (is_done || encoded.size() >= batch_bytes_max) break;
-          const auto trace = traces_.take(*key);
-          if (!trace) {
-            note_loss(trace.error());
-          } else if (is_kept(*judge, *key, trace->spans)) {
-            encoded += trace->spans.encoded;
-            spans += static_cast<size_t>(trace->spans.count);
-          }
+          spans += decide_one(*judge, *key, encoded);
         }
         show_sizes();
       }
@@ -274,11 +269,22 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
     }
   }
 
-  // With the lock. Another node may have decided already, before the trace came here.
-  bool is_kept(const Judge& judge, const TraceKey& key, const Spans& spans) {
-    const bool is_kept = kept_.has(key) || (!dropped_.has(key) && judge.keeps(key, spans));
-    (is_kept ? kept_ : dropped_).add(key);
-    return is_kept;
+  // Appends the spans of a trace to `kept` if it is kept, and returns their number. With the lock.
+  size_t decide_one(const Judge& judge, const TraceKey& key, std::string& kept) {
+    size_t spans = 0;
+    {
+      Trace trace(traces_, key, options().clock);
+      // Another node may have decided already, before the trace came here.
+      const bool is_kept = kept_.has(key) || (!dropped_.has(key) && judge.keeps(trace));
+      (is_kept ? kept_ : dropped_).add(key);
+      if (is_kept && trace.encoded()) {
+        kept += *trace.encoded();
+        spans = static_cast<size_t>(trace.span_count());
+      }
+      if (trace.is_lost()) note_loss(trace.encoded().error());
+    }
+    traces_.drop(key);
+    return spans;
   }
 
   void pass_kept(std::string_view encoded, size_t spans) {

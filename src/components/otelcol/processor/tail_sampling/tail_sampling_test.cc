@@ -44,6 +44,34 @@ TEST_CASE("otelcol.processor.tail_sampling keeps whole traces, and late spans fo
   harness.stop();
 }
 
+TEST_CASE("otelcol.processor.tail_sampling measures a trace whose spans come one by one") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, R"(
+    policy {
+      name = "slow"
+      type = "latency"
+      latency {
+        threshold_ms = 100
+      }
+    })");
+  sampling.harness().start();
+  const auto send = [&](int trace, std::string_view name, int64_t start_ms) {
+    sampling.passed(otlp::Signal::traces,
+                    spans_json(fmt::format(R"({{"traceId":"{:032}","name":"{}",)"
+                                           R"("startTimeUnixNano":"{}000000",)"
+                                           R"("endTimeUnixNano":"{}000000"}})",
+                                           trace, name, start_ms, start_ms + 10)));
+  };
+  send(1, "slow end", 1100);
+  send(2, "quick end", 1090);
+  send(1, "slow start", 1000);
+  send(2, "quick start", 1000);
+  sampling.harness().stop();
+  const std::string kept = sampling.passed();
+  CHECK(kept.contains("slow start"));
+  CHECK(kept.contains("slow end"));
+  CHECK(!kept.contains("quick"));
+}
+
 TEST_CASE("otelcol.processor.tail_sampling drops first, then any policy is enough") {
   TestProcessor sampling(otelcol_processor_tail_sampling, R"(
     policy {

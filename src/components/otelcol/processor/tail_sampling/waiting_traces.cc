@@ -22,13 +22,14 @@ std::vector<TraceKey> WaitingTraces::keys() const {
 
 uint64_t WaitingTraces::bytes_of(const TraceKey& key) const {
   const auto found = traces_.find(key);
-  return found == traces_.end() ? 0 : found->second.bytes;
+  return found == traces_.end() ? 0 : found->second->bytes;
 }
 
 uint64_t WaitingTraces::add(const TraceKey& key, const Spans& spans, SteadyTime due) {
   due -= due.time_since_epoch() % moment_length;
   const auto [found, is_new] = traces_.try_emplace(key);
-  Waiting& waiting = found->second;
+  if (is_new) found->second = std::make_unique<Waiting>();
+  Waiting& waiting = *found->second;
   if (is_new || due < waiting.due) {
     waiting.due = due;
     Moment& moment = moments_[due];
@@ -41,8 +42,7 @@ uint64_t WaitingTraces::add(const TraceKey& key, const Spans& spans, SteadyTime 
   waiting.in_memory.add(spans.encoded);
   memory_bytes_ += waiting.in_memory.bytes().size();
   waiting.bytes += spans.encoded.size();
-  waiting.count += spans.count;
-  waiting.has_root |= spans.has_root;
+  waiting.outline.add(spans.outline);
   waiting.hops = std::max(waiting.hops, spans.hops);
   return waiting.bytes;
 }
@@ -52,46 +52,47 @@ std::optional<TraceKey> WaitingTraces::first_due(SteadyTime by) {
     auto& [time, moment] = *moments_.begin();
     for (; moment.next < moment.keys.size(); ++moment.next) {
       const auto found = traces_.find(moment.keys[moment.next]);
-      if (found != traces_.end() && found->second.due == time) return found->first;
+      if (found != traces_.end() && found->second->due == time) return found->first;
     }
     moments_.erase(moments_.begin());
   }
   return std::nullopt;
 }
 
+Result<std::string> WaitingTraces::read(const TraceKey& key) const {
+  const Waiting& waiting = *traces_.at(key);
+  std::string packed;
+  for (const DiskRoom::Piece& piece : waiting.on_disk) TRY(DiskRoom::append(piece, packed));
+  std::string encoded;
+  encoded.reserve(waiting.bytes);
+  TRY(PackedSpans::unpack(packed, encoded));
+  TRY(PackedSpans::unpack(waiting.in_memory.bytes(), encoded));
+  return encoded;
+}
+
 Result<WaitingTraces::Taken> WaitingTraces::take(const TraceKey& key) {
   const auto found = traces_.find(key);
   if (found == traces_.end()) return fail("no such trace waits", ErrorKind::not_found);
-  const Waiting& waiting = found->second;
-  Taken taken{.spans = {.encoded = {},
-                        .count = waiting.count,
-                        .has_root = waiting.has_root,
-                        .hops = waiting.hops},
+  const Waiting& waiting = *found->second;
+  Taken taken{.spans = {.encoded = {}, .outline = waiting.outline, .hops = waiting.hops},
               .due = waiting.due};
-  std::string packed;
-  Result<> is_read;
-  for (const DiskRoom::Piece& piece : waiting.on_disk) {
-    if (is_read) is_read = DiskRoom::append(piece, packed);
-  }
-  taken.spans.encoded.reserve(waiting.bytes);
-  if (is_read) is_read = PackedSpans::unpack(packed, taken.spans.encoded);
-  if (is_read) is_read = PackedSpans::unpack(waiting.in_memory.bytes(), taken.spans.encoded);
+  auto encoded = read(key);
   forget(found);
-  TRY(std::move(is_read));
+  TRY(taken.spans.encoded, std::move(encoded));
   return taken;
 }
 
 int64_t WaitingTraces::drop(const TraceKey& key) {
   const auto found = traces_.find(key);
   if (found == traces_.end()) return 0;
-  const int64_t count = found->second.count;
+  const int64_t count = found->second->outline.span_count;
   forget(found);
   return count;
 }
 
 void WaitingTraces::forget(Traces::iterator trace) {
-  memory_bytes_ -= trace->second.in_memory.bytes().size();
-  if (!trace->second.on_disk.empty()) --on_disk_;
+  memory_bytes_ -= trace->second->in_memory.bytes().size();
+  if (!trace->second->on_disk.empty()) --on_disk_;
   traces_.erase(trace);
 }
 
@@ -105,12 +106,12 @@ Result<> WaitingTraces::move_to_disk(uint64_t memory_bytes_max) {
     for (size_t i = moment.next; i < moment.keys.size(); ++i) {
       if (memory_bytes_ - gathered_bytes <= memory_bytes_max) return write(gathered);
       const auto found = traces_.find(moment.keys[i]);
-      if (found == traces_.end() || found->second.due != time) continue;
+      if (found == traces_.end() || found->second->due != time) continue;
       // One that has gone and come again is there twice.
-      if (found->second.in_memory.empty() || found->second.is_being_written) continue;
-      found->second.is_being_written = true;
-      gathered.push_back(&found->second);
-      gathered_bytes += found->second.in_memory.bytes().size();
+      if (found->second->in_memory.empty() || found->second->is_being_written) continue;
+      found->second->is_being_written = true;
+      gathered.push_back(found->second.get());
+      gathered_bytes += found->second->in_memory.bytes().size();
       if (gathered_bytes < disk_write_bytes) continue;
       TRY(write(gathered));
       gathered_bytes = 0;

@@ -5,13 +5,16 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "base/clock.h"
 #include "components/otelcol/processor/tail_sampling/disk_room.h"
+#include "components/otelcol/processor/tail_sampling/outline.h"
 #include "components/otelcol/processor/tail_sampling/packed_spans.h"
 #include "components/otelcol/processor/tail_sampling/trace_key.h"
 
@@ -19,8 +22,7 @@ namespace alloy::otelcol::tail_sampling {
 
 struct Spans {
   std::string encoded;
-  int64_t count = 0;
-  bool has_root = false;
+  Outline outline;
   uint8_t hops = 0;  // From how many nodes they were brought here, one after another.
 };
 
@@ -40,6 +42,9 @@ class WaitingTraces {
   std::vector<TraceKey> keys() const;
   // Returns the size of all its spans as they came; 0 if the trace doesn't wait.
   uint64_t bytes_of(const TraceKey& key) const;
+  // These two are only for a trace that waits. The second fails if the disk doesn't return it.
+  const Outline& outline_of(const TraceKey& key) const { return traces_.at(key)->outline; }
+  Result<std::string> read(const TraceKey& key) const;
 
   // If there are several times, the earliest counts. Returns what bytes_of() returns from now on.
   uint64_t add(const TraceKey& key, const Spans& spans, SteadyTime due);
@@ -65,13 +70,13 @@ class WaitingTraces {
     PackedSpans in_memory;  // What came after those on disk.
     std::vector<DiskRoom::Piece> on_disk;
     uint64_t bytes = 0;
-    int64_t count = 0;
+    Outline outline;
     SteadyTime due;
-    bool has_root = false;
     bool is_being_written = false;
     uint8_t hops = 0;
   };
-  using Traces = std::unordered_map<TraceKey, Waiting, TraceKeyHash>;
+  // A flat table knows that a trace is new without looking at any other.
+  using Traces = boost::unordered_flat_map<TraceKey, std::unique_ptr<Waiting>, TraceKeyHash>;
   // Traces that are due at a time. What has gone, or is due at another time now, is passed over.
   struct Moment {
     std::vector<TraceKey> keys;

@@ -19,7 +19,7 @@ Spans spans_of(char name) {
   std::mt19937_64 random(static_cast<uint64_t>(name));
   std::string encoded(trace_bytes, '\0');
   for (char& each : encoded) each = static_cast<char>(random());
-  return {.encoded = std::move(encoded), .count = 1};
+  return {.encoded = std::move(encoded), .outline = {.span_count = 1}};
 }
 
 // A folder that goes with the test.
@@ -47,7 +47,7 @@ TEST_CASE("waiting traces are due in the order of their times, and sooner if som
   CHECK(traces.first_due() == key_of('b'));
   CHECK(traces.add(key_of('c'), spans_of('C'), at(1s)) == 2 * trace_bytes);
   CHECK(traces.first_due(at(1s)) == key_of('c'));
-  CHECK(traces.take(key_of('c'))->spans.count == 2);
+  CHECK(traces.take(key_of('c'))->spans.outline.span_count == 2);
   CHECK(traces.drop(key_of('b')) == 1);
   CHECK(traces.first_due() == key_of('a'));
   CHECK(traces.size() == 1);
@@ -70,7 +70,8 @@ TEST_CASE("the traces that have waited longest go to disk, and come back whole")
   CHECK(std::filesystem::is_empty(folder.path()));  // A crash leaves nothing behind.
 
   // Spans that come afterwards follow those on disk, also when they have gone there, too.
-  CHECK(traces.add(key_of('a'), {.encoded = "late", .count = 1}, at(20s)) == trace_bytes + 4);
+  CHECK(traces.add(key_of('a'), {.encoded = "late", .outline = {.span_count = 1}}, at(20s)) ==
+        trace_bytes + 4);
   REQUIRE(traces.move_to_disk(0));
   CHECK(traces.memory_bytes() == 0);
   const auto first = traces.take(*traces.first_due());
@@ -89,7 +90,8 @@ TEST_CASE("spans that resemble each other take little memory, also if they come 
   for (int i = 0; i < 100; ++i) {
     const std::string span = "GET /api/v1/orders by customer " + std::to_string(i) + ";";
     all += span;
-    CHECK(traces.add(key_of('a'), {.encoded = span, .count = 1}, at(1s)) == all.size());
+    CHECK(traces.add(key_of('a'), {.encoded = span, .outline = {.span_count = 1}}, at(1s)) ==
+          all.size());
   }
   CHECK(traces.memory_bytes() < all.size() / 2);
   CHECK(traces.take(key_of('a'))->spans.encoded == all);

@@ -1,0 +1,52 @@
+// A waiting trace as policies see it. Its spans are only unpacked if somebody asks for them.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "components/otelcol/processor/tail_sampling/waiting_traces.h"
+#include "components/otelcol/shared/edited_batch.h"
+
+namespace alloy::otelcol::tail_sampling {
+
+class Trace {
+ public:
+  // The trace waits among `traces` for as long as this lives.
+  Trace(const WaitingTraces& traces, const TraceKey& key, Clock& clock)
+      : traces_(traces), key_(key), clock_(clock), outline_(traces.outline_of(key)) {}
+
+  std::string_view id() const { return key_.id(); }
+  const Outline& outline() const { return outline_; }
+  int64_t span_count() const { return outline_.span_count; }
+  // In bytes, as its spans came.
+  int64_t size() const { return static_cast<int64_t>(traces_.bytes_of(key_)); }
+
+  // Both fail if the disk doesn't return the spans.
+  const Result<std::string>& encoded() {
+    if (!encoded_) encoded_ = traces_.read(key_);
+    return *encoded_;
+  }
+  Result<EditedBatch*> spans() {
+    if (!encoded()) return std::unexpected(encoded().error());
+    if (!spans_) {
+      batch_.encoded = *encoded();
+      batch_.items = static_cast<size_t>(span_count());
+      spans_.emplace(batch_, clock_);
+    }
+    return &*spans_;
+  }
+  // Tells whether one of them has failed.
+  bool is_lost() const { return encoded_ && !*encoded_; }
+
+ private:
+  const WaitingTraces& traces_;
+  const TraceKey key_;
+  Clock& clock_;
+  const Outline& outline_;
+  std::optional<Result<std::string>> encoded_;
+  otlp::Batch batch_;
+  std::optional<EditedBatch> spans_;
+};
+
+}  // namespace alloy::otelcol::tail_sampling
