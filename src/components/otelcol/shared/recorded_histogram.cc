@@ -27,25 +27,26 @@ void RecordedHistogram::record(const HistogramShape& shape, double value, uint64
   count_ += count;
   sum_ += value * static_cast<double>(count);
   if (shape.buckets_max > 0) {
-    record_exponential(shape.buckets_max, value, count);
+    if (!exponential_) exponential_ = std::make_unique<Exponential>();
+    exponential_->record(shape.buckets_max, value, count);
     return;
   }
-  explicit_counts_.resize(shape.bounds.size() + 1);
+  if (!explicit_counts_) explicit_counts_ = std::make_unique<uint64_t[]>(shape.bounds.size() + 1);
   const auto bound = std::ranges::lower_bound(shape.bounds, value);
   explicit_counts_[static_cast<size_t>(bound - shape.bounds.begin())] += count;
 }
 
-void RecordedHistogram::record_exponential(int32_t buckets_max, double value, uint64_t count) {
+void RecordedHistogram::Exponential::record(int32_t buckets_max, double value, uint64_t count) {
   if (value == 0) {
-    zeros_ += count;
+    zeros += count;
     return;
   }
-  Buckets& buckets = value > 0 ? positive_ : negative_;
-  buckets[index_of(std::abs(value), scale_)] += count;
+  Buckets& buckets = value > 0 ? positive : negative;
+  buckets[index_of(std::abs(value), scale)] += count;
   const auto width = [&] { return int64_t{buckets.rbegin()->first} - buckets.begin()->first + 1; };
   while (width() > std::max(buckets_max, 2)) {  // Two by two buckets become one.
-    --scale_;
-    for (Buckets* each : {&positive_, &negative_}) {
+    --scale;
+    for (Buckets* each : {&positive, &negative}) {
       Buckets joined;
       for (const auto& [index, bucket_count] : *each) joined[index >> 1] += bucket_count;
       *each = std::move(joined);
@@ -54,7 +55,7 @@ void RecordedHistogram::record_exponential(int32_t buckets_max, double value, ui
 }
 
 otlp::Lazy<otlp::ExponentialBuckets> RecordedHistogram::message_of(const Buckets& buckets,
-                                                                   Scratch& scratch) const {
+                                                                   Scratch& scratch) {
   if (buckets.empty()) return otlp::Lazy<otlp::ExponentialBuckets>(scratch);
   const auto message = otlp::Lazy<otlp::ExponentialBuckets>::create(scratch);
   message.edit().offset = buckets.begin()->first;
@@ -79,10 +80,13 @@ void RecordedHistogram::append_to(const otlp::Lazy<otlp::Metric>& metric,
     point.edit() = common;
     point.edit().count = count_;
     point.edit().sum = sum_;
-    for (const double bound : shape.bounds) point.edit().explicit_bounds.push_back(scratch, bound);
-    for (const uint64_t count : explicit_counts_) {
-      point.edit().bucket_counts.push_back(scratch, count);
-    }
+    otlp::HistogramDataPoint& message = point.edit();
+    const auto buckets = static_cast<uint32_t>(shape.bounds.size() + 1);
+    message.explicit_bounds.reserve(scratch, buckets);
+    message.bucket_counts.reserve(scratch, buckets);
+    for (const double bound : shape.bounds) message.explicit_bounds.push_back(scratch, bound);
+    for (size_t i = 0; explicit_counts_ && i < buckets; ++i)
+      message.bucket_counts.push_back(scratch, explicit_counts_[i]);
     data.edit().points.push_back(scratch, point);
     return;
   }
@@ -99,10 +103,12 @@ void RecordedHistogram::append_to(const otlp::Lazy<otlp::Metric>& metric,
   message.sum = sum_;
   message.min = min_;
   message.max = max_;
-  message.scale = zeros_ == count_ ? 0 : scale_;
-  message.zero_count = zeros_;
-  message.positive = message_of(positive_, scratch);
-  message.negative = message_of(negative_, scratch);
+  if (exponential_) {
+    message.scale = exponential_->zeros == count_ ? 0 : exponential_->scale;
+    message.zero_count = exponential_->zeros;
+    message.positive = message_of(exponential_->positive, scratch);
+    message.negative = message_of(exponential_->negative, scratch);
+  }
   data.edit().points.push_back(scratch, point);
 }
 

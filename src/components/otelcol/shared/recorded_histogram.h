@@ -3,7 +3,7 @@
 
 #include <cstdint>
 #include <map>
-#include <string>
+#include <memory>
 #include <vector>
 
 #include "signals/otlp/messages.h"
@@ -20,6 +20,12 @@ struct HistogramShape {
 class RecordedHistogram {
  public:
   void record(const HistogramShape& shape, double value, uint64_t count = 1);
+  // Begins to load what record() changes, for a caller that has many histograms to record in.
+  void prefetch(const HistogramShape& shape) const {
+    constexpr size_t counts_per_line = 8;
+    for (size_t i = 0; explicit_counts_ && i <= shape.bounds.size(); i += counts_per_line)
+      __builtin_prefetch(&explicit_counts_[i]);
+  }
   bool empty() const { return count_ == 0; }
 
   // Adds a data point with the attributes to the histogram of the metric, which is made if there is
@@ -31,18 +37,24 @@ class RecordedHistogram {
  private:
   using Buckets = std::map<int32_t, uint64_t>;  // Exponential ones by index.
 
-  void record_exponential(int32_t buckets_max, double value, uint64_t count);
-  otlp::Lazy<otlp::ExponentialBuckets> message_of(const Buckets& buckets, Scratch& scratch) const;
+  struct Exponential {
+    int32_t scale = 20;
+    uint64_t zeros = 0;
+    Buckets positive;
+    Buckets negative;
+
+    void record(int32_t buckets_max, double value, uint64_t count);
+  };
+
+  static otlp::Lazy<otlp::ExponentialBuckets> message_of(const Buckets& buckets, Scratch& scratch);
 
   uint64_t count_ = 0;
   double sum_ = 0;
   double min_ = 0;
   double max_ = 0;
-  std::vector<uint64_t> explicit_counts_;
-  int32_t scale_ = 20;
-  uint64_t zeros_ = 0;
-  Buckets positive_;
-  Buckets negative_;
+  // The shape says which of the two there is, from the first value on.
+  std::unique_ptr<uint64_t[]> explicit_counts_;
+  std::unique_ptr<Exponential> exponential_;
 };
 
 }  // namespace alloy::otelcol

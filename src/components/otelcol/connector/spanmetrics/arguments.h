@@ -221,9 +221,9 @@ struct Arguments {
     }
     return {};
   }
-  double in_unit(double nanoseconds) const {
-    return nanoseconds / (histogram.unit == "s" ? 1e9 : 1e6);
-  }
+  bool is_delta() const { return aggregation_temporality == "DELTA"; }
+  double nanoseconds_per_unit() const { return histogram.unit == "s" ? 1e9 : 1e6; }
+  double in_unit(double nanoseconds) const { return nanoseconds / nanoseconds_per_unit(); }
 };
 
 }  // namespace alloy::otelcol::spanmetrics

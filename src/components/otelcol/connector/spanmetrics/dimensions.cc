@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "signals/otlp/messages.h"
 #include "text/value_glob.h"
 
 namespace alloy::otelcol::spanmetrics {
@@ -79,21 +80,16 @@ void Dimensions::add_to(otlp::Attributes& attributes,
   }
 }
 
-bool Dimensions::append_values(const otlp::Attributes& place, std::string& values) const {
+void Dimensions::add_names_to(otlp::UsedFields& used) const {
   for (const Dimension& dimension : dimensions_) {
-    if (dimension.glob) return false;
-    const otlp::AnyValue* found = place.find(dimension.arguments.name);
-    if (found == nullptr) {
-      values += '\xff';  // No kind of value.
-      continue;
-    }
-    if (!found->is(otlp::AnyKind::text)) return false;
-    const auto size = static_cast<uint32_t>(found->as_text().size());
-    values += static_cast<char>(found->kind());
-    values.append(reinterpret_cast<const char*>(&size), sizeof size);
-    values += found->as_text();
+    if (!dimension.glob) used.add_attribute(&otlp::Span::attributes, dimension.arguments.name);
   }
-  return true;
+}
+
+void Dimensions::add_globs_to(std::vector<const SearchExpression*>& globs) const {
+  for (const Dimension& dimension : dimensions_) {
+    if (dimension.glob) globs.push_back(&*dimension.glob);
+  }
 }
 
 }  // namespace alloy::otelcol::spanmetrics

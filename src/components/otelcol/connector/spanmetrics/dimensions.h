@@ -8,6 +8,7 @@
 
 #include "schema/fields.h"
 #include "signals/otlp/any_value.h"
+#include "signals/otlp/used_fields.h"
 #include "text/search_expression.h"
 
 namespace alloy::otelcol::spanmetrics {
@@ -38,9 +39,9 @@ class Dimensions {
   // Adds the value from the first place that has one.
   void add_to(otlp::Attributes& attributes, std::span<const otlp::Attributes* const> places,
               Scratch& scratch) const;
-  // Appends what add_to() would take from this place to a text that differs for different values.
-  // False if that can't be told so easily.
-  bool append_values(const otlp::Attributes& place, std::string& values) const;
+  // These two say which attributes add_to() looks at. The globs stay its own.
+  void add_names_to(otlp::UsedFields& used) const;
+  void add_globs_to(std::vector<const SearchExpression*>& globs) const;
 
  private:
   struct Dimension {

@@ -1,0 +1,61 @@
+// What otelcol.connector.spanmetrics has counted and measured so far.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "base/clock.h"
+#include "components/otelcol/shared/recorded_histogram.h"
+#include "signals/otlp/digest.h"
+
+namespace alloy::otelcol::spanmetrics {
+
+// The part that all series have. A series stands for one set of attributes.
+struct Series {
+  // In an encoded NumberDataPoint. Calls and durations with the same attributes share them.
+  std::shared_ptr<const std::string> attributes;
+  uint64_t start = 0;
+  std::unique_ptr<std::vector<std::string>> exemplars;  // Encoded; null if there are none.
+  bool is_overflow = false;                             // Stands for all series beyond the limit.
+  bool was_sent = false;
+  SteadyTime seen;
+};
+struct CountSeries : Series {
+  int64_t count = 0;
+};
+struct DurationSeries : Series {
+  RecordedHistogram durations;
+};
+
+// The key is the hash of the attributes.
+template <class Kind>
+using SeriesMap = std::map<otlp::Digest, Kind>;
+
+// The series that spans with the same dimensions count for.
+struct SeriesOfSpan {
+  CountSeries* calls = nullptr;
+  DurationSeries* durations = nullptr;  // Null if they are disabled.
+};
+
+struct ResourceMetrics {
+  std::string resource;  // Encoded.
+  SteadyTime seen;
+  SeriesMap<CountSeries> calls;
+  SeriesMap<DurationSeries> durations;
+  SeriesMap<CountSeries> events;
+  // By the hash of everything that dimensions are made of, so that they are made once for many
+  // spans. Emptied whenever a series goes.
+  boost::unordered_flat_map<otlp::Digest, SeriesOfSpan, otlp::DigestHash> known;
+
+  size_t size() const { return calls.size() + durations.size() + events.size(); }
+};
+
+// The key is the hash of the resource's attributes.
+using Resources = std::map<otlp::Digest, ResourceMetrics>;
+
+}  // namespace alloy::otelcol::spanmetrics
