@@ -4,12 +4,14 @@
   same_config.py [--items N] [--rounds N] [--scenario NAME]... OURS OTHER
 
 OURS and OTHER are programs that understand `run CONFIG`. Each scenario starts one of them, sends the load,
-waits until the last request has reached the endpoint, and reads the process's CPU time from /proc. The CPU
-time of the start isn't counted. What arrived is compared with what was sent. Everything is on loopback.
+waits until the last request has reached the endpoint, and reads the process's clock of CPU time. The CPU
+time of the start isn't counted. Requests are made beforehand, and are the same for both programs. Everything
+is on loopback.
 
 The scenarios with Kafka use the broker that tests/e2e/kafka_broker.py describes, or a mock broker.
 """
 import argparse
+import ctypes
 import dataclasses
 import functools
 import gzip
@@ -37,7 +39,6 @@ from peers import free_port  # noqa: E402
 SPANS_PER_REQUEST = 1000
 SPANS_PER_TRACE = 10
 PARTITIONS = 4
-TICKS = os.sysconf("SC_CLK_TCK")
 
 
 # --- The endpoint -------------------------------------------------------------------------------
@@ -89,7 +90,7 @@ def attribute(key, value):
 
 
 def spans(batch):
-    """An OTLP request; its traces differ from those of every other batch."""
+    """An OTLP request; its traces differ from those of every other batch. Routes and customers make 10,000 pairs."""
     now = time.time_ns()
     out = []
     for i in range(SPANS_PER_REQUEST):
@@ -97,7 +98,7 @@ def spans(batch):
         number = batch * SPANS_PER_REQUEST + i
         attributes = {"http.request.method": "POST" if i % 2 else "GET",
                       "http.route": f"/api/v1/orders/{number % 100}", "server.address": "shop.example.com",
-                      "url.path": f"/api/v1/orders/{number % 100}/items/{i}", "customer": f"c{number % 100}",
+                      "url.path": f"/api/v1/orders/{number % 100}/items/{i}", "customer": f"c{number // 100 % 100}",
                       "user_agent.original": "Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0"}
         span = (field(1, trace) + field(2, struct.pack(">Q", number + 1)) + field(5, "GET /api/v1/orders/{id}")
                 + b"\x30\x02" + field(7, now) + field(8, now + 1_000_000 * (i % 300))
@@ -324,8 +325,9 @@ class Program:
 
     def cpu(self):
         """Seconds in user and system mode."""
-        stat = pathlib.Path(f"/proc/{self.child.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(stat[11]) + int(stat[12])) / TICKS
+        clock = ctypes.c_int()
+        assert ctypes.CDLL(None).clock_getcpuclockid(self.child.pid, ctypes.byref(clock)) == 0
+        return time.clock_gettime(clock.value)
 
     def memory(self):
         """The largest resident memory so far, in MiB."""
@@ -342,11 +344,16 @@ class Program:
         self.log.close()
 
 
-def send(port, scenario, items):
+@functools.lru_cache(maxsize=1)
+def bodies(make, count):
+    """The bodies of all requests. To make one takes longer than a program needs for it."""
+    return [make(batch) for batch in range(count)]
+
+
+def send(port, scenario, load):
     """Posts the load over one connection, each request after the answer to the last one."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
-    for batch in range(items // scenario.per_request):
-        body = scenario.body(batch)
+    for body in load:
         for _ in range(100):
             connection.request("POST", scenario.path, body, {"Content-Type": scenario.content_type})
             answer = connection.getresponse()
@@ -395,6 +402,7 @@ def measure_with(path, scenario, items, kafka=None):
         config = config.replace(name, str(value))
     if kafka:  # Beforehand, as messages that trickle in cost more.
         write_messages(folder, scenario, items)
+    load = [] if kafka or scenario.lines else bodies(scenario.body, items // scenario.per_request)
     program = Program(path, folder, config)
     try:
         Endpoint.last, Endpoint.received = time.monotonic(), 0
@@ -408,7 +416,7 @@ def measure_with(path, scenario, items, kafka=None):
                 kafka.tell("file", "in", part, folder / f"part{part}")
             patience = 6
         else:
-            send(port, scenario, items)
+            send(port, scenario, load)
             patience = scenario.patience
         sent = time.monotonic()
         while time.monotonic() - (Endpoint.last if scenario.ends else sent) < patience:
