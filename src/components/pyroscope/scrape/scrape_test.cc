@@ -82,6 +82,26 @@ TEST_CASE_FIXTURE(Fixture, "a target that fails is down, with the reason") {
   CHECK(harness.shown_debug_info().contains("server returned HTTP status (404) no such profile"));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a difference that the target has measured is not subtracted again") {
+  REQUIRE(harness.update(fmt::format(R"(
+    targets    = [{{"__address__" = "{}"}}]
+    forward_to = [next]
+    profiling_config {{
+      profile.memory {{ delta = true }}
+      profile.block {{ enabled = false }}
+      profile.mutex {{ enabled = false }}
+      profile.goroutine {{ enabled = false }}
+      profile.process_cpu {{ enabled = false }}
+    }})",
+                                     target.address())));
+  harness.start();
+  REQUIRE(eventually([&] { return !collector->taken().empty(); }));
+  const auto taken = collector->taken();
+  CHECK(target.requests()[0].target == "/debug/pprof/allocs?seconds=14");
+  CHECK(taken[0].labels.contains(R"(__delta__="false")"));
+  CHECK(taken[0].profiles == std::vector<std::string>{std::string("\x0a\x02\x08\x01", 4)});
+}
+
 TEST_CASE_FIXTURE(Fixture, "measuring must end before the next turn") {
   const auto refused = harness.update(R"(
     targets         = []

@@ -113,7 +113,8 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
   }
   if (response->body.empty()) co_return fail(fmt::format("empty {} profile", target_.name()));
   CO_TRY(check_profile(response->body, response->headers.get("Content-Type")));
-  if (!counts_from_start(target_)) co_return pass_on(response->body);
+  // A target that measures has subtracted what was there before the request.
+  if (!counts_from_start(target_) || target_.measuring > 0s) co_return pass_on(response->body);
   co_return co_await run_blocking(environment_.calculating,
                                   [&] { return subtract_and_pass_on(response->body); });
 }
