@@ -73,6 +73,18 @@ TEST_CASE("a script says in its last line where its map is") {
   CHECK_FALSE(decode_data_url("http://h/"));
 }
 
+TEST_CASE("an origin allows the scripts of its own host, and those of no other one") {
+  for (const char* pattern : {"*", "https://*", "https://shop.test", "https://shop.test/",
+                              "https://*.test", "*shop.test", "https://sh?p.test/js/"}) {
+    CHECK_MESSAGE(is_from_origin(pattern, "https://shop.test/js/a.js"), pattern);
+  }
+  CHECK(is_from_origin("http://localhost", "http://localhost:3000/a.js"));
+  CHECK_FALSE(is_from_origin("https://shop.test/js/", "https://shop.test/a.js"));
+  CHECK_FALSE(is_from_origin("https://shop.test", "https://shop.test.example/a.js"));
+  CHECK_FALSE(is_from_origin("https://shop.test", "https://shop.test:1@other.example/a.js"));
+  CHECK_FALSE(is_from_origin("https://*.test/", "https://other.example/shop.test/a.js"));
+}
+
 TEST_CASE("a page that is closed during a download doesn't make the source map missing") {
   Executor executor{1};
   ManualClock clock;

@@ -85,6 +85,17 @@ bool is_url(std::string_view path) {
 
 }  // namespace
 
+bool is_from_origin(std::string_view pattern, std::string_view script) {
+  const auto url = net::parse_url(script);
+  if (!url || !fits(fmt::format("{}*", pattern), script)) return false;
+  // A URL may begin like the pattern and still name another host, so the host is compared too.
+  const size_t scheme_end = pattern.find("://");
+  const size_t host_begin = scheme_end == std::string_view::npos ? 0 : scheme_end + 3;
+  const std::string_view wanted = pattern.substr(0, pattern.find('/', host_begin));
+  const std::string origin = fmt::format("{}://{}", url->scheme, url->host);
+  return fits(wanted, origin) || fits(fmt::format("{}:*", wanted), origin);
+}
+
 std::string_view find_source_map_url(std::string_view script) {
   script = trim(script);
   const size_t line = script.rfind('\n');
@@ -180,8 +191,9 @@ Task<Result<std::optional<SourceMaps::Found>>> SourceMaps::load(std::string scri
       co_return Found{.content = *std::move(content), .url = script};
   const bool may_download =
       options_.arguments.download && is_url(script) &&
-      std::ranges::any_of(options_.arguments.download_from_origins,
-                          [&](const std::string& origin) { return fits(origin + "*", script); });
+      std::ranges::any_of(options_.arguments.download_from_origins, [&](const std::string& origin) {
+        return is_from_origin(origin, script);
+      });
   if (!may_download) co_return std::nullopt;
   co_return co_await download(std::move(script), std::move(stop));
 }

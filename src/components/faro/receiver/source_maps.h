@@ -79,6 +79,8 @@ class SourceMaps {
   size_t kept_bytes_ = 0;  // The size of their source maps.
 };
 
+// Tells whether an entry of download_from_origins allows the URL of a script.
+bool is_from_origin(std::string_view pattern, std::string_view script);
 // Returns the URL in the last source map comment of a script, or "".
 std::string_view find_source_map_url(std::string_view script);
 // Returns the content of a data: URL (RFC 2397).
