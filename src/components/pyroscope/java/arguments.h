@@ -34,7 +34,8 @@ struct ProfilingArguments {
                            "Minimum duration of a wait for a lock; empty disables this profile."),
         optional<&T::cpu>("cpu", "Whether to profile CPU time."),
         optional<&T::event>("event", "Event to sample: itimer, cpu, wall or ctimer."),
-        optional<&T::per_thread>("per_thread", "Whether to profile each thread separately."),
+        optional<&T::per_thread>("per_thread",
+                                 "Whether each stack begins with the name of its thread."),
         optional<&T::log_level>("log_level", "Log level of async-profiler."),
         optional<&T::quiet>("quiet", "Whether to omit log messages about each profile."),
         optional<&T::custom_arguments>(
@@ -43,6 +44,7 @@ struct ProfilingArguments {
   }
   // Returns the options of async-profiler without the file and the process.
   std::vector<std::string> command() const;
+  bool is_per_thread() const;
 };
 
 struct Arguments {

@@ -29,10 +29,11 @@ bool exists(const std::string& path) {
 // Returns the library's name for an option of the launcher.
 std::string_view option_of(std::string_view word) {
   constexpr std::pair<std::string_view, std::string_view> names[] = {
-      {"-e", "event"},       {"-i", "interval"}, {"-j", "jstackdepth"}, {"-t", "threads"},
-      {"-s", "simple"},      {"-n", "norm"},     {"-g", "sig"},         {"-a", "ann"},
-      {"-l", "lib"},         {"-I", "include"},  {"-X", "exclude"},     {"-L", "loglevel"},
-      {"--log", "loglevel"}, {"-F", "features"}};
+      {"-e", "event"},       {"-i", "interval"}, {"-j", "jstackdepth"},
+      {"-t", "threads"},     {"-s", "simple"},   {"-n", "norm"},
+      {"-g", "sig"},         {"-a", "ann"},      {"-l", "lib"},
+      {"-I", "include"},     {"-X", "exclude"},  {"-L", "loglevel"},
+      {"--log", "loglevel"}, {"-F", "features"}, {"--all-user", "alluser"}};
   const auto found =
       std::ranges::find(names, word, &std::pair<std::string_view, std::string_view>::first);
   if (found != std::end(names)) return found->second;
@@ -45,9 +46,13 @@ std::string agent_options(const std::vector<std::string>& command_line) {
   std::string options;
   for (size_t i = 0; i < command_line.size(); ++i) {
     if (!options.empty()) options += ',';
-    options += option_of(command_line[i]);
-    const bool has_value = i + 1 < command_line.size() && !command_line[i + 1].starts_with('-');
-    if (has_value) options += "=" + command_line[++i];
+    const std::string_view option = option_of(command_line[i]);
+    options += option;
+    if (i + 1 == command_line.size() || command_line[i + 1].starts_with('-')) continue;
+    std::string value = command_line[++i];
+    // A comma would end the option, so the library has another separator for this list.
+    if (option == "features") std::ranges::replace(value, ',', '+');
+    options += "=" + value;
   }
   return options;
 }
@@ -90,14 +95,15 @@ Result<std::string> AsyncProfiler::copy_into(int pid, const std::string& folder)
   return path;
 }
 
-Result<> AsyncProfiler::command(int pid, const std::string& folder,
-                                const std::string& options) const {
+Result<std::string> AsyncProfiler::command(int pid, const std::string& folder,
+                                           const std::string& options) const {
   TRY(const std::string library, copy_into(pid, folder));
   const std::string log = fmt::format("{}/asprof-{}-{}.log", folder, ::getpid(), pid);
   auto loaded = load_agent(pid, library, fmt::format("{},log={}", options, log));
   const std::string complaint = read_file_of(pid, log, complaint_bytes_max).value_or("");
   remove_file_of(pid, log);
-  if (loaded || trim(complaint).empty()) return loaded;
+  if (loaded) return std::string(trim(complaint));
+  if (trim(complaint).empty()) return std::unexpected(std::move(loaded).error());
   return fail(fmt::format("{}: {}", loaded.error().message(), trim(complaint)));
 }
 

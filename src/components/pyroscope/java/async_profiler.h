@@ -18,8 +18,9 @@ class AsyncProfiler {
   static Result<AsyncProfiler> find();
 
   // Has the process load the library, which does what `options` say (its "agent arguments").
-  // Blocks. `folder` is one of the process where both can write.
-  Result<> command(int pid, const std::string& folder, const std::string& options) const;
+  // Blocks. `folder` is one of the process where both can write. Returns what the library has
+  // logged meanwhile.
+  Result<std::string> command(int pid, const std::string& folder, const std::string& options) const;
 
  private:
   explicit AsyncProfiler(std::string library) : library_(std::move(library)) {}

@@ -62,6 +62,18 @@ std::string_view RecordedEvent::name_in(std::string_view field) const {
   return text_of(chunk_, follow_member(chunk_, type_, value_, field));
 }
 
+std::string_view RecordedEvent::thread_name() const {
+  Member thread = follow_member(chunk_, type_, value_, "sampledThread");
+  if (thread.value == nullptr) thread = follow_member(chunk_, type_, value_, "eventThread");
+  if (thread.value == nullptr) return {};
+  // The threads of the compiler and the garbage collector have no name in Java.
+  for (const char* field : {"javaName", "osName"}) {
+    const Member name = follow_member(chunk_, thread.field->type, *thread.value, field);
+    if (const auto text = text_of(chunk_, name); !text.empty()) return text;
+  }
+  return {};
+}
+
 std::vector<RecordedFrame> RecordedEvent::stack() const {
   std::vector<RecordedFrame> stack;
   const Member trace = follow_member(chunk_, type_, value_, "stackTrace");

@@ -39,8 +39,10 @@ class RecordedEvent {
   // Returns a numeric field, or 0 if it doesn't exist.
   int64_t number(std::string_view field) const;
   int64_t nanoseconds(std::string_view field) const;
-  // The name of what a field refers to, such as a state.
+  // The text of a field, or the name of what it refers to, such as a state.
   std::string_view name_in(std::string_view field) const;
+  // The name of the thread that the event is about, or "".
+  std::string_view thread_name() const;
   // The innermost frame first.
   std::vector<RecordedFrame> stack() const;
 

@@ -1,4 +1,5 @@
 // pyroscope.java profiles programs that run in Java's virtual machine, with async-profiler.
+#include <algorithm>
 #include <map>
 #include <unistd.h>
 
@@ -29,6 +30,12 @@ std::vector<std::string> ProfilingArguments::command() const {
   if (!lock.empty()) add({"--lock", lock});
   if (!log_level.empty()) add({"-L", log_level});
   return words;
+}
+
+bool ProfilingArguments::is_per_thread() const {
+  if (custom_arguments.empty()) return per_thread;
+  return std::ranges::any_of(custom_arguments,
+                             [](const auto& word) { return word == "-t" || word == "--threads"; });
 }
 
 Result<> Arguments::validate() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <unistd.h>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -67,8 +68,16 @@ void ProfiledProcess::note(const Error& error) {
   status_.last_error = environment_.clock.wall();
 }
 
-Task<Result<>> ProfiledProcess::command(std::string folder, std::string options) {
-  co_return co_await run_blocking(environment_.blocking, [=, this]() -> Result<> {
+// Each start repeats the messages of the previous one, so only changes are logged.
+void ProfiledProcess::log_profiler_messages(const std::string& messages) {
+  if (std::exchange(profiler_messages_, messages) == messages || messages.empty()) return;
+  const bool is_warning = messages.contains("[WARN]") || messages.contains("[ERROR]");
+  environment_.logger.log(is_warning ? LogLevel::warn : LogLevel::debug, "async-profiler says",
+                          {{"pid", pid_}, {"text", messages}});
+}
+
+Task<Result<std::string>> ProfiledProcess::command(std::string folder, std::string options) {
+  co_return co_await run_blocking(environment_.blocking, [=, this]() -> Result<std::string> {
     if (!is_alive()) return fail("the process has ended", ErrorKind::not_found);
     return profiler_.command(pid_, folder, options);
   });
@@ -97,10 +106,14 @@ Task<Result<>> ProfiledProcess::record(Settings settings, StopToken ended) {
                   file, seconds + spare_seconds);
   RecordingSpan span{.started = environment_.clock.wall(),
                      .sample_rate = settings.profiling.sample_rate,
-                     .is_wall_clock = settings.profiling.event == "wall"};
+                     .event = settings.profiling.event,
+                     .is_per_thread = settings.profiling.is_per_thread()};
   const SteadyTime begin = environment_.clock.steady();
   auto started = co_await command(settings.folder, options);
-  if (started) co_await environment_.clock.sleep(settings.profiling.interval, ended);
+  if (started) {
+    log_profiler_messages(*started);
+    co_await environment_.clock.sleep(settings.profiling.interval, ended);
+  }
   auto stopped = co_await command(settings.folder, fmt::format("stop,jfr,file={}", file));
   const auto recording = co_await run_blocking(environment_.blocking, [this, file] {
     auto content = read_file_of(pid_, file, recording_bytes_max);
@@ -127,7 +140,7 @@ Result<> ProfiledProcess::pass_on(std::string_view recording, const RecordingSpa
   Result<> all_passed;  // If a receiver refuses one profile, the others are still passed on.
   for (const RecordedProfile& profile : profiles) {
     const LabelSet labels =
-        labels_of(settings.target, settings.profiling.event, profile.name, environment_.version);
+        labels_of(settings.target, profile.event, profile.name, environment_.version);
     const RawProfile raw{.id = {}, .encoded = profile.encoded};
     const std::vector<Label> list = labels.labels();
     if (auto passed = environment_.receivers.receive({.labels = list, .profiles = {&raw, 1}});

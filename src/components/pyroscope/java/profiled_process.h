@@ -55,17 +55,19 @@ class ProfiledProcess {
 
  private:
   Settings settings() const;
-  Task<Result<>> command(std::string folder, std::string options);
+  Task<Result<std::string>> command(std::string folder, std::string options);
   Task<Result<>> record(Settings settings, StopToken ended);
   Result<> pass_on(std::string_view recording, const RecordingSpan& span, const Settings& settings);
   void note(const Error& error);
+  void log_profiler_messages(const std::string& messages);
 
   const Environment environment_;
   const AsyncProfiler profiler_;
   const int pid_;
   const uint64_t started_;  // As start_time_of() has it.
   StopSource stop_;
-  mutable std::mutex mutex_;  // Guards everything below.
+  std::string profiler_messages_;  // Only run() uses this.
+  mutable std::mutex mutex_;       // Guards everything below.
   Settings settings_;
   ProcessStatus status_;
 };

@@ -14,13 +14,16 @@ struct RecordedProfile {
   std::string_view name;  // "process_cpu", "memory", "mutex", "block", "wall"
   std::string encoded;
   size_t samples = 0;
+  std::string event;  // The event that was sampled: "itimer", "cpu", "wall".
 };
 
 struct RecordingSpan {
   WallTime started;
   Duration duration;
+  // These two apply if the recording doesn't state its own settings.
   int64_t sample_rate = 100;  // Samples per second of CPU time.
-  bool is_wall_clock = false;
+  std::string event = {};
+  bool is_per_thread = false;  // The name of the thread becomes the outermost frame.
 };
 
 // Returns the profiles that have samples.
@@ -28,7 +31,7 @@ Result<std::vector<RecordedProfile>> read_profiles(std::string_view recording,
                                                    const RecordingSpan& span);
 
 // Classes that are made at run time have numbers in their names, which would make each a function
-// of its own: "$$Lambda$14+0x1" becomes "$$Lambda$".
+// of its own: "$$Lambda$14+0x1" becomes "$$Lambda".
 std::string steady_class_name(std::string_view name);
 
 }  // namespace alloy::pyroscope::java

@@ -1,10 +1,12 @@
 #include "components/pyroscope/java/recording_profiles.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "component/component_harness.h"
 #include "components/pyroscope/java/async_profiler.h"
 #include "components/pyroscope/java/flight_recording.h"
+#include "components/pyroscope/scrape/pprof_view.h"
 
 namespace alloy {
 
@@ -97,7 +99,24 @@ class Recording {
   uint64_t pools_count_ = 0;
 };
 
-std::string make_recording() {
+// The types of the events that make_recording() knows.
+constexpr int execution = 30;
+constexpr int monitor = 31;
+constexpr int setting = 32;
+constexpr int wall_clock = 33;
+constexpr int native_allocation = 34;
+constexpr int weighted_allocation = 35;
+
+std::string setting_event(std::string_view name, std::string_view value) {
+  return event(setting, text(name) + text(value));
+}
+std::string execution_event() { return event(execution, varint(1) + varint(1)); }
+std::string wall_clock_event(std::string_view state, uint64_t samples) {
+  return event(wall_clock, varint(1) + text(state) + varint(samples));
+}
+
+// All events have the same stack. The first thread has a name in Java, the second one has none.
+std::string make_recording(const std::string& events) {
   Recording recording;
   recording.add_type(10, "long");
   recording.add_type(11, "int");
@@ -109,16 +128,43 @@ std::string make_recording() {
   recording.add_type(23, "jdk.types.StackFrame",
                      {{"method", 22, "constantPool"}, {"lineNumber", 11}});
   recording.add_type(24, "jdk.types.StackTrace", {{"frames", 23, "dimension"}});
-  recording.add_type(30, "jdk.ExecutionSample",
-                     {{"startTime", 10}, {"stackTrace", 24, "constantPool"}});
-  recording.add_type(31, "jdk.JavaMonitorEnter",
-                     {{"duration", 10}, {"stackTrace", 24, "constantPool"}});
+  recording.add_type(25, "java.lang.Thread", {{"osName", 12}, {"javaName", 12}});
+  const Recording::Field stack = {"stackTrace", 24, "constantPool"};
+  recording.add_type(execution, "jdk.ExecutionSample",
+                     {{"sampledThread", 25, "constantPool"}, stack});
+  recording.add_type(monitor, "jdk.JavaMonitorEnter",
+                     {{"duration", 10}, {"eventThread", 25, "constantPool"}, stack});
+  recording.add_type(setting, "jdk.ActiveSetting", {{"name", 12}, {"value", 12}});
+  recording.add_type(wall_clock, "profiler.WallClockSample",
+                     {stack, {"state", 12}, {"samples", 11}});
+  recording.add_type(native_allocation, "profiler.Malloc", {stack, {"size", 10}});
+  recording.add_type(weighted_allocation, "jdk.ObjectAllocationSample", {stack, {"weight", 10}});
+  recording.add_pool(25, {text("cash") + text("cashier"), text("GC Thread") + text("")});
   recording.add_pool(20, {text("shop/Cart"), text("add")});
   recording.add_pool(21, {varint(1)});
   recording.add_pool(22, {varint(1) + varint(2)});
   recording.add_pool(24, {varint(1) + varint(1) + varint(77)});
-  return recording.finish(event(30, varint(5) + varint(1)) + event(30, varint(6) + varint(1)) +
-                          event(31, varint(2000) + varint(1)));
+  return recording.finish(events);
+}
+
+std::string make_recording() {
+  return make_recording(execution_event() + execution_event() +
+                        event(monitor, varint(2000) + varint(2) + varint(1)));
+}
+
+// Returns the last value of each profile of a recording, as "name type value; ...".
+std::string totals_of(const std::string& events, const RecordingSpan& span = {}) {
+  const auto profiles = read_profiles(make_recording(events), span);
+  REQUIRE(profiles);
+  std::string totals;
+  for (const RecordedProfile& profile : *profiles) {
+    const auto view = scrape::PprofView::read(profile.encoded);
+    REQUIRE(view);
+    REQUIRE(view->samples.size() == 1);
+    totals += fmt::format("{}{} {} {}", totals.empty() ? "" : "; ", profile.name,
+                          view->value_types.back().type, view->samples[0].values.back());
+  }
+  return totals;
 }
 
 }  // namespace
@@ -148,6 +194,44 @@ TEST_CASE("its profiles are those that have samples") {
   CHECK((*profiles)[1].name == "mutex");
 }
 
+TEST_CASE("a sample counts as much as the interval that the recording states") {
+  CHECK(totals_of(execution_event(), {.sample_rate = 50}) == "process_cpu cpu 20000000");
+  CHECK(totals_of(setting_event("interval", "1000") + execution_event()) == "process_cpu cpu 1000");
+  CHECK(totals_of(setting_event("interval", "0") + execution_event(), {.sample_rate = 50}) ==
+        "process_cpu cpu 10000000");
+  CHECK(totals_of(setting_event("interval", "1000") + setting_event("wall", "7000") +
+                  execution_event() + wall_clock_event("STATE_RUNNABLE", 2)) ==
+        "process_cpu cpu 1000; wall wall 14000");
+}
+
+TEST_CASE("a profile has the event that the recording states") {
+  const auto profiles = read_profiles(
+      make_recording(setting_event("event", "cpu") + execution_event()), {.event = "itimer"});
+  REQUIRE(profiles);
+  CHECK(profiles->at(0).event == "cpu");
+}
+
+TEST_CASE("with the event wall, threads that could run also make the profile of the CPU") {
+  CHECK(totals_of(setting_event("event", "wall") + setting_event("interval", "1000") +
+                  wall_clock_event("STATE_RUNNABLE", 1) + wall_clock_event("STATE_SLEEPING", 4)) ==
+        "process_cpu cpu 1000; wall wall 5000");
+}
+
+TEST_CASE("native and weighted allocations have profiles of their own") {
+  CHECK(totals_of(event(native_allocation, varint(1) + varint(300)) +
+                  event(weighted_allocation, varint(1) + varint(70))) ==
+        "memory alloc_sample_bytes 70; memory malloc_bytes 300");
+}
+
+TEST_CASE("stacks have the names of their threads on request") {
+  const auto plain = read_profiles(make_recording(), {});
+  const auto named = read_profiles(make_recording(), {.is_per_thread = true});
+  REQUIRE((plain && named));
+  CHECK_FALSE(plain->at(0).encoded.contains("cashier"));
+  CHECK(named->at(0).encoded.contains("[cashier]"));
+  CHECK(named->at(1).encoded.contains("[GC Thread]"));
+}
+
 TEST_CASE("a recording that ends too early is refused") {
   const std::string recording = make_recording();
   for (const size_t size : {size_t{3}, size_t{60}, recording.size() - 1})
@@ -157,11 +241,17 @@ TEST_CASE("a recording that ends too early is refused") {
 TEST_CASE("the command line of async-profiler becomes options of its library") {
   CHECK(agent_options({"-e", "cpu", "-t", "-i", "100", "--alloc", "1m", "--live", "-L", "INFO"}) ==
         "event=cpu,threads,interval=100,alloc=1m,live,loglevel=INFO");
+  CHECK(agent_options({"--all-user", "-F", "vtable,comptask"}) ==
+        "alluser,features=vtable+comptask");
 }
 
 TEST_CASE("classes that are made at run time have one name") {
   CHECK(steady_class_name("a/B$$Lambda$14+0x0001") == "a/B$$Lambda");
   CHECK(steady_class_name("a/B$1") == "a/B$1");
+  CHECK(steady_class_name("a/B$$Lambda.0x0001") == "a/B$$Lambda");
+  CHECK(steady_class_name("jdk/proxy2/$Proxy12") == "jdk/proxy2/$Proxy");
+  CHECK(steady_class_name("a/Proxy$ProxyBuilder") == "a/Proxy$ProxyBuilder");
+  CHECK(steady_class_name("a/B$$EnhancerBySpringCGLIB$$fe12") == "a/B$$EnhancerBySpringCGLIB$$");
 }
 
 TEST_CASE("a folder without async-profiler is refused") {
