@@ -1,7 +1,7 @@
-"""Installs the OpenTelemetry SDKs for Python, Node.js and Go, and runs the client of each (sdks/).
+"""Installs the SDKs of OpenTelemetry, Pyroscope and Faro, and builds the client of each (sdks/).
 
-The packages come from where pip, npm and go are configured to get them. They are fetched once, into the
-folder build/sdks. If that fails, the tests are skipped and say what is missing; a client that can't be
+The packages come from where pip, npm, go and mvn are configured to get them. They are fetched once, into
+the folder build/sdks. If that fails, the tests are skipped and say what is missing; a client that can't be
 built or run is a failure."""
 import os
 import pathlib
@@ -19,16 +19,18 @@ FETCHING_MAX = 180  # Seconds. A slower registry counts as absent.
 class Client:
     """The client in one language."""
 
-    def __init__(self, name, tool, lists, fetch, build=(), command=()):
-        self.name, self.tool, self.lists = name, tool, lists
+    def __init__(self, name, tools, lists, fetch, build=(), command=(), title=None):
+        self.name, self.tools, self.lists = name, tools, lists
+        self.title = title or f"the OpenTelemetry SDK for {name}"
         self.folder = INSTALLED / name
         self.fetch, self.build, self.command = fetch, build, command
         self.problem = None  # The reason why the packages can't be fetched.
 
     def install(self):
         """Fetches what the client needs, unless it is there."""
-        if not shutil.which(self.tool):
-            raise unittest.SkipTest(f"the OpenTelemetry SDK for {self.name} needs {self.tool}, which is not installed")
+        for tool in self.tools:
+            if not shutil.which(tool):
+                raise unittest.SkipTest(f"{self.title} needs {tool}, which is not installed")
         if self.problem:
             raise unittest.SkipTest(self.problem)
         wanted = "".join((SOURCES / self.name / file).read_text() for file in self.lists)
@@ -42,7 +44,7 @@ class Client:
             except subprocess.TimeoutExpired as error:
                 why = str(error)
             if why:
-                self.problem = f"the OpenTelemetry SDK for {self.name} could not be fetched: {why}"
+                self.problem = f"{self.title} could not be fetched: {why}"
                 raise unittest.SkipTest(self.problem)
             mark.write_text(wanted)
         for file in (SOURCES / self.name).iterdir():
@@ -66,12 +68,25 @@ class Client:
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
 
-PYTHON = Client("python", sys.executable, ["requirements.txt"],
-                fetch=[sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--retries=1",
-                       "--target=packages", "--requirement=requirements.txt"],
+PIP_INSTALL = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--retries=1",
+               "--target=packages", "--requirement=requirements.txt"]
+NPM_CI = ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--fetch-retries=1"]
+
+PYTHON = Client("python", [sys.executable], ["requirements.txt"], fetch=PIP_INSTALL,
                 command=[sys.executable, "client.py"])
-NODE = Client("node", "npm", ["package-lock.json"],
-              fetch=["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--fetch-retries=1"],
-              command=["node", "client.mjs"])
-GO = Client("go", "go", ["go.mod", "go.sum"], fetch=["go", "mod", "download"],
+NODE = Client("node", ["npm"], ["package-lock.json"], fetch=NPM_CI, command=["node", "client.mjs"])
+GO = Client("go", ["go"], ["go.mod", "go.sum"], fetch=["go", "mod", "download"],
             build=["go", "build", "-o", "client", "."], command=["./client"])
+
+GO_PROFILED = Client("go_profiled", ["go"], ["go.mod", "go.sum"], title="the profiled program in Go",
+                     fetch=["go", "mod", "download"], build=["go", "build", "-buildvcs=false", "-o", "shop", "."])
+PYTHON_PROFILED = Client("python_profiled", [sys.executable], ["requirements.txt"],
+                         title="the profiled program in Python", fetch=[*PIP_INSTALL, "--only-binary=:all:"])
+JAVA_PROFILED = Client("java_profiled", ["java", "javac", "jfr", "mvn"], ["pom.xml"],
+                       title="the profiled program in Java",
+                       fetch=["mvn", "--batch-mode", "--quiet", "dependency:copy-dependencies"],
+                       build=["javac", "Shop.java"])
+
+FARO = Client("faro", ["npm"], ["package-lock.json"], title="the page with Faro's SDK", fetch=NPM_CI,
+              build=["node_modules/.bin/esbuild", "shop.js", "--bundle", "--minify", "--sourcemap",
+                     "--outfile=site/shop.min.js"])
