@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "components/prometheus/remote_write/batch_writer.h"
+#include "components/prometheus/remote_write/fetch_text.h"
 #include "components/prometheus/remote_write/point_text.h"
 #include "components/prometheus/remote_write/run_plan.h"
 
@@ -26,10 +27,8 @@ bool have_one_time(std::span<const Sample> samples) {
 // follows, because it often goes on through the value.
 class RunEncoder {
  public:
-  RunEncoder(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
-             EncodedRuns& runs)
-      : pool_(pool),
-        samples_(samples),
+  RunEncoder(const SeriesRun& run, std::span<const Sample> samples, EncodedRuns& runs)
+      : samples_(samples),
         runs_(runs),
         begin_(runs.begin_run((run.elements.size() / Move::bytes + 1) * move_bytes_max,
                               run.elements.size() / Move::bytes)),
@@ -37,18 +36,21 @@ class RunEncoder {
         begin_position_(runs.values().begin_run()) {}
 
   [[gnu::always_inline]] void make_moves(std::string_view plan) {
-    const char* const end = plan.data() + plan.size() - Move::bytes;
-    for (const char* at = plan.data(); at != end; at += Move::bytes) {
+    for (const char* at = plan.data(); at != plan.data() + plan.size();) {
       const Move move = Move::read(at);
+      at += Move::bytes;
       if (move.is_copy()) {
         if (move.number != copy_distance_) close_copy();
         copy_distance_ = move.number;
         copy_size_ += move.kind;
         position_ += move.kind;
       } else if (move.kind == Move::value) {
-        write_value(move.number, Move::read(at + Move::bytes));
+        write_value(move.number, Move::read(at));  // At least its time follows.
       } else if (move.kind == Move::label) {
-        leave_gap(move.number);
+        LabelId id = 0;
+        std::memcpy(&id, at, sizeof id);
+        at += sizeof id;
+        leave_gap(id, move.number);
       } else {
         write_plain(move);
       }
@@ -99,16 +101,12 @@ class RunEncoder {
   }
 
   // The request knows whether it has the label already.
-  [[gnu::always_inline]] void leave_gap(size_t index) {
+  [[gnu::always_inline]] void leave_gap(LabelId id, uint32_t size) {
     close_copy();
-    if (labelled_ != series_) {
-      labelled_ = series_;
-      labels_ = samples_[series_].series->labels().unpack(runs_.labels());
-    }
     *gap_++ = {.offset = static_cast<uint32_t>(out_ - begin_),
                .position = position_ - begin_position_,
-               .id = labels_[index]};
-    position_ += static_cast<uint32_t>(pool_.encoded(labels_[index]).size());
+               .id = id};
+    position_ += size;
   }
 
   [[gnu::always_inline]] void write_plain(Move move) {
@@ -140,7 +138,6 @@ class RunEncoder {
                    .last_position = unpacked - usual_time_field_size - value_bytes});
   }
 
-  const LabelPool& pool_;
   const std::span<const Sample> samples_;  // The caller's.
   EncodedRuns& runs_;
   char* const begin_;
@@ -150,9 +147,7 @@ class RunEncoder {
   uint32_t position_ = begin_position_;  // Before compression, and behind the open copy.
   uint32_t copy_distance_ = 0;
   uint32_t copy_size_ = 0;
-  size_t series_ = 0;                // The index of the current one.
-  size_t labelled_ = SIZE_MAX;       // The index of the series that `labels_` is from.
-  std::span<const LabelId> labels_;  // In the memory of `runs_`.
+  size_t series_ = 0;  // The index of the current one.
 };
 
 }  // namespace
@@ -164,7 +159,9 @@ bool BatchWriter::encode(const LabelPool& pool, SeriesRun& run, std::span<const 
     run.is_unfit = true;
     return false;
   }
-  RunEncoder(pool, run, samples, runs).make_moves(run.elements);
+  RunEncoder(run, samples, runs).make_moves(run.elements);
+  // Now is the time to wait for them: later, others would wait for the request's lock as well.
+  for (const EncodedRun::Gap& gap : runs.at(runs.size() - 1).gaps) fetch_text(pool, gap.id);
   return true;
 }
 
@@ -187,6 +184,7 @@ void BatchWriter::write_text(LabelId id) {
 bool BatchWriter::add(const SeriesRun& run, const EncodedRun& encoded) {
   const size_t gaps_bytes = run.text_bytes + encoded.gaps.size() * label_head_bytes_max;
   if (out_.room() < encoded.bytes.size() + gaps_bytes + move_bytes_max) return false;
+  for (const EncodedRun::Gap& gap : encoded.gaps) __builtin_prefetch(&place_of(gap.id));
   const uint32_t begin = out_.position();
   const char* from = encoded.bytes.data();
   const auto copy_until = [&](size_t offset, uint32_t position) {

@@ -115,8 +115,6 @@ class EncodedRuns {
   void add_unencoded() { runs_.emplace_back(); }
 
   ValuePlaces& values() { return values_; }
-  // Room for the labels of a series.
-  std::vector<LabelId>& labels() { return labels_; }
   // For a pool of them.
   friend size_t used_bytes(const EncodedRuns& runs) { return runs.used_; }
   friend size_t held_bytes(const EncodedRuns& runs) {
@@ -138,7 +136,6 @@ class EncodedRuns {
   size_t gaps_used_ = 0;
   std::vector<Run> runs_;
   ValuePlaces values_;
-  std::vector<LabelId> labels_;
 };
 
 // What both protocols write between pieces of runs, in snappy's format.

@@ -1,6 +1,7 @@
 #include "components/prometheus/remote_write/outbox.h"
 
 #include <algorithm>
+#include <bit>
 #include <random>
 
 #include "components/prometheus/remote_write/snappy_writer.h"
@@ -9,19 +10,18 @@ namespace alloy::prometheus::remote_write {
 namespace {
 
 // A run of series is at most one of so many parts of a request, which may stay so much smaller than
-// it could be. Longer runs repeat more of themselves, which matters where there is little else.
-constexpr size_t run_share = 8;
-constexpr size_t run_share_v2 = 4;
+// it could be. Longer runs repeat more of themselves, and need less from the request.
+constexpr size_t run_share = 4;
 // Shorter ones are not worth it.
 constexpr size_t run_size_min = 16;
-constexpr size_t run_size_max = 250;
-constexpr size_t run_size_max_v2 = 500;
+constexpr size_t run_size_max = 500;
+// Lanes get series in stretches of slots, and enough of them for about equal shares.
+constexpr size_t stretches_per_lane = 64;
+constexpr size_t stretch_max = 2048;
 // More than there are threads that write at the same time.
 constexpr size_t encoded_runs_kept = 16;
 
 size_t run_size(const EncodingSettings& settings) {
-  if (settings.protocol == Protocol::v2)
-    return std::min(run_size_max_v2, settings.samples_max / run_share_v2);
   return std::min(run_size_max, settings.samples_max / run_share);
 }
 
@@ -134,7 +134,19 @@ const Series* Outbox::transform(const Series& series, size_t kind,
 }
 
 Outbox::Lane& Outbox::lane_of(const Series& series, const outgoing::TenantPointer& tenant) {
-  return static_cast<Lane&>(find(tenant, series.uid()));
+  return static_cast<Lane&>(find(tenant, series.slot() >> stretch_bits_));
+}
+
+// Series with neighbouring slots are mostly from one target. If they share a lane, fewer requests
+// need the texts of their labels. The order of a series is only kept while it stays in its lane, so
+// the stretches change together with the number of lanes, and never by themselves.
+void Outbox::adapt_to_lanes() {
+  const size_t series = runs_.clear();  // Each of several lanes has runs of its own.
+  if (std::exchange(lanes_known_, lane_count()) == 1) series_known_ = series;
+  has_one_lane_.store(lanes_known_ == 1, std::memory_order_relaxed);
+  const size_t stretch = series_known_ / (lanes_known_ * stretches_per_lane);
+  stretch_bits_ =
+      static_cast<size_t>(std::bit_width(std::clamp<size_t>(stretch, 1, stretch_max))) - 1;
 }
 
 // Adds one item; a request that is full (or can't take it any more) is finished first.
@@ -185,7 +197,7 @@ bool Outbox::has_runs(const MetricBatch& batch) const {
 
 Outbox::Encoded Outbox::encode(SeriesRuns& runs, const void* source,
                                std::span<const Sample> samples, Labels labels) {
-  const std::shared_ptr<SourceRuns> found = runs.find(source);
+  const std::shared_ptr<SourceRuns> found = runs.find(source, samples.size());
   Encoded encoded{found, std::unique_lock(found->mutex()), encoded_runs_.borrow(), labels, {}};
   encoded.runs->clear();
   found->begin();
@@ -228,7 +240,7 @@ void Outbox::receive(const MetricBatch& batch) {
                     settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                              : BatchExtras::Exemplars::ignored);
     }
-    has_one_lane_.store(lane_count() == 1, std::memory_order_relaxed);
+    if (lane_count() != lanes_known_) adapt_to_lanes();
     add_samples(batch, encoded ? &*encoded : nullptr);
     add_histograms(batch);
     add_exemplars(batch);

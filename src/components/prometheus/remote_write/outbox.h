@@ -52,6 +52,7 @@ class Outbox final : public outgoing::Outbox {
   const Series* transform(const Series& series, size_t kind,
                           const outgoing::TenantPointer*& tenant);
   Lane& lane_of(const Series& series, const outgoing::TenantPointer& tenant);
+  void adapt_to_lanes();
   template <class Item>
   bool write(size_t kind, const Item& item, const Series& series,
              const outgoing::TenantPointer& tenant, const Extras& extras);
@@ -78,6 +79,9 @@ class Outbox final : public outgoing::Outbox {
   scrape::BufferPool<EncodedRuns> encoded_runs_;
   std::atomic<bool> has_one_lane_ = true;
   // Guarded by the mutex, as the following.
+  size_t lanes_known_ = 1;
+  size_t series_known_ = 0;  // About how many there were when there last was one lane.
+  size_t stretch_bits_ = 0;  // Slots that differ only in so many bits share a lane.
   RelabelCache cache_;
   MetadataTable metadata_;  // Only of protocol 2.0, as the following.
   BatchExtras extras_;

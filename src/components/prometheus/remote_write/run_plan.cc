@@ -39,6 +39,7 @@ class RunPlanner {
   size_t count_equal(size_t part, size_t distance) const;
   size_t plan_new_parts();
   void write(Move move);
+  void write_new(const RunPart& part);
 
   const LabelPool& pool_;
   SeriesRun& run_;
@@ -62,6 +63,15 @@ void RunPlanner::add_part(uint8_t kind, uint64_t content, size_t size, size_t nu
 void RunPlanner::write(Move move) {
   run_.elements += static_cast<char>(move.kind);
   run_.elements.append(reinterpret_cast<const char*>(&move.number), sizeof move.number);
+}
+
+// Writes the move for a part that can't be copied.
+void RunPlanner::write_new(const RunPart& part) {
+  write({part.kind(), part.number});
+  if (part.kind() != Move::label) return;
+  const auto id = static_cast<LabelId>(part.content >> 8);
+  run_.elements.append(reinterpret_cast<const char*>(&id), sizeof id);
+  run_.text_bytes += part.number;
 }
 
 // The place where a rare label was last is a series that has much in common with this one. And
@@ -106,8 +116,7 @@ size_t RunPlanner::plan_new_parts() {
     }
     const RunPart& part = parts_[planned_];
     if (longest == 0) {
-      if (part.kind() == Move::label) run_.text_bytes += position_of(planned_ + 1) - part.position;
-      write({part.kind(), part.number});
+      write_new(part);
       ++planned_;
       continue;
     }
@@ -129,8 +138,10 @@ bool RunPlanner::add(const Series& series) {
   for (const LabelId id : labels) size += pool_.encoded(id).size();
   if (size > UINT16_MAX) return false;
   add_part(Move::series_head, size, 1 + protobuf::varint_size(size), size);
-  for (size_t i = 0; i < labels.size(); ++i)
-    add_part(Move::label, labels[i], pool_.encoded(labels[i]).size(), i);
+  for (const LabelId id : labels) {
+    const size_t label_size = pool_.encoded(id).size();
+    add_part(Move::label, id, label_size, label_size);
+  }
   add_part(Move::point_head, 0, point_value_offset);
   const size_t distance = plan_new_parts();
 
@@ -147,7 +158,6 @@ bool RunPlanner::add(const Series& series) {
 
 void RunPlanner::finish() {
   plan_new_parts();
-  write({Move::time});
   run_.elements.shrink_to_fit();
 }
 

@@ -12,7 +12,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// A move takes three bytes in SeriesRun::elements.
+// A move takes three bytes in SeriesRun::elements, and that of a label four more.
 struct Move {
   static constexpr size_t bytes = 3;
   // Kinds up to this one are copies of so many bytes, and `number` is their distance.
@@ -20,7 +20,7 @@ struct Move {
   // The value of the series. The copy before it came from `number` series further up, unless that
   // is 0.
   static constexpr uint8_t value = 251;
-  // The label with the index `number`, which isn't within reach in the run.
+  // A label of `number` bytes that isn't within reach in the run. Its id follows the move.
   static constexpr uint8_t label = 252;
   // These three are written as they are: the tag and size of a series, which is `number`, what
   // stands in front of the value, and the time.
@@ -39,8 +39,7 @@ struct Move {
   bool is_copy() const { return kind <= copy_size_max; }
 };
 
-// Gives the run its plan, which ends with one move that isn't to be made. False: one of the series
-// is too large.
+// Gives the run its plan. False: one of the series is too large.
 bool plan_run(const LabelPool& pool, SeriesRun& run, std::span<const Sample> samples);
 
 }  // namespace alloy::prometheus::remote_write

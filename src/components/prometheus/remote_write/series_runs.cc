@@ -50,10 +50,10 @@ void SentSeries::add(const Series* series) {
 }
 
 void SeriesRun::unpack() {
-  elements = {};
+  std::string().swap(elements);
   text_bytes = 0;
-  steps = {};
-  references = {};
+  steps = std::vector<Step>();
+  references = std::vector<Reference>();
 }
 
 bool SeriesRun::describe(std::span<const FamilyMetadata* const> metadata) {
@@ -109,12 +109,21 @@ SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   return run;
 }
 
-std::shared_ptr<SourceRuns> SeriesRuns::find(const void* source) {
+std::shared_ptr<SourceRuns> SeriesRuns::find(const void* source, size_t samples) {
   const std::lock_guard lock(mutex_);
   Source& found = sources_[source];
   if (!found.runs) found.runs = std::make_shared<SourceRuns>(size_);
+  found.samples = samples;
   found.is_in_use = true;
   return found.runs;
+}
+
+size_t SeriesRuns::clear() {
+  const std::lock_guard lock(mutex_);
+  size_t samples = 0;
+  for (const auto& [name, source] : sources_) samples += source.samples;
+  sources_.clear();
+  return samples;
 }
 
 void SeriesRuns::sweep() {
