@@ -1,8 +1,8 @@
 #include "services/heap_profile.h"
 
-#include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cmath>
 #include <cstdlib>
 #include <execinfo.h>
@@ -17,9 +17,10 @@ namespace alloy {
 namespace {
 
 constexpr int64_t bytes_between_samples = 512 << 10;
-// Buffers that come and go with each request would be sampled all the time, which takes longer than
-// to fill them. While that goes on, a thread's samples are up to this far apart.
-constexpr int64_t bytes_between_samples_max = 8 << 20;
+// The buffers of large requests come and go so fast that their samples would take a noticeable
+// time. While blocks of one size do that, only one of so many samples is taken of them.
+constexpr size_t buffer_bytes_min = 32 << 10;
+constexpr uint8_t thinning = 16;
 constexpr int heap_frames_max = 48;
 // take_sample() and operator new itself.
 constexpr int frames_of_sampler = 2;
@@ -27,7 +28,7 @@ constexpr size_t live_max = 1 << 17;
 
 struct Allocation {
   size_t bytes = 0;
-  int64_t mean_distance = 0;  // That of its thread when it was sampled.
+  uint8_t weight = 1;  // The number of samples that it stands for.
   std::array<void*, heap_frames_max> stack{};
   int depth = 0;
 };
@@ -72,11 +73,16 @@ class Filter {
 };
 constinit Filter filter;
 
+// The large blocks of a thread whose sizes have the same number of bits.
+struct SizeClass {
+  void* last_sample = nullptr;
+  uint8_t weight = 1;  // That of the next sample.
+};
+
 struct ThreadState {
   int64_t bytes_left = bytes_between_samples;
-  int64_t mean_distance = bytes_between_samples;
-  void* last_sample = nullptr;
   uint64_t random = 0;
+  std::array<SizeClass, 65> classes{};
   bool is_sampling = false;  // Allocations of the sampling itself are not sampled.
 };
 constinit thread_local ThreadState thread_state;
@@ -88,24 +94,27 @@ int64_t next_distance(ThreadState& state) {
   state.random ^= state.random >> 7;
   state.random ^= state.random << 17;
   const double uniform = (static_cast<double>(state.random >> 11) + 1) * 0x1p-53;
-  return 1 + static_cast<int64_t>(-std::log(uniform) * static_cast<double>(state.mean_distance));
+  return 1 + static_cast<int64_t>(-std::log(uniform) * bytes_between_samples);
 }
 
 [[gnu::noinline, maybe_unused]] void take_sample(void* memory, size_t bytes) {
   ThreadState& state = thread_state;
   if (state.is_sampling) return;
+  state.bytes_left = next_distance(state);
+  SizeClass& size_class = state.classes[std::bit_width(bytes)];
+  if (state.random % size_class.weight != 0) return;
   state.is_sampling = true;
-  Allocation allocation{.bytes = bytes, .mean_distance = state.mean_distance};
+  Allocation allocation{.bytes = bytes, .weight = size_class.weight};
   allocation.depth = ::backtrace(allocation.stack.data(), heap_frames_max);
   {
     std::lock_guard lock(table().mutex);
-    const bool was_kept = table().live.contains(std::exchange(state.last_sample, memory));
-    state.mean_distance = was_kept ? bytes_between_samples
-                                   : std::min(2 * state.mean_distance, bytes_between_samples_max);
+    void* const before = std::exchange(size_class.last_sample, memory);
+    const bool is_buffer =
+        bytes >= buffer_bytes_min && before != nullptr && !table().live.contains(before);
+    size_class.weight = is_buffer ? thinning : 1;
     if (table().live.size() < live_max && filter.add(memory))
       table().live.emplace(memory, allocation);
   }
-  state.bytes_left = next_distance(state);
   state.is_sampling = false;
 }
 
@@ -136,7 +145,8 @@ std::string heap_profile() {
   for (const Allocation& allocation : live) {
     // A sample represents all allocations of its size that weren't sampled.
     const auto bytes = static_cast<double>(allocation.bytes);
-    const double scale = 1 / (1 - std::exp(-bytes / static_cast<double>(allocation.mean_distance)));
+    const double scale =
+        allocation.weight / (1 - std::exp(-bytes / static_cast<double>(bytes_between_samples)));
     const uint64_t values[] = {static_cast<uint64_t>(scale), static_cast<uint64_t>(scale * bytes)};
     const int skipped = std::min(frames_of_sampler, allocation.depth);
     profile.add(
