@@ -52,6 +52,8 @@ SeriesCache::Entry* SeriesCache::expected(std::string_view text) {
   if (position_ >= entries_.size()) return nullptr;
   Entry& entry = entries_[position_];
   if (entry.series == no_series || entry.size >= text.size()) return nullptr;
+  // The line that it repeated may be among those that are gone.
+  if (entry.is_duplicate && is_rebuilding_) return nullptr;
   return hash(text.substr(0, entry.size)) == entry.hash ? &entry : nullptr;
 }
 
@@ -93,7 +95,7 @@ SeriesCache::Entry* SeriesCache::find(std::string_view series) {
   if (place < old_count) {
     Entry& old = entries_[place];
     if (old.series != no_series) {
-      if (place == position_) ++position_;
+      position_ = place + 1;  // The lines behind it probably follow as they did.
       return &take(place);
     }
     place = old.size;

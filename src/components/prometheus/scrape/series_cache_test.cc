@@ -62,6 +62,21 @@ TEST_CASE_FIXTURE(Fixture, "a steady target is predicted line by line") {
   CHECK(predicted == 3);
 }
 
+TEST_CASE_FIXTURE(Fixture, "the lines behind one that is gone or replaced are predicted again") {
+  scrape({"a", "b", "c", "d", "e", "f", "g"});
+  CHECK(scrape({"a", "c", "d", "e", "f", "g"}) == Names{"b"});
+  CHECK(predicted == 5);
+  CHECK(scrape({"a", "new", "d", "e", "f", "g"}) == Names{"c"});
+  CHECK(predicted == 4);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a line that repeated another one counts once that is gone") {
+  scrape({"a", "b", "a"});
+  CHECK(duplicates == 1);
+  CHECK(scrape({"b", "a"}).empty());
+  CHECK(duplicates == 0);
+}
+
 TEST_CASE_FIXTURE(Fixture, "series that vanish end once, wherever they stood") {
   scrape({"a", "b", "c", "d"});
   CHECK(scrape({"a", "c", "d"}) == Names{"b"});
