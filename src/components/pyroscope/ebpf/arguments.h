@@ -120,7 +120,7 @@ struct Arguments {
         optional<&T::hotspot_enabled>("hotspot_enabled", names),
         optional<&T::ruby_enabled>("ruby_enabled",
                                    "Whether to show the functions of Ruby scripts."),
-        optional<&T::v8_enabled>("v8_enabled", names),
+        optional<&T::v8_enabled>("v8_enabled", "Whether to show the functions of Node.js."),
         optional<&T::dotnet_enabled>("dotnet_enabled", names),
         optional<&T::go_enabled>("go_enabled",
                                  "Whether to resolve function names in stripped Go programs."),

@@ -1,7 +1,6 @@
 #include "components/pyroscope/ebpf/collector.h"
 
 #include <algorithm>
-#include <bit>
 #include <filesystem>
 #include <set>
 
@@ -38,21 +37,6 @@ bool reads_perf_map(const Arguments& arguments, std::string_view program) {
   return true;
 }
 
-// How many functions the frame pointers lead through before they come to the one with this stack
-// pointer; none if they don't. The addresses can't tell: in a recursion, they are all the same.
-std::optional<size_t> frames_before(const StackSample& sample, uint64_t stack_pointer) {
-  constexpr uint64_t frame_bytes = 16;  // The caller's frame pointer, and where it goes on.
-  if (stack_pointer == sample.registers->stack_pointer) return 0;
-  std::optional<uint64_t> frame = sample.registers->frame_pointer;
-  for (size_t frames = 1; frame && *frame < stack_pointer; ++frames) {
-    if (*frame + frame_bytes == stack_pointer) return frames;
-    const auto next = sample.stack.word(*frame);
-    if (next && *next <= *frame) break;
-    frame = next;
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 std::vector<Label> ProcessProfile::passed_labels(std::string_view version) const {
@@ -72,6 +56,7 @@ Collector::Collector(const Arguments& arguments)
            .shows_addresses = arguments.reporter_unsymbolized_stubs,
            .names_functions = arguments.debug_info.on_target_symbolization,
            .go_table = arguments.go_enabled ? GoTable::used : GoTable::ignored}),
+      programs_({.v8 = arguments.v8_enabled}),
       scripts_({.python = arguments.python_enabled, .ruby = arguments.ruby_enabled}) {
   // It takes long, and should not hold up the samples.
   if (arguments.kernel_frames) (void)symbolizer_.find_in_kernel(0);
@@ -93,8 +78,8 @@ Collector::Process* Collector::process_of(int pid) {
   }
   if (process.labels.empty()) return nullptr;
   // It may have ended when its profile is made.
-  if (process.seen.pid == 0) {
-    process.seen = {.pid = pid, .regions = regions_of(pid), .compiled = {}};
+  if (process.code.pid == 0) {
+    process.code = programs_.code_of(pid);
     scripts_.identify(pid);
   }
   return &process;
@@ -102,7 +87,7 @@ Collector::Process* Collector::process_of(int pid) {
 
 Collector::Stack Collector::stack_of(const StackSample& sample, ScriptStack& script,
                                      Process& process) {
-  Stack stack{.addresses = addresses_of(sample, script, process), .thread_name = {}};
+  Stack stack{.addresses = programs_.addresses_of(sample, process.code, script), .thread_name = {}};
   if (shows_label(arguments_) || shows_frame(arguments_)) {
     stack.thread_name = trim(
         read_file(fmt::format("/proc/{}/task/{}/comm", sample.pid, sample.thread)).value_or(""));
@@ -151,56 +136,8 @@ void Collector::resume(std::vector<ResumedThread> resumed) {
   }
 }
 
-// Libraries come while a process runs. It is looked at again for some unknown addresses, ever more
-// rarely, as others will never be known.
-const MemoryRegion* Collector::region_of(Process& process, uint64_t address) {
-  const MemoryRegion* region = region_at(process.seen.regions, address);
-  if (region != nullptr || !std::has_single_bit(++process.unknown_addresses)) return region;
-  if (auto regions = regions_of(process.seen.pid); !regions.empty())
-    process.seen.regions = std::move(regions);
-  return region_at(process.seen.regions, address);
-}
-
-std::vector<uint64_t> Collector::addresses_of(const StackSample& sample, ScriptStack& script,
-                                              Process& process) {
-  const auto in_program = std::ranges::find(sample.addresses, user_marker);
-  std::vector<uint64_t> addresses(sample.addresses.begin(), in_program);
-  if (in_program == sample.addresses.end()) return addresses;
-  const std::span by_frame_pointers(std::next(in_program), sample.addresses.end());
-  addresses.push_back(user_marker);
-  const size_t begin = addresses.size();
-  if (sample.registers) {
-    bool has_loop = false;
-    const auto find = [&](uint64_t address) {
-      const bool is_loop = script.loop.contains(address);
-      has_loop = has_loop || is_loop;
-      if (is_loop && script.callers == ScriptStack::Callers::hidden)
-        return FrameRule{.base = FrameRule::Base::outermost};
-      return frame_rules_.find(process.seen.pid, region_of(process, address), address);
-    };
-    const StackWalk walk = walk_stack(*sample.registers, sample.stack, find, addresses);
-    if (walk.end == WalkEnd::outermost) {
-      // The thread ran no script when it was sampled, but soon after.
-      if (!has_loop) script.frames.clear();
-      return addresses;
-    }
-    // The copy of the stack was too short, or there are no rules. Frame pointers may lead further.
-    const auto joint = frames_before(sample, walk.stack_pointer);
-    if (joint && *joint < by_frame_pointers.size() &&
-        by_frame_pointers[*joint] == addresses.back()) {
-      const auto rest = by_frame_pointers.subspan(*joint + 1);
-      addresses.insert(addresses.end(), rest.begin(), rest.end());
-      return addresses;
-    }
-  }
-  if (addresses.size() - begin < by_frame_pointers.size()) {
-    addresses.resize(begin);
-    addresses.insert(addresses.end(), by_frame_pointers.begin(), by_frame_pointers.end());
-  }
-  return addresses;
-}
-
 void Collector::find_names(int pid, Process& process) {
+  process.seen = {.pid = pid, .regions = std::move(process.code.regions), .compiled = {}};
   std::set<uint64_t> addresses;
   for (const Stacks* stacks : {&process.stacks, &process.waiting}) {
     for (const auto& [stack, value] : *stacks) {
@@ -241,7 +178,7 @@ std::vector<ProcessProfile> Collector::finish(WallTime started, Duration duratio
   });
   scripts_.forget_unused();
   symbolizer_.forget_unused();
-  frame_rules_.forget_unused();
+  programs_.forget_unused();
   return profiles;
 }
 

@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "components/pyroscope/ebpf/arguments.h"
-#include "components/pyroscope/ebpf/frame_rule_cache.h"
 #include "components/pyroscope/ebpf/perf_events.h"
 #include "components/pyroscope/ebpf/process_targets.h"
+#include "components/pyroscope/ebpf/program_stacks.h"
 #include "components/pyroscope/ebpf/sampled_frames.h"
 #include "components/pyroscope/ebpf/script_places.h"
 #include "components/pyroscope/ebpf/script_stacks.h"
@@ -59,9 +59,9 @@ class Collector {
   };
   using Stacks = std::map<Stack, int64_t>;
   struct Process {
-    LabelSet labels;                 // Empty: it isn't profiled.
-    Symbolizer::Process seen;        // While it was there.
-    uint64_t unknown_addresses = 0;  // Those that lie in none of its regions.
+    LabelSet labels;           // Empty: it isn't profiled.
+    ProgramCode code;          // While it was there.
+    Symbolizer::Process seen;  // The same once its profile is made.
     ScriptPlaces places;
     Stacks stacks;   // How often they ran.
     Stacks waiting;  // How long they waited, in nanoseconds.
@@ -74,11 +74,8 @@ class Collector {
   };
   // Null if it isn't profiled.
   Process* process_of(int pid);
-  // Only the program's part.
+  // The functions of `script` aren't part of it yet.
   Stack stack_of(const StackSample& sample, ScriptStack& script, Process& process);
-  std::vector<uint64_t> addresses_of(const StackSample& sample, ScriptStack& script,
-                                     Process& process);
-  const MemoryRegion* region_of(Process& process, uint64_t address);
   void find_names(int pid, Process& process);
   uint64_t locate(const Process& process, FrameKind kind, uint64_t address, StackProfile& profile);
   ProcessProfile make_profile(int pid, const Process& process, ProcessProfile::Kind kind,
@@ -86,7 +83,7 @@ class Collector {
 
   const Arguments arguments_;
   Symbolizer symbolizer_;
-  FrameRuleCache frame_rules_;
+  ProgramStacks programs_;
   ScriptStacks scripts_;
   ProcessTargets targets_;
   std::map<int, Process> processes_;

@@ -1,5 +1,6 @@
 // pyroscope.ebpf as its users see it.
 #include <csignal>
+#include <map>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "component/component_harness.h"
 #include "components/pyroscope/shared/test_collector.h"
 #include "net/body_codec.h"
@@ -20,9 +22,12 @@ namespace {
 // Runs for a minute unless it is stopped before.
 class Script {
  public:
-  Script(std::string interpreter, std::string option, std::string text) {
-    char* arguments[] = {interpreter.data(), option.data(), text.data(), nullptr};
-    if (::posix_spawnp(&pid_, arguments[0], nullptr, nullptr, arguments, environ) != 0) pid_ = 0;
+  explicit Script(std::vector<std::string> command) {
+    std::vector<char*> arguments;
+    for (std::string& word : command) arguments.push_back(word.data());
+    arguments.push_back(nullptr);
+    if (::posix_spawnp(&pid_, arguments[0], nullptr, nullptr, arguments.data(), environ) != 0)
+      pid_ = 0;
   }
   ~Script() {
     if (pid_ == 0) return;
@@ -33,15 +38,47 @@ class Script {
   Script& operator=(const Script&) = delete;
 
   int pid() const { return pid_; }
-  bool is_running() const { return pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) == 0; }
+  // A script that has ended keeps its id until this object goes.
+  bool is_running() const {
+    siginfo_t end = {};
+    return pid_ != 0 && ::waitid(P_PID, pid_, &end, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+           end.si_pid == 0;
+  }
 
  private:
   pid_t pid_ = 0;
 };
 
-// Profiles a script until its functions appear. They are called inner_of_a_script and
-// outer_of_a_script.
-void check_functions_of(const Script& script, std::string_view file) {
+// Returns the last value of a field in a message, as a number or as bytes.
+ProtobufReader field_in(std::string_view message, uint32_t number) {
+  ProtobufReader found({});
+  for (ProtobufReader fields(message); fields.next();)
+    if (fields.field() == number) found = fields;
+  return found;
+}
+
+// Returns a line for each stack of a profile, with "function file:line < " for each frame.
+std::string stacks_in(std::string_view profile) {
+  std::map<uint32_t, std::vector<std::string_view>> parts;
+  for (ProtobufReader fields(profile); fields.next();)
+    parts[fields.field()].push_back(fields.bytes());
+  enum : uint8_t { samples = 2, locations = 4, functions = 5, texts = 6 };
+  std::string stacks;
+  for (const std::string_view sample : parts[samples]) {
+    for (ProtobufReader ids(field_in(sample, 1).bytes()); !ids.at_end();) {
+      const std::string_view line = field_in(parts[locations].at(ids.varint() - 1), 4).bytes();
+      const std::string_view function = parts[functions].at(field_in(line, 1).number() - 1);
+      stacks +=
+          fmt::format("{} {}:{} < ", parts[texts].at(field_in(function, 2).number()),
+                      parts[texts].at(field_in(function, 4).number()), field_in(line, 2).number());
+    }
+    stacks += '\n';
+  }
+  return stacks;
+}
+
+// Profiles a script until a stack contains these frames, in the form of stacks_in().
+void check_functions_of(const Script& script, std::string_view frames) {
   if (!script.is_running()) {
     MESSAGE("skipped: its interpreter isn't installed");
     return;
@@ -53,7 +90,7 @@ void check_functions_of(const Script& script, std::string_view file) {
       targets          = [{{"__process_pid__" = "{}"}}]
       forward_to       = [next]
       collect_interval = "100s"
-      sample_rate      = 1000)",
+      sample_rate      = 200)",
                                      script.pid())));
   harness.start();
   REQUIRE(harness.wait_until([&] { return !harness.health().message.empty(); }));
@@ -61,20 +98,18 @@ void check_functions_of(const Script& script, std::string_view file) {
     MESSAGE("skipped: " << harness.health().message);
     return;
   }
-  // The first profile may be of the time before it was known that there is a script. Each of them
-  // needs some samples, so the clock doesn't go on much faster than time.
-  CHECK(harness.wait_until([&] {
+  // The first profile may be of the time before it was known that there is a script. On a busy
+  // machine, some interpreters take longer to start than one wait lasts.
+  std::string stacks;
+  size_t seen = 0;
+  const auto has_frames = [&] {
     harness.clock().advance(1s);
-    for (const auto& taken : collector->taken()) {
-      const auto profile = net::unpack_body("gzip", taken.profiles.front(), 1 << 20);
-      if (profile && profile->contains("inner_of_a_script")) {
-        CHECK(profile->contains("outer_of_a_script"));
-        CHECK(profile->contains(file));
-        return true;
-      }
-    }
-    return false;
-  }));
+    for (const auto taken = collector->taken(); seen < taken.size(); ++seen)
+      stacks += stacks_in(net::unpack_body("gzip", taken[seen].profiles.front(), 1 << 20).value());
+    return stacks.contains(frames);
+  };
+  while (script.is_running() && !harness.wait_until(has_frames)) continue;
+  CHECK_MESSAGE(stacks.contains(frames), stacks.substr(stacks.size() - stacks.size() % 10'000));
 }
 
 }  // namespace
@@ -125,19 +160,19 @@ TEST_CASE("pyroscope.ebpf: targets that change while profiling begins count") {
 }
 
 TEST_CASE("pyroscope.ebpf: scripts in Python show their own functions") {
-  const Script script("python3", "-c", R"(
+  const Script script({"python3", "-c", R"(
 import time
 def inner_of_a_script(end):
     while time.time() < end: sum(range(100))
 def outer_of_a_script():
     inner_of_a_script(time.time() + 60)
 outer_of_a_script()
-)");
-  check_functions_of(script, "<string>");
+)"});
+  check_functions_of(script, "inner_of_a_script <string>:4 < outer_of_a_script <string>:6");
 }
 
 TEST_CASE("pyroscope.ebpf: scripts in Ruby show their own functions") {
-  const Script script("ruby", "-e", R"(
+  const Script script({"ruby", "-e", R"(
 def inner_of_a_script(stop)
   100.times { |i| i * i } while Time.now < stop
 end
@@ -145,8 +180,25 @@ def outer_of_a_script
   inner_of_a_script(Time.now + 60)
 end
 outer_of_a_script
-)");
-  check_functions_of(script, "-e");
+)"});
+  check_functions_of(script, "inner_of_a_script -e:3 < outer_of_a_script -e:6");
 }
+
+#ifdef __x86_64__
+TEST_CASE("pyroscope.ebpf: scripts in Node.js show their own functions") {
+  std::vector<std::string> command = {"node", "-e", R"(
+function inner_of_a_script() {
+  return Date.now();
+}
+function outer_of_a_script(end) {
+  while (inner_of_a_script() < end);
+}
+outer_of_a_script(Date.now() + 60000);
+)"};
+  SUBCASE("interpreted") { command.emplace_back("--jitless"); }
+  SUBCASE("compiled") { command.emplace_back("--always-sparkplug"); }
+  check_functions_of(Script(command), "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
+}
+#endif
 
 }  // namespace alloy

@@ -3,14 +3,11 @@
 
 #include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
-#include <mutex>
-#include <string>
 #include <string_view>
 #include <vector>
 
-#include "components/pyroscope/ebpf/elf_lookup.h"
+#include "components/pyroscope/ebpf/loaded_names.h"
 #include "components/pyroscope/ebpf/sample_ring.h"
 #include "components/pyroscope/ebpf/script_function.h"
 
@@ -20,13 +17,12 @@ namespace alloy::pyroscope::ebpf {
 class InterpreterLoop {
  public:
   InterpreterLoop() = default;
-  // `offset` is the number that the process adds to the addresses of the file.
-  InterpreterLoop(NamedAddress function, NamedAddress rare_part, uint64_t offset)
-      : parts_{{{function.address + offset, function.end() + offset},
-                {rare_part.address + offset, rare_part.end() + offset}}} {}
+  InterpreterLoop(NamedAddress function, NamedAddress rare_part)
+      : parts_{{{function.address, function.end()}, {rare_part.address, rare_part.end()}}} {}
   bool contains(uint64_t address) const {
     return parts_[0].contains(address) || parts_[1].contains(address);
   }
+  bool is_empty() const { return parts_[0].begin == 0; }
 
  private:
   struct Part {
@@ -41,7 +37,8 @@ struct ScriptStack {
   // Decides whether what called the interpreter is shown.
   enum class Callers : uint8_t { hidden, shown };
 
-  // The innermost first. One without a function means that the interpreter was called anew.
+  // The innermost first. One without a function means that the interpreter was called anew, or
+  // ends the frame of a virtual machine.
   std::vector<ScriptFrame> frames;
   InterpreterLoop loop = {};  // These functions take the place of its frames.
   Callers callers = Callers::hidden;
@@ -71,15 +68,11 @@ class InterpreterFinder {
   std::unique_ptr<Interpreter> find(int pid);
 
  private:
-  std::vector<NamedAddress> addresses_in(const ProcessFile& file, const MemoryRegion& region,
-                                         std::span<const std::string_view> names);
   std::unique_ptr<Interpreter> find_python(int pid, const MemoryRegion& region, int minor);
   std::unique_ptr<Interpreter> find_ruby(int pid, const MemoryRegion& region);
 
   const ScriptLanguages languages_;
-  std::mutex mutex_;  // Guards what follows.
-  // What was asked for in each file; the key is the device and inode.
-  std::map<std::string, std::vector<NamedAddress>> files_;
+  LoadedNames names_;
 };
 
 // The second number of Python's version 3, if a file can be the program or the library by its path.

@@ -1,6 +1,7 @@
 // For tests: the memory of a process that doesn't exist.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -11,6 +12,8 @@ namespace alloy::pyroscope::ebpf {
 
 class MemoryImage {
  public:
+  static constexpr uint64_t first_address = RemoteMemory::page_bytes;
+
   template <class T>
   void put(uint64_t address, T value) {
     put_text(address, {reinterpret_cast<const char*>(&value), sizeof value});
@@ -33,5 +36,16 @@ class MemoryImage {
  private:
   std::map<uint64_t, std::string> pages_;
 };
+
+// Returns memory that has these bytes from the first address on. It refers to them.
+inline RemoteMemory memory_with(std::string_view content) {
+  return RemoteMemory([content](uint64_t address, std::span<char> bytes) -> size_t {
+    const uint64_t offset = address - MemoryImage::first_address;
+    if (offset >= content.size()) return 0;
+    std::ranges::fill(bytes, '\0');
+    content.copy(bytes.data(), bytes.size(), offset);
+    return bytes.size();
+  });
+}
 
 }  // namespace alloy::pyroscope::ebpf

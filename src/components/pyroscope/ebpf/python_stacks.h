@@ -8,9 +8,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "components/pyroscope/ebpf/address_cache.h"
 #include "components/pyroscope/ebpf/python_layout.h"
 #include "components/pyroscope/ebpf/remote_memory.h"
-#include "components/pyroscope/ebpf/script_function_cache.h"
+#include "components/pyroscope/ebpf/script_function.h"
 
 namespace alloy::pyroscope::ebpf {
 
@@ -56,7 +57,7 @@ class PythonStacks {
   RemoteMemory memory_;
   std::unordered_map<int, Thread> threads_;   // The key is the id here.
   std::unordered_map<int, uint64_t> states_;  // The key is the id in the process's namespace.
-  ScriptFunctionCache functions_;
+  AddressCache<ScriptFunction> functions_{Trust::brief};
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -7,8 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "components/pyroscope/ebpf/address_cache.h"
 #include "components/pyroscope/ebpf/remote_memory.h"
-#include "components/pyroscope/ebpf/script_function_cache.h"
+#include "components/pyroscope/ebpf/script_function.h"
 
 namespace alloy::pyroscope::ebpf {
 
@@ -46,7 +47,7 @@ class RubyStacks {
   RubyLayout layout_;
   uint64_t context_ = 0;
   RemoteMemory memory_;
-  ScriptFunctionCache functions_;
+  AddressCache<ScriptFunction> functions_{Trust::brief};
 };
 
 }  // namespace alloy::pyroscope::ebpf

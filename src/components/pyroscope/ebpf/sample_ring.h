@@ -39,6 +39,8 @@ inline constexpr uint64_t script_marker = static_cast<uint64_t>(-1);
 // The same: what called the interpreter follows, so the first address is one that a call returns
 // to.
 inline constexpr uint64_t caller_marker = static_cast<uint64_t>(-2);
+// The same: it stands for a frame of a virtual machine until its functions are put there.
+inline constexpr uint64_t machine_marker = static_cast<uint64_t>(-3);
 // Markers are above all addresses.
 inline constexpr uint64_t marker_min = static_cast<uint64_t>(-4095);
 

@@ -23,7 +23,9 @@ void put_script(const ScriptStack& script, ScriptPlaces& places, std::vector<uin
   };
   for (size_t i = 0; i < program.size(); ++i) {
     // The innermost one isn't where a call returns to.
-    if (left.empty() || !script.loop.contains(program[i] - (i == 0 ? 0 : 1))) {
+    const bool runs_script =
+        program[i] == machine_marker || script.loop.contains(program[i] - (i == 0 ? 0 : 1));
+    if (left.empty() || !runs_script) {
       addresses.push_back(program[i]);
       continue;
     }

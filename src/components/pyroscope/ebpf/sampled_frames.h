@@ -33,7 +33,7 @@ void visit_frames(const std::vector<uint64_t>& addresses, const Visit& visit) {
   }
 }
 
-// Puts the functions of a script in the place of the interpreter's frames that run them.
+// Puts the functions of a script in the place of the frames that run them.
 void put_script(const ScriptStack& script, ScriptPlaces& places, std::vector<uint64_t>& addresses);
 
 }  // namespace alloy::pyroscope::ebpf

@@ -49,7 +49,7 @@ class NamedFunction final : public ScriptFunction {
 TEST_CASE("functions of scripts take the place of the interpreter's loop and what called it") {
   const auto function = std::make_shared<NamedFunction>("f", "f.py");
   const ScriptStack script{.frames = {{function, 11}, {function, 25}, {function, 12}},
-                           .loop = InterpreterLoop({0x1000, 0x1000}, {}, 0x1000)};
+                           .loop = InterpreterLoop({0x2000, 0x1000}, {})};
   ScriptPlaces places;
   std::vector<uint64_t> addresses = {kernel_marker, 0x2500, user_marker, 0x1000,
                                      0x3000,        0x4000, 0x2100};
@@ -62,7 +62,7 @@ TEST_CASE("functions of scripts take the place of the interpreter's loop and wha
 TEST_CASE("functions of scripts lie between those in C that call each other") {
   const auto function = std::make_shared<NamedFunction>("f", "f.rb");
   const ScriptStack script{.frames = {{function, 10}, {}, {function, 20}, {function, 30}, {}},
-                           .loop = InterpreterLoop({0x2000, 0x1000}, {}, 0),
+                           .loop = InterpreterLoop({0x2000, 0x1000}, {}),
                            .callers = ScriptStack::Callers::shown};
   ScriptPlaces places;
   std::vector<uint64_t> addresses = {user_marker, 0x1000, 0x2100, 0x4000, 0x2100, 0x5000};

@@ -72,22 +72,21 @@ std::optional<Registers> caller_of(const Registers& now, const FrameRule& rule,
 
 StackWalk walk_stack(Registers registers, const CopiedStack& stack,
                      const std::function<FrameRule(uint64_t)>& find,
-                     std::vector<uint64_t>& addresses) {
-  // Calls return behind themselves, which may be another function already.
-  uint64_t looked_up = registers.instruction;
-  uint64_t stack_pointer = registers.stack_pointer;
-  for (size_t i = 0; i < frames_max; ++i) {
+                     std::vector<uint64_t>& addresses, const FindCaller& find_caller) {
+  Halt halt = Halt::interrupt;
+  for (size_t frames = 1;; ++frames) {
     addresses.push_back(registers.instruction);
-    stack_pointer = registers.stack_pointer;
-    const FrameRule rule = find(looked_up);
-    if (rule.base == Base::outermost) return {WalkEnd::outermost, stack_pointer};
-    const auto caller = caller_of(registers, rule, stack);
-    if (!caller) return {WalkEnd::lost, stack_pointer};
-    if (caller->instruction == 0) return {WalkEnd::outermost, stack_pointer};
+    // Calls return behind themselves, which may be another function already.
+    const FrameRule rule = find(registers.instruction - (halt == Halt::call ? 1 : 0));
+    if (rule.base == Base::outermost) return {WalkEnd::outermost, registers};
+    std::optional<Registers> caller;
+    if (rule.base == Base::unknown && find_caller) caller = find_caller(registers, halt);
+    if (!caller) caller = caller_of(registers, rule, stack);
+    if (!caller || frames == frames_max) return {WalkEnd::lost, registers};
+    if (caller->instruction == 0) return {WalkEnd::outermost, registers};
     registers = *caller;
-    looked_up = registers.instruction - (rule.base == Base::signal ? 0 : 1);
+    halt = rule.base == Base::signal ? Halt::interrupt : Halt::call;
   }
-  return {WalkEnd::lost, stack_pointer};
 }
 
 }  // namespace alloy::pyroscope::ebpf

@@ -40,12 +40,20 @@ enum class WalkEnd : uint8_t {
 
 struct StackWalk {
   WalkEnd end = WalkEnd::lost;
-  uint64_t stack_pointer = 0;  // In the last function that was found.
+  Registers last = {};  // In the last function that was found.
 };
+
+// Says why a function stands still.
+enum class Halt : uint8_t {
+  call,       // Its instruction is the one behind a call.
+  interrupt,  // Its instruction is any, and its frame may be incomplete.
+};
+// Returns the caller of a function that has no rule, or nothing to follow the frame pointer.
+using FindCaller = std::function<std::optional<Registers>(const Registers&, Halt)>;
 
 // Appends the instruction, and where each caller goes on. `find` returns the rule for an address.
 StackWalk walk_stack(Registers registers, const CopiedStack& stack,
                      const std::function<FrameRule(uint64_t)>& find,
-                     std::vector<uint64_t>& addresses);
+                     std::vector<uint64_t>& addresses, const FindCaller& find_caller = {});
 
 }  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,64 @@
+// What was read about the functions of a process, by the address where its interpreter describes
+// them. The interpreter may put something else there at any time, so entries are checked.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+namespace alloy::pyroscope::ebpf {
+
+// How long an entry is trusted without a check, in nanoseconds. To check at each sample would take
+// half of the time.
+enum class Trust : uint64_t {
+  // Interpreters that count references use the memory of a function again at once.
+  brief = 100'000'000,
+  // Virtual machines do that only after they have collected all garbage.
+  lasting = 1'000'000'000,
+};
+
+// Tells whether an entry needs no check yet. The samples of several CPUs don't come in order.
+inline bool is_trusted(Trust trust, uint64_t checked, uint64_t now) {
+  return now < checked + static_cast<uint64_t>(trust);
+}
+
+template <class T>
+class AddressCache {
+ public:
+  explicit AddressCache(Trust trust, size_t entries_max = 50'000)
+      : trust_(trust), entries_max_(entries_max) {}
+
+  // `identify` returns some bytes that would be others for another function, or nothing if there is
+  // none, and `read` the function or null. `now` is in nanoseconds.
+  template <class Identify, class Read>
+  std::shared_ptr<const T> find(uint64_t address, uint64_t now, const Identify& identify,
+                                const Read& read) {
+    const auto known = entries_.find(address);
+    if (known != entries_.end() && is_trusted(trust_, known->second.checked, now))
+      return known->second.value;
+    std::string identity = identify();
+    if (identity.empty()) return nullptr;
+    if (known != entries_.end() && known->second.identity == identity) {
+      known->second.checked = now;
+      return known->second.value;
+    }
+    std::shared_ptr<const T> value = read();
+    if (!value) return nullptr;
+    if (entries_.size() >= entries_max_) entries_.clear();
+    entries_.insert_or_assign(address, Entry{std::move(identity), now, value});
+    return value;
+  }
+
+ private:
+  struct Entry {
+    std::string identity;
+    uint64_t checked = 0;  // When it was still the same.
+    std::shared_ptr<const T> value;
+  };
+  Trust trust_;
+  size_t entries_max_;
+  std::unordered_map<uint64_t, Entry> entries_;
+};
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,35 @@
+// The addresses of an interpreter's functions and variables in the processes that have loaded it.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "components/pyroscope/ebpf/elf_lookup.h"
+
+namespace alloy::pyroscope::ebpf {
+
+// Returns the name of a program or library, without its folder and without "lib" in front.
+std::string_view program_name_in(std::string_view path);
+
+// Can be used by several threads at once.
+class LoadedNames {
+ public:
+  // Returns one address for each name, which is 0 if the file of the region doesn't have it. Each
+  // file is searched once, so it must always be asked for the same names.
+  std::vector<NamedAddress> find(int pid, const MemoryRegion& region,
+                                 std::span<const std::string_view> names);
+
+ private:
+  // The same by the addresses that the file gives them.
+  std::vector<NamedAddress> find_in_file(const ProcessFile& file, const MemoryRegion& region,
+                                         std::span<const std::string_view> names);
+
+  std::mutex mutex_;                                        // Guards what follows.
+  std::map<std::string, std::vector<NamedAddress>> files_;  // The key is the device and inode.
+};
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,33 @@
+// Says what the instructions of a function come from, such as the line, by their offsets.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace alloy::pyroscope::ebpf {
+
+class OffsetTable {
+ public:
+  // The value counts from this offset up to the next higher one. Offsets mostly come in order.
+  void add(int64_t offset, uint64_t value) {
+    entries_.insert(std::ranges::upper_bound(entries_, offset, {}, &Entry::offset),
+                    Entry{offset, value});
+  }
+  // Returns nothing for an offset before the first one.
+  std::optional<uint64_t> at(int64_t offset) const {
+    const auto next = std::ranges::upper_bound(entries_, offset, {}, &Entry::offset);
+    if (next == entries_.begin()) return std::nullopt;
+    return std::prev(next)->value;
+  }
+
+ private:
+  struct Entry {
+    int64_t offset = 0;
+    uint64_t value = 0;
+  };
+  std::vector<Entry> entries_;
+};
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,47 @@
+// Finds the callers in the program's part of a sample, in the best way that its code allows: by the
+// rules in files, by asking a virtual machine, or by frame pointers.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "components/pyroscope/ebpf/frame_rule_cache.h"
+#include "components/pyroscope/ebpf/interpreter.h"
+#include "components/pyroscope/ebpf/virtual_machines.h"
+
+namespace alloy::pyroscope::ebpf {
+
+// What is known about the code of a process.
+struct ProgramCode {
+  int pid = 0;
+  std::vector<MemoryRegion> regions;
+  std::shared_ptr<VirtualMachine> machine;  // Null if it runs none.
+  uint64_t unknown_addresses = 0;           // Those that lay in none of its regions.
+};
+
+// Used by one thread at a time; everything blocks.
+class ProgramStacks {
+ public:
+  explicit ProgramStacks(VirtualMachines::Enabled machines) : machines_(machines) {}
+
+  // Looks at a process as it is now.
+  ProgramCode code_of(int pid);
+  // Returns the stack of a sample as sampled_frames.h describes it. `script` is what an interpreter
+  // ran, if anything; otherwise it gets the functions of a virtual machine.
+  std::vector<uint64_t> addresses_of(const StackSample& sample, ProgramCode& code,
+                                     ScriptStack& script);
+  // Gives up what nobody has needed since the call before the last.
+  void forget_unused();
+
+ private:
+  const MemoryRegion* region_of(ProgramCode& code, uint64_t address);
+  // Appends the callers by the copy of the stack. Returns false if frame pointers may know more.
+  bool walk(const StackSample& sample, std::span<const uint64_t> by_frame_pointers,
+            ProgramCode& code, ScriptStack& script, std::vector<uint64_t>& addresses);
+
+  FrameRuleCache frame_rules_;
+  VirtualMachines machines_;
+};
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,40 @@
+// Finds the virtual machines that processes run, and keeps them while they are sampled.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <unordered_map>
+
+#include "components/pyroscope/ebpf/loaded_names.h"
+#include "components/pyroscope/ebpf/virtual_machine.h"
+
+namespace alloy::pyroscope::ebpf {
+
+// Used by one thread at a time; everything blocks.
+class VirtualMachines {
+ public:
+  struct Enabled {
+    bool v8 = true;
+  };
+  explicit VirtualMachines(Enabled enabled) : enabled_(enabled) {}
+
+  // Returns null if the process runs none. `regions` are its present ones.
+  std::shared_ptr<VirtualMachine> find(int pid, std::span<const MemoryRegion> regions);
+  // Gives up those that nobody has asked for since the call before the last.
+  void forget_unused();
+
+ private:
+  struct Known {
+    std::shared_ptr<VirtualMachine> machine;
+    uint64_t used = 0;
+  };
+  // Returns null unless the region is from the file of a machine whose version is known.
+  std::unique_ptr<VirtualMachine> open(int pid, const MemoryRegion& region);
+
+  const Enabled enabled_;
+  LoadedNames names_;
+  std::unordered_map<int, Known> machines_;
+  uint64_t round_ = 1;
+};
+
+}  // namespace alloy::pyroscope::ebpf
