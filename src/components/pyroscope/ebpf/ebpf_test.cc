@@ -1,5 +1,7 @@
 // pyroscope.ebpf as its users see it.
 #include <csignal>
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -38,6 +40,7 @@ class Script {
   Script& operator=(const Script&) = delete;
 
   int pid() const { return pid_; }
+  bool is_started() const { return pid_ != 0; }
   // A script that has ended keeps its id until this object goes.
   bool is_running() const {
     siginfo_t end = {};
@@ -79,7 +82,7 @@ std::string stacks_in(std::string_view profile) {
 
 // Profiles a script until a stack contains these frames, in the form of stacks_in().
 void check_functions_of(const Script& script, std::string_view frames) {
-  if (!script.is_running()) {
+  if (!script.is_started()) {
     MESSAGE("skipped: its interpreter isn't installed");
     return;
   }
@@ -198,6 +201,27 @@ outer_of_a_script(Date.now() + 60000);
   SUBCASE("interpreted") { command.emplace_back("--jitless"); }
   SUBCASE("compiled") { command.emplace_back("--always-sparkplug"); }
   check_functions_of(Script(command), "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
+}
+
+TEST_CASE("pyroscope.ebpf: programs in Java show their own methods") {
+  if (!Script({"javac", "-version"}).is_started()) {
+    MESSAGE("skipped: no JDK is installed");
+    return;
+  }
+  const auto source = std::filesystem::temp_directory_path() / fmt::format("{}.java", ::getpid());
+  std::ofstream(source) << R"(class Shop {
+  static long inner(int[] prices) {
+    return System.currentTimeMillis() + prices.length;
+  }
+  public static void main(String[] arguments) {
+    for (long end = inner(new int[60000]); inner(new int[0]) < end;) {}
+  }
+})";
+  check_functions_of(Script({"java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", source}),
+                     fmt::format("long Shop.inner(int[]) {0}:3 < "
+                                 "void Shop.main(java.lang.String[]) {0}:6",
+                                 source.filename().string()));
+  std::filesystem::remove(source);
 }
 #endif
 

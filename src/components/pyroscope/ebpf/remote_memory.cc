@@ -72,4 +72,19 @@ std::string RemoteMemory::text(uint64_t address, size_t size) {
   return read(address, text) ? text : std::string();
 }
 
+std::string RemoteMemory::terminated_text(uint64_t address, size_t size_max) {
+  std::string text;
+  while (text.size() <= size_max) {
+    const uint64_t offset = (address + text.size()) % page_bytes;
+    const Page& page = page_at(address + text.size() - offset);
+    if (!page.is_there) break;
+    const std::string_view rest(page.bytes.data() + offset,
+                                std::min(page_bytes - offset, size_max + 1 - text.size()));
+    const size_t end = rest.find('\0');
+    text += rest.substr(0, end);
+    if (end != std::string_view::npos) return text;
+  }
+  return {};
+}
+
 }  // namespace alloy::pyroscope::ebpf

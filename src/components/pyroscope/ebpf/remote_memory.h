@@ -37,6 +37,8 @@ class RemoteMemory {
   uint64_t word(uint64_t address) { return record<uint64_t>(address); }
   // Empty if not all of it is there.
   std::string text(uint64_t address, size_t size);
+  // Returns the text up to the next zero, or nothing if none comes within so many bytes.
+  std::string terminated_text(uint64_t address, size_t size_max);
 
  private:
   struct Page {

@@ -26,6 +26,17 @@ class ScriptFunction {
   std::string file_;
 };
 
+// A function of which only one line matters, or that has no lines.
+class OneLine final : public ScriptFunction {
+ public:
+  OneLine(std::string name, std::string file, int64_t line)
+      : ScriptFunction(std::move(name), std::move(file)), line_(line) {}
+  int64_t line_at(uint64_t) const override { return line_; }
+
+ private:
+  int64_t line_;
+};
+
 // A function that runs or waits for one that it has called.
 struct ScriptFrame {
   std::shared_ptr<const ScriptFunction> function;

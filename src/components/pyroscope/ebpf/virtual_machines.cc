@@ -1,5 +1,6 @@
 #include "components/pyroscope/ebpf/virtual_machines.h"
 
+#include "components/pyroscope/ebpf/hotspot_stacks.h"
 #include "components/pyroscope/ebpf/v8_stacks.h"
 
 namespace alloy::pyroscope::ebpf {
@@ -25,6 +26,11 @@ std::unique_ptr<VirtualMachine> VirtualMachines::open(int pid, const MemoryRegio
     RemoteMemory memory(pid);
     if (auto layout = v8_layout(names_.find(pid, region, v8_names()), memory))
       return std::make_unique<V8Stacks>(*std::move(layout), std::move(memory));
+  }
+  if (enabled_.hotspot && program_name_in(region.path).starts_with("jvm.so")) {
+    RemoteMemory memory(pid);
+    if (const auto layout = hotspot_layout(names_.find(pid, region, hotspot_names()), memory))
+      return std::make_unique<HotSpotStacks>(*layout, std::move(memory));
   }
   return nullptr;
 }

@@ -15,6 +15,7 @@ class VirtualMachines {
  public:
   struct Enabled {
     bool v8 = true;
+    bool hotspot = true;
   };
   explicit VirtualMachines(Enabled enabled) : enabled_(enabled) {}
 

@@ -1,0 +1,19 @@
+// Writes the names of Java's methods as Grafana Alloy shows them.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace alloy::pyroscope::ebpf {
+
+// The parts as they are in a class file (The Java Virtual Machine Specification, 4.2 and 4.3).
+struct JavaMethodName {
+  std::string_view owner;      // "shop/Cart"
+  std::string_view name;       // "add"
+  std::string_view signature;  // "([ILjava/lang/String;)V"
+};
+
+// Returns "void shop.Cart.add(int[], java.lang.String)", or nothing if the parts are no method's.
+std::string java_name_of(const JavaMethodName& method);
+
+}  // namespace alloy::pyroscope::ebpf
