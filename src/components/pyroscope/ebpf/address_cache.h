@@ -23,6 +23,12 @@ inline bool is_trusted(Trust trust, uint64_t checked, uint64_t now) {
   return now < checked + static_cast<uint64_t>(trust);
 }
 
+// Returns one key for two addresses. The odd factor makes it most unlikely that two pairs share
+// one.
+inline uint64_t key_of(uint64_t first, uint64_t second) {
+  return first * 0x9e37'79b9'7f4a'7c15 + second;
+}
+
 template <class T>
 class AddressCache {
  public:

@@ -106,7 +106,6 @@ struct Arguments {
 
   static constexpr auto schema() {
     using T = Arguments;
-    constexpr std::string_view names = "Whether names that its compiler left for perf are read.";
     return fields(
         required<&T::forward_to>("forward_to", "Components that receive the profiles."),
         optional<&T::targets>(
@@ -115,14 +114,16 @@ struct Arguments {
         optional<&T::sample_rate>("sample_rate", "Samples per second and CPU."),
         optional<&T::python_enabled>("python_enabled",
                                      "Whether to show the functions of Python scripts."),
-        optional<&T::perl_enabled>("perl_enabled", names),
-        optional<&T::php_enabled>("php_enabled", names),
+        optional<&T::perl_enabled>("perl_enabled",
+                                   "Whether to show the subroutines of Perl scripts."),
+        optional<&T::php_enabled>("php_enabled", "Whether to show the functions of PHP scripts."),
         optional<&T::hotspot_enabled>("hotspot_enabled",
                                       "Whether to show the methods of Java programs."),
         optional<&T::ruby_enabled>("ruby_enabled",
                                    "Whether to show the functions of Ruby scripts."),
         optional<&T::v8_enabled>("v8_enabled", "Whether to show the functions of Node.js."),
-        optional<&T::dotnet_enabled>("dotnet_enabled", names),
+        optional<&T::dotnet_enabled>("dotnet_enabled",
+                                     "Whether to read the names that .NET leaves for perf."),
         optional<&T::go_enabled>("go_enabled",
                                  "Whether to resolve function names in stripped Go programs."),
         optional<&T::demangle>("demangle",

@@ -39,6 +39,13 @@ bool reads_perf_map(const Arguments& arguments, std::string_view program) {
 
 }  // namespace
 
+ScriptLanguages script_languages_of(const Arguments& arguments) {
+  return {.python = arguments.python_enabled,
+          .ruby = arguments.ruby_enabled,
+          .php = arguments.php_enabled,
+          .perl = arguments.perl_enabled};
+}
+
 std::vector<Label> ProcessProfile::passed_labels(std::string_view version) const {
   LabelBuilder builder;
   builder.reset(labels.labels());
@@ -57,7 +64,7 @@ Collector::Collector(const Arguments& arguments)
            .names_functions = arguments.debug_info.on_target_symbolization,
            .go_table = arguments.go_enabled ? GoTable::used : GoTable::ignored}),
       programs_({.v8 = arguments.v8_enabled, .hotspot = arguments.hotspot_enabled}),
-      scripts_({.python = arguments.python_enabled, .ruby = arguments.ruby_enabled}) {
+      scripts_(script_languages_of(arguments)) {
   // It takes long, and should not hold up the samples.
   if (arguments.kernel_frames) (void)symbolizer_.find_in_kernel(0);
 }

@@ -20,6 +20,9 @@
 
 namespace alloy::pyroscope::ebpf {
 
+// Returns the languages whose scripts have to be looked at while they stand still.
+ScriptLanguages script_languages_of(const Arguments& arguments);
+
 struct ProcessProfile {
   enum class Kind : uint8_t { running, waiting };
   LabelSet labels;  // The labels of the process's target.

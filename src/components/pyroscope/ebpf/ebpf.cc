@@ -53,7 +53,7 @@ class Session {
   static Result<std::unique_ptr<Session>> begin(const Arguments& arguments, const Logger& logger) {
     PerfEvents::Options options{.samples_per_second = static_cast<uint64_t>(arguments.sample_rate),
                                 .with_kernel = arguments.kernel_frames,
-                                .wakes = arguments.python_enabled || arguments.ruby_enabled};
+                                .wakes = script_languages_of(arguments).any()};
     TRY(PerfEvents::open(options));  // Fails before the work that follows.
     std::unique_ptr<Session> session(new Session(arguments));
     TRY(session->running_, PerfEvents::open(options));

@@ -187,6 +187,29 @@ outer_of_a_script
   check_functions_of(script, "inner_of_a_script -e:3 < outer_of_a_script -e:6");
 }
 
+TEST_CASE("pyroscope.ebpf: scripts in PHP show their own functions") {
+  const Script script({"php", "-r", R"(
+function inner_of_a_script($end) {
+  while (time() < $end) md5("text");
+}
+class Shop { static function outer() { inner_of_a_script(time() + 60); } }
+Shop::outer();
+)"});
+  check_functions_of(script,
+                     "inner_of_a_script Command line code:3 < Shop::outer Command line code:5");
+}
+
+TEST_CASE("pyroscope.ebpf: scripts in Perl show their own subroutines") {
+  const Script script({"perl", "-e", R"(
+sub inner_of_a_script {
+  1 while time < $_[0];
+}
+sub Shop::outer { inner_of_a_script(time + 60) }
+Shop::outer();
+)"});
+  check_functions_of(script, "main::inner_of_a_script -e:3 < Shop::outer -e:5 < <top-level> -e:6");
+}
+
 #ifdef __x86_64__
 TEST_CASE("pyroscope.ebpf: scripts in Node.js show their own functions") {
   std::vector<std::string> command = {"node", "-e", R"(
@@ -198,7 +221,7 @@ function outer_of_a_script(end) {
 }
 outer_of_a_script(Date.now() + 60000);
 )"};
-  SUBCASE("interpreted") { command.emplace_back("--jitless"); }
+  SUBCASE("interpreted") { command.insert(command.end(), {"--no-opt", "--no-sparkplug"}); }
   SUBCASE("compiled") { command.emplace_back("--always-sparkplug"); }
   check_functions_of(Script(command), "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
 }
@@ -211,16 +234,17 @@ TEST_CASE("pyroscope.ebpf: programs in Java show their own methods") {
   const auto source = std::filesystem::temp_directory_path() / fmt::format("{}.java", ::getpid());
   std::ofstream(source) << R"(class Shop {
   static long inner(int[] prices) {
-    return System.currentTimeMillis() + prices.length;
+    return prices.clone().length + System.currentTimeMillis();
   }
   public static void main(String[] arguments) {
-    for (long end = inner(new int[60000]); inner(new int[0]) < end;) {}
+    for (long end = inner(new int[70000]); inner(new int[10000]) < end;) {}
   }
 })";
-  check_functions_of(Script({"java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", source}),
-                     fmt::format("long Shop.inner(int[]) {0}:3 < "
-                                 "void Shop.main(java.lang.String[]) {0}:6",
-                                 source.filename().string()));
+  check_functions_of(
+      Script({"java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx128m", source}),
+      fmt::format("long Shop.inner(int[]) {0}:3 < "
+                  "void Shop.main(java.lang.String[]) {0}:6",
+                  source.filename().string()));
   std::filesystem::remove(source);
 }
 #endif

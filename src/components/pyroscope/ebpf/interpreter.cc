@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "components/pyroscope/ebpf/perl_stacks.h"
+#include "components/pyroscope/ebpf/php_stacks.h"
 #include "components/pyroscope/ebpf/python_stacks.h"
 #include "components/pyroscope/ebpf/ruby_stacks.h"
 
@@ -37,6 +39,23 @@ class RubyInterpreter final : public Interpreter {
 
  private:
   RubyStacks stacks_;
+  InterpreterLoop loop_;
+};
+
+// An interpreter of which only the first thread of the process is known to run scripts.
+template <class Stacks>
+class FirstThreadInterpreter final : public Interpreter {
+ public:
+  FirstThreadInterpreter(Stacks stacks, const InterpreterLoop& loop)
+      : stacks_(std::move(stacks)), loop_(loop) {}
+  ScriptStack read(const StackSample& sample) override {
+    if (sample.thread != sample.pid) return {};
+    return {.frames = stacks_.read(sample.time), .loop = loop_};
+  }
+  bool is_there() override { return stacks_.is_there(); }
+
+ private:
+  Stacks stacks_;
   InterpreterLoop loop_;
 };
 
@@ -82,6 +101,32 @@ std::unique_ptr<Interpreter> InterpreterFinder::find_ruby(int pid, const MemoryR
                                            InterpreterLoop(found[1], found[2]));
 }
 
+std::unique_ptr<Interpreter> InterpreterFinder::find_php(int pid, const MemoryRegion& region) {
+  constexpr std::string_view names[] = {"executor_globals", "module_registry", "execute_ex",
+                                        "execute_ex.cold"};
+  const auto found = names_.find(pid, region, names);
+  if (found[0].address == 0 || found[1].address == 0 || found[2].address == 0) return nullptr;
+  RemoteMemory memory(pid);
+  const auto layout = php_layout(found[1].address, memory);
+  if (!layout) return nullptr;
+  return std::make_unique<FirstThreadInterpreter<PhpStacks>>(
+      PhpStacks(*layout, found[0].address, std::move(memory)), InterpreterLoop(found[2], found[3]));
+}
+
+std::unique_ptr<Interpreter> InterpreterFinder::find_perl(int pid, const MemoryRegion& region) {
+  // Only builds with threads have the last one.
+  constexpr std::string_view names[] = {"PL_curinterp", "PL_version", "Perl_runops_standard",
+                                        "Perl_runops_debug", "PL_thr_key"};
+  const auto found = names_.find(pid, region, names);
+  if (found[0].address == 0 || found[2].address == 0 || found[4].address == 0) return nullptr;
+  RemoteMemory memory(pid);
+  const auto layout = perl_layout(memory.record<uint8_t>(found[1].address));
+  if (!layout) return nullptr;
+  return std::make_unique<FirstThreadInterpreter<PerlStacks>>(
+      PerlStacks(*layout, found[0].address, std::move(memory)),
+      InterpreterLoop(found[2], found[3]));
+}
+
 std::unique_ptr<Interpreter> InterpreterFinder::find(int pid) {
   if (!languages_.any()) return nullptr;
   for (const MemoryRegion& region : regions_of(pid)) {
@@ -89,8 +134,10 @@ std::unique_ptr<Interpreter> InterpreterFinder::find(int pid) {
     std::unique_ptr<Interpreter> found;
     if (const auto minor = python_version_of(region.path); minor && languages_.python)
       found = find_python(pid, region, *minor);
-    if (languages_.ruby && program_name_in(region.path).starts_with("ruby"))
-      found = find_ruby(pid, region);
+    const std::string_view name = program_name_in(region.path);
+    if (languages_.ruby && name.starts_with("ruby")) found = find_ruby(pid, region);
+    if (languages_.php && name.starts_with("php")) found = find_php(pid, region);
+    if (languages_.perl && name.starts_with("perl")) found = find_perl(pid, region);
     if (found) return found;
   }
   return nullptr;

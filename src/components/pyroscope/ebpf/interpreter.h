@@ -57,7 +57,9 @@ class Interpreter {
 struct ScriptLanguages {
   bool python = true;
   bool ruby = true;
-  bool any() const { return python || ruby; }
+  bool php = true;
+  bool perl = true;
+  bool any() const { return python || ruby || php || perl; }
 };
 
 // Can be used by several threads at once.
@@ -68,8 +70,11 @@ class InterpreterFinder {
   std::unique_ptr<Interpreter> find(int pid);
 
  private:
+  // These return null unless the region is from the file of an interpreter whose version is known.
   std::unique_ptr<Interpreter> find_python(int pid, const MemoryRegion& region, int minor);
   std::unique_ptr<Interpreter> find_ruby(int pid, const MemoryRegion& region);
+  std::unique_ptr<Interpreter> find_php(int pid, const MemoryRegion& region);
+  std::unique_ptr<Interpreter> find_perl(int pid, const MemoryRegion& region);
 
   const ScriptLanguages languages_;
   LoadedNames names_;

@@ -42,6 +42,16 @@ class MachineImage : public MemoryImage {
   uint64_t free_ = objects_begin;
 };
 
+// Returns "name file:line" for each frame.
+inline std::vector<std::string> describe_frames(const std::vector<ScriptFrame>& frames) {
+  std::vector<std::string> texts;
+  for (const auto& [function, instruction] : frames) {
+    texts.push_back(fmt::format("{} {}:{}", function->name(), function->file(),
+                                function->line_at(instruction)));
+  }
+  return texts;
+}
+
 // Walks the stack in the memory of an image. Returns "name file:line" for each function, and "-"
 // for frames without any.
 inline std::vector<std::string> walk_machine(VirtualMachine& machine, RemoteMemory memory,
@@ -58,10 +68,7 @@ inline std::vector<std::string> walk_machine(VirtualMachine& machine, RemoteMemo
   const auto ask = [&](const Registers& now, Halt halt) {
     std::vector<ScriptFrame> functions;
     const auto caller = machine.read({now, halt, stack, regions, time}, functions);
-    for (const auto& [function, instruction] : functions) {
-      frames.push_back(fmt::format("{} {}:{}", function->name(), function->file(),
-                                   function->line_at(instruction)));
-    }
+    for (std::string& text : describe_frames(functions)) frames.push_back(std::move(text));
     if (functions.empty()) frames.emplace_back("-");
     return caller;
   };
