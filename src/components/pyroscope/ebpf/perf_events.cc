@@ -15,8 +15,9 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// How much of a stack is copied if there is room for the samples of this time.
-constexpr size_t stack_bytes_max = 16 << 10;
+// How much of a stack is copied if there is room for the samples of this time. Java has no frame
+// pointers that would lead on from there.
+constexpr size_t stack_bytes_max = 48 << 10;
 constexpr Duration filling_time_min = 250ms;
 // Nobody knows how many threads will stop.
 constexpr size_t waiting_stack_bytes = 4 << 10;
