@@ -55,6 +55,12 @@ std::vector<Label> ProcessProfile::passed_labels(std::string_view version) const
   return {builder.labels().begin(), builder.labels().end()};
 }
 
+size_t Collector::StackHash::operator()(const Stack& stack) const {
+  uint64_t hash = stack.thread_name.size();
+  for (const uint64_t address : stack.addresses) hash = key_of(hash ^ hash >> 32, address);
+  return hash;
+}
+
 Collector::Collector(const Arguments& arguments)
     : arguments_(arguments),
       symbolizer_(

@@ -58,9 +58,12 @@ class Collector {
   struct Stack {
     std::vector<uint64_t> addresses;
     std::string thread_name;  // If it is shown.
-    auto operator<=>(const Stack&) const = default;
+    bool operator==(const Stack&) const = default;
   };
-  using Stacks = std::map<Stack, int64_t>;
+  struct StackHash {
+    size_t operator()(const Stack& stack) const;
+  };
+  using Stacks = std::unordered_map<Stack, int64_t, StackHash>;
   struct Process {
     LabelSet labels;           // Empty: it isn't profiled.
     ProgramCode code;          // While it was there.

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "components/pyroscope/ebpf/address_cache.h"
 #include "components/pyroscope/ebpf/script_function.h"
 
 namespace alloy::pyroscope::ebpf {
@@ -29,7 +31,12 @@ class ScriptPlaces {
   const Place& at(uint64_t number) const { return places_[number]; }
 
  private:
-  std::map<ScriptFrame, uint64_t> by_frame_;
+  struct FrameHash {
+    size_t operator()(const ScriptFrame& frame) const {
+      return key_of(reinterpret_cast<uint64_t>(frame.function.get()), frame.instruction);
+    }
+  };
+  std::unordered_map<ScriptFrame, uint64_t, FrameHash> by_frame_;
   std::map<Place, uint64_t> numbers_;
   std::vector<Place> places_;
 };
