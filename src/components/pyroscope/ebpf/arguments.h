@@ -123,7 +123,7 @@ struct Arguments {
                                    "Whether to show the functions of Ruby scripts."),
         optional<&T::v8_enabled>("v8_enabled", "Whether to show the functions of Node.js."),
         optional<&T::dotnet_enabled>("dotnet_enabled",
-                                     "Whether to read the names that .NET leaves for perf."),
+                                     "Whether to show the methods of .NET programs."),
         optional<&T::go_enabled>("go_enabled",
                                  "Whether to resolve function names in stripped Go programs."),
         optional<&T::demangle>("demangle",

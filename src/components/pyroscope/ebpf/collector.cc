@@ -69,7 +69,9 @@ Collector::Collector(const Arguments& arguments)
            .shows_addresses = arguments.reporter_unsymbolized_stubs,
            .names_functions = arguments.debug_info.on_target_symbolization,
            .go_table = arguments.go_enabled ? GoTable::used : GoTable::ignored}),
-      programs_({.v8 = arguments.v8_enabled, .hotspot = arguments.hotspot_enabled}),
+      programs_({.v8 = arguments.v8_enabled,
+                 .hotspot = arguments.hotspot_enabled,
+                 .dotnet = arguments.dotnet_enabled}),
       scripts_(script_languages_of(arguments)) {
   // It takes long, and should not hold up the samples.
   if (arguments.kernel_frames) (void)symbolizer_.find_in_kernel(0);

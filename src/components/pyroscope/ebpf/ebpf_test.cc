@@ -1,7 +1,9 @@
 // pyroscope.ebpf as its users see it.
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -52,6 +54,27 @@ class Script {
   pid_t pid_ = 0;
 };
 
+#ifdef __x86_64__
+// Holds the files of languages that take no program on their command line.
+class SourceFolder {
+ public:
+  SourceFolder() { std::filesystem::create_directory(path_); }
+  ~SourceFolder() { std::filesystem::remove_all(path_); }
+  SourceFolder(const SourceFolder&) = delete;
+  SourceFolder& operator=(const SourceFolder&) = delete;
+
+  // Returns the path of the new file.
+  std::string write(std::string_view name, std::string_view text) const {
+    std::ofstream(path_ / name) << text;
+    return path_ / name;
+  }
+
+ private:
+  std::filesystem::path path_ =
+      std::filesystem::temp_directory_path() / fmt::format("alloy-sampled-{}", ::getpid());
+};
+#endif
+
 // Returns the last value of a field in a message, as a number or as bytes.
 ProtobufReader field_in(std::string_view message, uint32_t number) {
   ProtobufReader found({});
@@ -80,8 +103,9 @@ std::string stacks_in(std::string_view profile) {
   return stacks;
 }
 
-// Profiles a script until a stack contains these frames, in the form of stacks_in().
-void check_functions_of(const Script& script, std::string_view frames) {
+// Profiles a script until a stack contains these frames, in the form of stacks_in(). Then it
+// checks that they vanish once the argument `<language>_enabled` is false.
+void check_functions_of(const Script& script, std::string_view language, std::string_view frames) {
   if (!script.is_started()) {
     MESSAGE("skipped: its interpreter isn't installed");
     return;
@@ -89,12 +113,17 @@ void check_functions_of(const Script& script, std::string_view frames) {
   const auto collector = std::make_shared<pyroscope::TestCollector>();
   ComponentHarness harness{pyroscope_ebpf};
   harness.variables().set("next", encapsulate<ProfilesReceiver>(collector));
-  REQUIRE(harness.update(fmt::format(R"(
-      targets          = [{{"__process_pid__" = "{}"}}]
-      forward_to       = [next]
-      collect_interval = "100s"
-      sample_rate      = 200)",
-                                     script.pid())));
+  const auto enable = [&](std::string_view value) {
+    return harness.update(fmt::format(R"(
+        targets          = [{{"__process_pid__" = "{}"}}]
+        forward_to       = [next]
+        collect_interval = "100s"
+        sample_rate      = 200
+        kernel_frames    = false
+        {}_enabled = {})",
+                                      script.pid(), language, value));
+  };
+  REQUIRE(enable("true"));
   harness.start();
   REQUIRE(harness.wait_until([&] { return !harness.health().message.empty(); }));
   if (harness.health().state != HealthState::healthy) {
@@ -105,14 +134,25 @@ void check_functions_of(const Script& script, std::string_view frames) {
   // machine, some interpreters take longer to start than one wait lasts.
   std::string stacks;
   size_t seen = 0;
-  const auto has_frames = [&] {
-    harness.clock().advance(1s);
-    for (const auto taken = collector->taken(); seen < taken.size(); ++seen)
-      stacks += stacks_in(net::unpack_body("gzip", taken[seen].profiles.front(), 1 << 20).value());
-    return stacks.contains(frames);
+  const auto profile_until = [&](const std::function<bool()>& is_done) {
+    const auto step = [&] {
+      harness.clock().advance(1s);
+      for (const auto taken = collector->taken(); seen < taken.size(); ++seen)
+        stacks += stacks_in(net::unpack_body("gzip", taken[seen].profiles[0], 1 << 20).value());
+      return is_done();
+    };
+    while (script.is_running() && !harness.wait_until(step)) continue;
+    return is_done();
   };
-  while (script.is_running() && !harness.wait_until(has_frames)) continue;
-  CHECK_MESSAGE(stacks.contains(frames), stacks.substr(stacks.size() - stacks.size() % 10'000));
+  REQUIRE_MESSAGE(profile_until([&] { return stacks.contains(frames); }),
+                  stacks.substr(stacks.size() - stacks.size() % 10'000));
+  REQUIRE(enable("false"));
+  REQUIRE(harness.wait_until(
+      [&] { return harness.metric("pyroscope_ebpf_profiling_sessions_total") == 2; }));
+  seen = collector->taken().size();
+  stacks.clear();
+  CHECK(profile_until([&, before = seen] { return seen >= before + 2; }));
+  CHECK_FALSE(stacks.contains(frames));
 }
 
 }  // namespace
@@ -171,7 +211,8 @@ def outer_of_a_script():
     inner_of_a_script(time.time() + 60)
 outer_of_a_script()
 )"});
-  check_functions_of(script, "inner_of_a_script <string>:4 < outer_of_a_script <string>:6");
+  check_functions_of(script, "python",
+                     "inner_of_a_script <string>:4 < outer_of_a_script <string>:6");
 }
 
 TEST_CASE("pyroscope.ebpf: scripts in Ruby show their own functions") {
@@ -184,7 +225,7 @@ def outer_of_a_script
 end
 outer_of_a_script
 )"});
-  check_functions_of(script, "inner_of_a_script -e:3 < outer_of_a_script -e:6");
+  check_functions_of(script, "ruby", "inner_of_a_script -e:3 < outer_of_a_script -e:6");
 }
 
 TEST_CASE("pyroscope.ebpf: scripts in PHP show their own functions") {
@@ -195,7 +236,7 @@ function inner_of_a_script($end) {
 class Shop { static function outer() { inner_of_a_script(time() + 60); } }
 Shop::outer();
 )"});
-  check_functions_of(script,
+  check_functions_of(script, "php",
                      "inner_of_a_script Command line code:3 < Shop::outer Command line code:5");
 }
 
@@ -207,7 +248,8 @@ sub inner_of_a_script {
 sub Shop::outer { inner_of_a_script(time + 60) }
 Shop::outer();
 )"});
-  check_functions_of(script, "main::inner_of_a_script -e:3 < Shop::outer -e:5 < <top-level> -e:6");
+  check_functions_of(script, "perl",
+                     "main::inner_of_a_script -e:3 < Shop::outer -e:5 < <top-level> -e:6");
 }
 
 #ifdef __x86_64__
@@ -223,7 +265,8 @@ outer_of_a_script(Date.now() + 60000);
 )"};
   SUBCASE("interpreted") { command.insert(command.end(), {"--no-opt", "--no-sparkplug"}); }
   SUBCASE("compiled") { command.emplace_back("--always-sparkplug"); }
-  check_functions_of(Script(command), "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
+  check_functions_of(Script(command), "v8",
+                     "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
 }
 
 TEST_CASE("pyroscope.ebpf: programs in Java show their own methods") {
@@ -231,21 +274,43 @@ TEST_CASE("pyroscope.ebpf: programs in Java show their own methods") {
     MESSAGE("skipped: no JDK is installed");
     return;
   }
-  const auto source = std::filesystem::temp_directory_path() / fmt::format("{}.java", ::getpid());
-  std::ofstream(source) << R"(class Shop {
+  const SourceFolder folder;
+  const std::string source = folder.write("Shop.java", R"(class Shop {
   static long inner(int[] prices) {
     return prices.clone().length + System.currentTimeMillis();
   }
   public static void main(String[] arguments) {
     for (long end = inner(new int[70000]); inner(new int[10000]) < end;) {}
   }
-})";
+})");
   check_functions_of(
       Script({"java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx128m", source}),
-      fmt::format("long Shop.inner(int[]) {0}:3 < "
-                  "void Shop.main(java.lang.String[]) {0}:6",
-                  source.filename().string()));
-  std::filesystem::remove(source);
+      "hotspot",
+      "long Shop.inner(int[]) Shop.java:3 < void Shop.main(java.lang.String[]) Shop.java:6");
+}
+
+TEST_CASE("pyroscope.ebpf: programs in .NET show their own methods") {
+  const SourceFolder folder;
+  const std::string source = folder.write("Shop.cs", R"(class Shop {
+  static long Inner() => System.Environment.TickCount64;
+  static void Main() { for (long end = Inner() + 60000; Inner() < end;) {} }
+})");
+  folder.write("Shop.runtimeconfig.json", R"({"runtimeOptions": {"rollForward": "LatestMajor",
+      "framework": {"name": "Microsoft.NETCore.App", "version": "8.0.0"}}})");
+  // The compiler is called directly, as a project would take several times as long.
+  const std::string program = source.substr(0, source.rfind('.')) + ".dll";
+  const std::string compile = fmt::format(R"sh(
+      top=$(dirname "$(readlink -f "$(command -v dotnet)")")
+      compiler=$(ls "$top"/sdk/*/Roslyn/bincore/csc.dll | tail -1)
+      library=$(ls "$top"/shared/Microsoft.NETCore.App/*/System.Private.CoreLib.dll | head -1)
+      dotnet "$compiler" -r:"$library" -out:{} {})sh",
+                                          program, source);
+  if (std::system(fmt::format("({}) >/dev/null 2>&1", compile).c_str()) != 0) {
+    MESSAGE("skipped: no SDK of .NET is installed");
+    return;
+  }
+  check_functions_of(Script({"env", "DOTNET_EnableDiagnostics=0", "dotnet", program}), "dotnet",
+                     "Shop.Inner Shop.dll:0 < Shop.Main Shop.dll:0");
 }
 #endif
 

@@ -1,5 +1,6 @@
 #include "components/pyroscope/ebpf/virtual_machines.h"
 
+#include "components/pyroscope/ebpf/dotnet_stacks.h"
 #include "components/pyroscope/ebpf/hotspot_stacks.h"
 #include "components/pyroscope/ebpf/v8_stacks.h"
 
@@ -31,6 +32,13 @@ std::unique_ptr<VirtualMachine> VirtualMachines::open(int pid, const MemoryRegio
     RemoteMemory memory(pid);
     if (const auto layout = hotspot_layout(names_.find(pid, region, hotspot_names()), memory))
       return std::make_unique<HotSpotStacks>(*layout, std::move(memory));
+  }
+  if (enabled_.dotnet && program_name_in(region.path).starts_with("coreclr.so")) {
+    constexpr std::string_view names[] = {"g_dacTable"};
+    const auto layout = dotnet_layout(region.path);
+    const uint64_t variables = names_.find(pid, region, names).front().address;
+    if (layout && variables != 0)
+      return std::make_unique<DotnetStacks>(*layout, variables, RemoteMemory(pid));
   }
   return nullptr;
 }

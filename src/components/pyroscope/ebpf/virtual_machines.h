@@ -16,6 +16,7 @@ class VirtualMachines {
   struct Enabled {
     bool v8 = true;
     bool hotspot = true;
+    bool dotnet = true;
   };
   explicit VirtualMachines(Enabled enabled) : enabled_(enabled) {}
 
