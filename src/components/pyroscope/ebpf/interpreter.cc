@@ -42,6 +42,13 @@ class RubyInterpreter final : public Interpreter {
   InterpreterLoop loop_;
 };
 
+// Stands for an interpreter that can't tell its version yet, so that it is soon looked for again.
+class StartingInterpreter final : public Interpreter {
+ public:
+  ScriptStack read(const StackSample&) override { return {}; }
+  bool is_there() override { return false; }
+};
+
 // An interpreter of which only the first thread of the process is known to run scripts.
 template <class Stacks>
 class FirstThreadInterpreter final : public Interpreter {
@@ -107,6 +114,7 @@ std::unique_ptr<Interpreter> InterpreterFinder::find_php(int pid, const MemoryRe
   const auto found = names_.find(pid, region, names);
   if (found[0].address == 0 || found[1].address == 0 || found[2].address == 0) return nullptr;
   RemoteMemory memory(pid);
+  if (!has_php_modules(found[1].address, memory)) return std::make_unique<StartingInterpreter>();
   const auto layout = php_layout(found[1].address, memory);
   if (!layout) return nullptr;
   return std::make_unique<FirstThreadInterpreter<PhpStacks>>(

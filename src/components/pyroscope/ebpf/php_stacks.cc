@@ -10,6 +10,7 @@ constexpr uint64_t php_text_bytes_max = 4096;
 
 // All versions have these at the same places.
 constexpr uint64_t php_table_entries = 16;
+constexpr uint64_t php_table_count = 28;
 constexpr uint64_t php_module_interface = 4;
 constexpr uint64_t php_frame_function = 24;
 constexpr uint64_t php_frame_caller = 48;
@@ -26,6 +27,10 @@ enum PhpFunctionKind : uint8_t { php_built_in = 1, php_in_script = 2, php_evalua
 constexpr uint8_t php_type_of_text = 6;
 
 }  // namespace
+
+bool has_php_modules(uint64_t registry, RemoteMemory& memory) {
+  return memory.record<uint32_t>(registry + php_table_count) != 0;
+}
 
 std::optional<PhpLayout> php_layout(uint64_t registry, RemoteMemory& memory) {
   const uint64_t module = memory.word(memory.word(registry + php_table_entries));

@@ -18,8 +18,9 @@ struct PhpLayout {
   uint32_t current_frame = 0;  // In the variable executor_globals.
   uint32_t function_file = 0;  // Its first and its last line follow.
 };
-// `registry` is the variable module_registry, whose first module tells the version. Returns nothing
-// if that isn't known, or PHP has not started yet.
+// `registry` is the variable module_registry, which is empty for the first moments of a process.
+bool has_php_modules(uint64_t registry, RemoteMemory& memory);
+// The first module tells the version. Returns nothing if that isn't known.
 std::optional<PhpLayout> php_layout(uint64_t registry, RemoteMemory& memory);
 
 // Used by one thread at a time; everything blocks, but not for long.

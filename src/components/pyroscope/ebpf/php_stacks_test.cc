@@ -15,6 +15,7 @@ class PhpImage : public MachineImage {
 
   explicit PhpImage(uint64_t interface = 2022'08'29) {
     put(registry + 16, add({add({interface << 32})}));
+    put<uint32_t>(registry + 28, 1);
   }
   uint64_t text(std::string_view content) {
     if (content.empty()) return 0;
@@ -77,10 +78,12 @@ TEST_CASE("frames of PHP that form a circle end") {
   CHECK(image.stacks().read(0).size() == 512);
 }
 
-TEST_CASE("unknown versions of PHP aren't read") {
+TEST_CASE("unknown versions of PHP aren't read, nor taken for one that is starting") {
   const PhpImage image(2099'01'01);
   RemoteMemory memory = image.memory();
   CHECK_FALSE(php_layout(PhpImage::registry, memory));
+  CHECK(has_php_modules(PhpImage::registry, memory));
+  CHECK_FALSE(has_php_modules(PhpImage::globals, memory));
 }
 
 }  // namespace alloy::pyroscope::ebpf
