@@ -16,6 +16,8 @@ enum class Trust : uint64_t {
   brief = 100'000'000,
   // Virtual machines do that only after they have collected all garbage.
   lasting = 1'000'000'000,
+  // Where a search has found nothing, as in WebAssembly, it would take long and find nothing again.
+  in_vain = 10'000'000'000,
 };
 
 // Tells whether an entry needs no check yet. The samples of several CPUs don't come in order.

@@ -48,10 +48,10 @@ class CodeCache {
 
   // Compares the mark, unless that was done lately.
   static bool is_still_there(Entry& entry, uint64_t now, RemoteMemory& memory) {
-    if (is_trusted(Trust::lasting, entry.checked, now)) return true;
     const CodeRange& code = entry.code;
-    if (code.mark.empty() || memory.text(code.mark_address, code.mark.size()) != code.mark)
-      return false;
+    if (code.mark.empty()) return is_trusted(Trust::in_vain, entry.checked, now);
+    if (is_trusted(Trust::lasting, entry.checked, now)) return true;
+    if (memory.text(code.mark_address, code.mark.size()) != code.mark) return false;
     entry.checked = now;
     return true;
   }

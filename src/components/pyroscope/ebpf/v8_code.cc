@@ -68,12 +68,18 @@ V8Code V8CodeSpace::search(uint64_t address, uint64_t now) {
     const uint64_t begin = layout.instructions_type != 0 ? heap_.field(object, layout.code_start)
                                                          : header + layout.code_start;
     if (begin - header > v8_header_bytes_max) continue;
-    // If this code ends before the address, the cache drops it.
+    const uint64_t end = begin + (heap_.field(object, layout.code_size) & UINT32_MAX);
+    if (address < begin || address >= end) {
+      // The code is gone, and other code may soon be there.
+      code.begin = address;
+      code.end = address + 1;
+      break;
+    }
     code.begin = begin;
-    code.end = begin + (heap_.field(object, layout.code_size) & UINT32_MAX);
+    code.end = end;
     code.mark_address = header;
     code.mark = heap_.memory().text(header, v8_mark_bytes);
-    if (address < code.end) read_origin(object, now, code);
+    read_origin(object, now, code);
     break;
   }
   return code;

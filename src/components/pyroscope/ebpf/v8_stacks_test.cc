@@ -192,6 +192,17 @@ TEST_CASE("V8: code that has taken the place of other code is noticed") {
   CHECK(walk_machine(stacks, image.memory(), 2'000'000'000) == Frames{"price shop.js:7"});
 }
 
+TEST_CASE("V8: memory without code isn't searched again for each sample") {
+  V8Image image;
+  const auto price = image.function("price", 2);
+  image.put_frame(V8Image::code_begin + 0x30, {});
+  V8Stacks stacks(V8Image::layout(), image.memory());
+  CHECK(walk_machine(stacks, image.memory()) == Frames{"-"});
+  image.optimise(price, price);
+  CHECK(walk_machine(stacks, image.memory(), 2'000'000'000) == Frames{"-"});
+  CHECK(walk_machine(stacks, image.memory(), 20'000'000'000) == Frames{"price shop.js:7"});
+}
+
 TEST_CASE("V8: strings are read in all their forms") {
   V8Image image;
   const uint64_t wide = image.text({"\xf6\x00\x3d\xd8\x00\xde", 6}, 0);
