@@ -270,6 +270,41 @@ TEST_CASE("with several lanes every series stays in order and requests overlap")
   check_order(f, nullptr);
 }
 
+TEST_CASE("the series of a large source stay in order when they are spread over lanes") {
+  constexpr int count = 1024;
+  constexpr int rounds = 8;
+  Fixture f;
+  f.die();
+  f.settings.samples_max = 200;
+  f.open();
+  f.start();
+  std::vector<SeriesRef> series;
+  for (int i = 0; i < count; ++i) {
+    const std::string name = fmt::format("series_{:04}_", i);
+    series.push_back(f.store.intern(std::vector<Label>{{"__name__", name}}));
+  }
+  for (int round = 0; round < rounds; ++round) {
+    std::vector<Sample> samples;
+    const int64_t time = 1'700'000'000'000 + round;
+    for (const SeriesRef& one : series) samples.push_back({one.get(), time, 1.0 * round});
+    f.outbox->receive({.samples = samples, .source = &f});
+    if (round % 2 == 1) f.outbox->set_lanes(round == 3 ? 2 : 4);
+  }
+  f.outbox->seal();
+  CHECK(f.drained());
+  constexpr size_t name_size = 12;
+  std::map<std::string, std::vector<double>> values;
+  for (const std::string& body : f.endpoint.bodies()) {
+    for (size_t at = body.find("series_"); at != body.npos; at = body.find("series_", at + 1)) {
+      double& value = values[body.substr(at, name_size)].emplace_back();
+      std::memcpy(&value, body.data() + at + name_size + 3, sizeof value);
+    }
+  }
+  CHECK(values.size() == count);
+  for (const auto& [name, all] : values)
+    REQUIRE(all == std::vector<double>{0, 1, 2, 3, 4, 5, 6, 7});
+}
+
 TEST_CASE("scrapes of a source that has the same series each time arrive like any others") {
   Fixture f;
   f.die();

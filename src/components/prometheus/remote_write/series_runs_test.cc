@@ -169,7 +169,7 @@ TEST_CASE("a label that is too far up in its run is taken from the request") {
   f.add(f.scrape(first_time_ms, one));
   f.check_request();
   CHECK(f.add(f.scrape(first_time_ms, one)) == 10);
-  CHECK(f.writer.flush() < 2 * text.size() + 5000);
+  CHECK(f.writer.flush() < 3 * text.size());  // Each of the two texts is there once.
   f.check_request();
 }
 
@@ -198,17 +198,14 @@ TEST_CASE("runs of any labels and values give the same request as their series o
   }
 }
 
-TEST_CASE("a request of runs is smaller than what snappy makes of it") {
+TEST_CASE("a request of runs is smaller than one of the same series one by one") {
   Fixture f(2000);
   std::mt19937 random(3);
   const auto count = [&]() -> double { return random() % 100'000; };
   f.add(f.scrape(first_time_ms, count));
   f.start();
   REQUIRE(f.add(f.scrape(first_time_ms, count)) == 2000);
-  const std::string plain = Fixture::unpack(f.writer, f.block);
-  std::string packed;
-  snappy::Compress(plain.data(), plain.size(), &packed);
-  CHECK(f.writer.flush() < packed.size());
+  CHECK(f.writer.flush() < f.plain_writer.flush());
 }
 
 TEST_CASE("the series of a run with a huge one are written one by one") {
