@@ -2,7 +2,6 @@
 // they are written in place, with one look at the room for each.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -68,13 +67,12 @@ class ByteWriter {
 
   size_t size() const { return static_cast<size_t>(at_ - out_.data()); }
 
-  // The text gets longer step by step, so that its zeros are still in the processor's cache when
-  // they are overwritten.
+  // The text takes all of its memory, without zeros that would only be overwritten.
   void grow(size_t bytes) {
-    constexpr size_t step = 32 << 10;
     const size_t written = size();
     if (written + bytes > out_.capacity()) out_.reserve(written + bytes);  // At least doubles it.
-    out_.resize(std::min(out_.capacity(), written + std::max(bytes, step)));
+    const size_t capacity = out_.capacity();
+    out_.resize_and_overwrite(capacity, [capacity](char*, size_t) { return capacity; });
     at_ = out_.data() + written;
     end_ = out_.data() + out_.size();
   }

@@ -393,17 +393,21 @@ std::string_view PartialMessage<T>::encode() {
   char* at = whole;
   const char* rest = encoded_.data();  // What is before has been copied or replaced.
   const KeyValue* attribute = content_.attributes.begin();
-  ProtobufReader fields(fields_);
-  bool has_field = fields.next();
+  const char* const fields_end = fields_.data() + fields_.size();
+  const char* field_begin = fields_.data();
+  const auto find_field = [&] {
+    return field_begin != fields_end ? first_field(field_begin, fields_end) : FoundField();
+  };
+  FoundField field = find_field();
   const auto write_field = [&] {
-    at = ByteWriter::write(at, fields.whole_field());
-    has_field = fields.next();
+    at = ByteWriter::write(at, {std::exchange(field_begin, field.end), field.end});
+    field = find_field();
   };
   for (const Place& place : places_) {
     at = ByteWriter::write(at, {rest, place.begin});
     rest = place.end;
     if (place.begin == place.end) {
-      while (has_field && fields.field() == place.number) write_field();
+      while (field.end != nullptr && field.number == place.number) write_field();
     } else if (place.number == attributes_number_ && attribute != content_.attributes.end() &&
                attribute->key.data() >= place.begin && attribute->key.data() <= place.end) {
       // An attribute that is still there keeps its place among those that aren't in use.

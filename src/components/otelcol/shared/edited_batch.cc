@@ -24,6 +24,7 @@ EditedBatch::EditedBatch(const otlp::Batch& batch, Clock& clock)
       telemetry_(batch.signal, batch.encoded, room_->scratch) {}
 
 EditedBatch::~EditedBatch() {
+  if (changed_.memory.use_count() == 1) room_->encoded = std::move(*changed_.memory);
   // Large batches are rare, and their memory is worth more than the time.
   constexpr size_t batch_bytes_max = 1 << 20;
   constexpr size_t idle_max = 4;  // Batches within batches: several processors in a row.
@@ -44,12 +45,15 @@ Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& vis
 
 const otlp::Batch& EditedBatch::result() {
   if (!telemetry_.is_changed()) return batch_;
-  std::string& encoded = room_->encoded;
+  // An exporter may go on using it after the call, which saves a copy.
+  const auto memory = std::make_shared<std::string>(std::move(room_->encoded));
+  std::string& encoded = *memory;
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
   telemetry_.append_to(encoded);
   changed_ = batch_;
   changed_.encoded = encoded;
+  changed_.memory = memory;
   changed_.items = otlp::count_items(batch_.signal, encoded);
   return changed_;
 }

@@ -34,9 +34,11 @@ bool SignalQueue::may_send_directly(const otlp::Batch& batch) const {
 void SignalQueue::start_directly(const otlp::Batch& batch) {
   batch.delivery->expect_answer();
   const bool is_shared = has_own_memory(batch);
-  std::string encoded;
-  if (!is_shared) {
-    encoded = reader_->take_buffer();
+  // Shared memory may become a spare buffer in the end. One goes now, so that they don't pile up.
+  std::string encoded = reader_->take_buffer();
+  if (is_shared) {
+    std::string().swap(encoded);
+  } else {
     encoded.assign(batch.encoded);
   }
   const bool is_client_waiting = !batch.is_stored;
