@@ -121,6 +121,19 @@ TEST_CASE("otelcol.connector.spanmetrics passes many series on in several batche
   CHECK(count(R"("asInt":"1")") == 1001);
 }
 
+TEST_CASE("otelcol.connector.spanmetrics counts the series of a resource that has to go") {
+  TestProcessor metrics(otelcol_connector_spanmetrics,
+                        "resource_metrics_cache_size = 1\nhistogram {\n explicit {}\n}");
+  metrics.harness().start();
+  std::string request = spans_json(R"({"name":"a"})");
+  metrics.passed(otlp::Signal::traces, request);
+  request.replace(request.find(R"("s")"), 3, R"("other")");
+  metrics.passed(otlp::Signal::traces, request);
+  CHECK(metrics.harness().metric("otelcol_connector_spanmetrics_evicted_series_total") == 2);
+  metrics.harness().stop();
+  CHECK(metrics.consumer().items() == 2);
+}
+
 TEST_CASE("otelcol.connector.spanmetrics begins an expired series anew") {
   TestProcessor metrics(otelcol_connector_spanmetrics, R"(
     metrics_flush_interval = "10s"
