@@ -147,7 +147,7 @@ bool RunPlanner::add(const Series& series) {
 
   const size_t source = distance == 0 ? series_ : parts_[parts_.size() - distance].number;
   write({Move::value, static_cast<uint16_t>(series_ - source)});
-  // Whether a value equals another one is only known when it comes.
+  // A plan can't know values, so each one counts as different from all others.
   add_part(Move::value, series_, sizeof(double), series_);
   ++planned_;
   ++series_;

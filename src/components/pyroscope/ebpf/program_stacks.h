@@ -12,7 +12,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// What is known about the code of a process.
+// Holds what is known about the code of a process.
 struct ProgramCode {
   int pid = 0;
   std::vector<MemoryRegion> regions;

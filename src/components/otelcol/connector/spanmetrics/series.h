@@ -1,4 +1,4 @@
-// What otelcol.connector.spanmetrics has counted and measured so far.
+// Holds what otelcol.connector.spanmetrics has counted and measured so far.
 #pragma once
 
 #include <cstdint>
