@@ -20,9 +20,10 @@ set(ALLOY_BUSY_CODE
   "text/template/(executor|value)[.]"
 
   # Connections and messages, without what sets them up.
-  "net/(accept|answer|body|client_connection|content|curl_multi|exchange)"
-  "net/(http|server|stream|throttle|transport|udp)"
+  "net/(accept|answer|body|client_connection|content|curl_multi|exchange[.])"
+  "net/(http|kept_connection|server|stream|throttle|transport|udp|url|whole_gzip)"
   net/grpc/
+  net/gzip/
 
   # Sources, pipelines and writers.
   "components/shared/(file_tail|incoming|kafka|outgoing)/"
@@ -39,6 +40,34 @@ set(ALLOY_BUSY_CODE
   "components/otelcol/processor/(probabilistic_sampler|span|tail_sampling|transform)/"
   "components/otelcol/receiver/(datadog|filelog|fluentforward|influxdb|jaeger|kafka)/"
   "components/otelcol/receiver/(loki|otlp|prometheus|splunkhec|syslog|zipkin)/"
+)
+
+# Exceptions from these: files that set something up, or run when something has changed.
+set(ALLOY_QUIET_CODE
+  "[/_](arguments|settings|resolver|authorizer|token)[.]"
+  "/queue_metrics[.]"
+  "^net/(client_connection|http_server|udp_client|grpc/(dial|resolve|target))[.]"
+  "^base/(closest_name|command|dynamic_library|file_events|memory_limit|private_storage)[.]"
+  "^syntax/diagnostics"
+  "^wire/faro_"
+  "^queue/log_open[.]"
+  "^components/shared/outgoing/(outages|queue_store|sender_set_aside)[.]"
+  "^components/shared/file_tail/(archives|directories|mount_watch|rotated_files|tail_(archives|copies|path|resume|search)|targets)[.]"
+  "^components/shared/kafka/(group|library|session|session_events|topic_filter)[.]"
+  "^components/prometheus/remote_write/(address_rotation|endpoint|remote_write|shards)[.]"
+  "^components/prometheus/scrape/(failure_log|fetch_once|scrape|shed_scrapes|target_info)[.]"
+  "^components/loki/write/(endpoint|write)[.]"
+  "^components/loki/process/(process|strict_checks|trial)[.]"
+  "^components/loki/shared/(saved_positions|pod_tail/pod_(state|tailers|target))[.]"
+  "^components/loki/source/(docker/docker|syslog/syslog)[.]"
+  "^components/pyroscope/(receive_http/(debug_info_calls|receive_http)|write/write)[.]"
+  "^components/pyroscope/scrape/(profile_target|scrape)[.]"
+  "^components/pyroscope/ebpf/(ebpf|process_targets|.*_layout)[.]"
+  "^components/otelcol/shared/(google_client|kafka_client|vendor_client|statement_mistakes|policy_totals)[.]"
+  "^components/otelcol/shared/operators/expression_(parser|tokens)[.]"
+  "^components/otelcol/exporter/(kafka/kafka|loadbalancing/loadbalancing|otlp/otlp|otlphttp/otlphttp)[.]"
+  "^components/otelcol/processor/k8sattributes/pod_facts[.]"
+  "^components/otelcol/receiver/filelog/file_search[.]"
 )
 
 # alloy_split_by_use(BUSY REST <file>...)
@@ -58,6 +87,11 @@ function(alloy_split_by_use busy rest)
         break()
       endif()
     endforeach()
+    foreach(pattern ${ALLOY_QUIET_CODE})
+      if(CMAKE_BUILD_TYPE STREQUAL "Release" AND path MATCHES "${pattern}")
+        set(list second)
+      endif()
+    endforeach()
     list(APPEND ${list} ${file})
   endforeach()
   set(${busy} ${first} PARENT_SCOPE)
@@ -70,6 +104,7 @@ endfunction()
 function(alloy_compile_for_size)
   if(ARGN AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS
-      -mllvm=-force-attribute=optsize -mllvm=-force-attribute=minsize -mllvm=-inline-threshold=25)
+      -mllvm=-force-attribute=optsize -mllvm=-force-attribute=minsize -mllvm=-inline-threshold=25
+      -Xclang -fmerge-functions)
   endif()
 endfunction()

@@ -3,8 +3,10 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 set(tests ${sources})
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$|/main\\.cc$")
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
-add_library(alloy_app STATIC ${sources})
-alloy_compile_for_size(${sources})
+# The version changes with each commit, so it is compiled by itself.
+list(FILTER sources EXCLUDE REGEX "/version\\.cc$")
+alloy_join_sources(sources app ${sources})
+add_library(alloy_app STATIC ${sources} version.cc)
 target_include_directories(alloy_app PUBLIC ${CMAKE_SOURCE_DIR}/src)
 # It uses parts of these two families, whatever components are chosen.
 set(families alloy_prometheus alloy_loki)
@@ -31,6 +33,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang
 endif()
 
 if(tests)
+  alloy_join_sources(tests app_test ${tests})
   add_executable(app_test ${tests})
   target_link_libraries(app_test PRIVATE alloy_app alloy_doctest_main)
   alloy_use_pch(app_test)

@@ -8,7 +8,8 @@
 namespace alloy::convert {
 namespace {
 
-Conversion converted(std::string_view format, std::string text, Purpose purpose = Purpose::text) {
+Conversion converted_text(std::string_view format, std::string text,
+                          Purpose purpose = Purpose::text) {
   return convert(
       format,
       {.text = std::move(text), .catalogue = app::convertible_blocks(), .purpose = purpose});
@@ -30,21 +31,21 @@ service:
 }  // namespace
 
 TEST_CASE("pipelines of a Collector become components, but for receivers one for each name") {
-  const Conversion result = converted("otelcol", two_groups);
+  const Conversion result = converted_text("otelcol", two_groups);
   CHECK(result.text.contains(
       "traces = [otelcol.exporter.otlp.default.input, otelcol.processor.batch._2_default.input]"));
   CHECK(result.text.contains("traces = [otelcol.exporter.otlp._2_default.input]"));
 }
 
 TEST_CASE("variables of the environment stay variables, also within a text") {
-  const Conversion result = converted("otelcol", two_groups);
+  const Conversion result = converted_text("otelcol", two_groups);
   CHECK(result.text.contains(R"(endpoint = coalesce(sys.env("HOST"), "") + ":4317")"));
   CHECK(result.text.contains(R"(tenant = coalesce(sys.env("TENANT"), "none"))"));
 }
 
 TEST_CASE("what a Collector's configuration lacks, or we do, is named with its line") {
   const auto says = [](std::string yaml, std::string_view text) {
-    const std::string said = converted("otelcol", std::move(yaml)).diagnostics.text();
+    const std::string said = converted_text("otelcol", std::move(yaml)).diagnostics.text();
     INFO(said);
     CHECK(said.contains(text));
   };
@@ -63,7 +64,7 @@ TEST_CASE("what a Collector's configuration lacks, or we do, is named with its l
 }
 
 TEST_CASE("an agent's integration becomes an exporter that is scraped") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 metrics: {global: {remote_write: [{url: "http://x/"}]}}
 integrations:
   mysqld_exporter:
@@ -80,7 +81,7 @@ integrations:
 }
 
 TEST_CASE("an agent's metrics, logs and server settings are converted together") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 server: {log_level: warn}
 metrics:
   configs:
@@ -99,13 +100,13 @@ logs:
   CHECK(result.text.contains("name = \"shop-04b53d\""));
   CHECK(result.text.contains("legacy_positions_file = \"/p/shop.yml\""));
   CHECK(result.text.contains("logging {\n\tlevel = \"warn\"\n}"));
-  CHECK(converted("static", "metrics: {configs: [{}]}")
+  CHECK(converted_text("static", "metrics: {configs: [{}]}")
             .diagnostics.text()
             .contains("error validating instance at index 0: missing instance name"));
 }
 
 TEST_CASE("a block that says what holds without it is left out") {
-  const Conversion result = converted("otelcol", R"(
+  const Conversion result = converted_text("otelcol", R"(
 receivers: {jaeger: {protocols: {thrift_compact: }}}
 exporters:
   otlp:
@@ -133,14 +134,14 @@ processors:
     decision_cache: {sampled_cache_size: 500}
 service: {pipelines: {traces: {receivers: [otlp], processors: [tail_sampling], exporters: [debug]}}}
 )";
-  const Conversion text = converted("otelcol", sampling);
+  const Conversion text = converted_text("otelcol", sampling);
   CHECK_FALSE(text.text.contains("decision_cache"));
   CHECK(text.diagnostics.text().contains("processor/tail_sampling: decision_cache (line 7)"));
-  CHECK(converted("otelcol", sampling, Purpose::run).text.contains("= 500,"));
+  CHECK(converted_text("otelcol", sampling, Purpose::run).text.contains("= 500,"));
 }
 
 TEST_CASE("an exporter's block has all values once one of them is given") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 metrics: {global: {remote_write: [{url: "http://x/"}]}}
 integrations:
   node_exporter: {enabled: true, filesystem_mount_timeout: 10s}
@@ -151,7 +152,7 @@ integrations:
 }
 
 TEST_CASE("an agent's traces are balanced, with remote sampling beside them") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 traces:
   configs:
     - name: a
@@ -167,7 +168,7 @@ traces:
 }
 
 TEST_CASE("settings of a Collector that no component has are warnings, with their lines") {
-  const Conversion result = converted("otelcol", R"(
+  const Conversion result = converted_text("otelcol", R"(
 receivers: {otlp: {protocols: {grpc: {middlewares: [{id: limiter}]}}}}
 processors:
   k8sattributes: {filter: {node_from_env_var: NODE}}
@@ -191,7 +192,7 @@ service:
 }
 
 TEST_CASE("an agent's own modules and databases reach its exporters") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 metrics: {global: {remote_write: [{url: "http://x/"}]}}
 integrations:
   snmp: {enabled: true, snmp_config: {modules: {mine: {walk: [1.3]}}}, snmp_targets: []}
@@ -208,9 +209,9 @@ positions: {filename: /p.yaml}
 clients: [{url: "http://x"}]
 scrape_configs: [{job_name: units, journal: {max_age: 1h}}]
 )";
-  CHECK(converted("promtail", journal, Purpose::run)
+  CHECK(converted_text("promtail", journal, Purpose::run)
             .text.contains("legacy_position {\n\t\tfile = \"/p.yaml\"\n\t\tname = \"units\""));
-  CHECK_FALSE(converted("promtail", journal).text.contains("legacy_position"));
+  CHECK_FALSE(converted_text("promtail", journal).text.contains("legacy_position"));
 }
 
 TEST_CASE("a run discovers targets in ways that the original's converter doesn't know") {
@@ -225,16 +226,16 @@ scrape_configs:
     digitalocean_sd_configs: [{authorization: {credentials: t}}]
 remote_write: [{url: "http://x"}]
 )";
-  const Conversion running = converted("prometheus", discoveries, Purpose::run);
+  const Conversion running = converted_text("prometheus", discoveries, Purpose::run);
   INFO(running.diagnostics.text());
   CHECK_FALSE(running.diagnostics.forbid_output(false));
   for (const char* name : {"eureka", "hetzner", "nomad", "puppetdb", "uyuni", "digitalocean"})
     CHECK(running.text.contains(fmt::format("discovery.{} \"a\" {{", name)));
-  CHECK(converted("prometheus", discoveries).diagnostics.forbid_output(false));
+  CHECK(converted_text("prometheus", discoveries).diagnostics.forbid_output(false));
 }
 
 TEST_CASE("traces that an agent takes in a way that we don't are refused with their line") {
-  const Conversion result = converted("static", R"(
+  const Conversion result = converted_text("static", R"(
 traces:
   configs:
     - name: a

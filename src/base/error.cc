@@ -11,6 +11,16 @@
 
 namespace alloy {
 
+Error::Error(std::string message, ErrorKind kind) : message_(std::move(message)), kind_(kind) {
+  if (message_.size() > message_bytes_max) message_ = abridged(message_, message_bytes_max);
+}
+
+Error::Error(const Error& other) = default;
+Error::Error(Error&& other) noexcept = default;
+Error& Error::operator=(const Error& other) = default;
+Error& Error::operator=(Error&& other) noexcept = default;
+Error::~Error() = default;
+
 Error Error::from_errno(std::string_view what) {
   const int code = errno;
   const ErrorKind kind = code == ENOENT                     ? ErrorKind::not_found
@@ -23,11 +33,17 @@ Error Error::from_errno(std::string_view what) {
   return Error(fmt::format("{}: {}", what, reason), kind);
 }
 
-void Error::shorten() { message_ = abridged(message_, message_bytes_max); }
-
 Error Error::with_context(std::string_view context) && {
   message_ = fmt::format("{}: {}", context, message_);
   return std::move(*this);
+}
+
+std::unexpected<Error> fail(std::string message, ErrorKind kind) {
+  return std::unexpected<Error>(std::in_place, std::move(message), kind);
+}
+
+std::unexpected<Error> fail(const char* message, ErrorKind kind) {
+  return fail(std::string(message), kind);
 }
 
 void assertion_failed(const char* expression, const char* file, int line) {

@@ -19,12 +19,17 @@ enum class ErrorKind : unsigned char {
 };
 
 // A sentence for its reader, that gains context on its way up: "opening x: permission denied".
+//
+// Errors are rare, but thousands of places handle them. So these functions are not inlined, and
+// tell the compiler to keep the code around their calls small and out of the way.
 class [[nodiscard]] Error {
  public:
-  explicit Error(std::string message, ErrorKind kind = ErrorKind::failed)
-      : message_(std::move(message)), kind_(kind) {
-    if (message_.size() > message_bytes_max) shorten();
-  }
+  [[gnu::cold]] explicit Error(std::string message, ErrorKind kind = ErrorKind::failed);
+  [[gnu::cold]] Error(const Error& other);
+  [[gnu::cold]] Error(Error&& other) noexcept;
+  [[gnu::cold]] Error& operator=(const Error& other);
+  [[gnu::cold]] Error& operator=(Error&& other) noexcept;
+  [[gnu::cold]] ~Error();
 
   // For the current errno: "<what>: no such file or directory"; ENOENT not_found, ENOSPC full.
   static Error from_errno(std::string_view what);
@@ -38,7 +43,6 @@ class [[nodiscard]] Error {
  private:
   // Longer messages quote input from outside, and a message may be logged every second.
   static constexpr size_t message_bytes_max = 64 << 10;
-  void shorten();
 
   std::string message_;
   ErrorKind kind_;
@@ -48,9 +52,9 @@ template <class T = void>
 using Result = std::expected<T, Error>;
 
 // Shorthand for a failing return: return fail("...");
-inline std::unexpected<Error> fail(std::string message, ErrorKind kind = ErrorKind::failed) {
-  return std::unexpected(Error(std::move(message), kind));
-}
+[[gnu::cold]] std::unexpected<Error> fail(std::string message, ErrorKind kind = ErrorKind::failed);
+// Saves the caller the code that makes a string.
+[[gnu::cold]] std::unexpected<Error> fail(const char* message, ErrorKind kind = ErrorKind::failed);
 
 // Reports a broken invariant of our own with its place, and aborts. Never for input.
 [[noreturn]] void assertion_failed(const char* expression, const char* file, int line);
