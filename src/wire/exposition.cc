@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "wire/float_text.h"
 
 namespace alloy::wire {
 
@@ -341,22 +340,19 @@ ExpositionParser::Entry ExpositionParser::read_exemplar() {
 // The end of nearly every line, without the lexer: a blank, a plain number and a newline, perhaps a
 // timestamp of Prometheus text in between. False: nothing is decided.
 bool ExpositionParser::read_simple_end(size_t size) {
-  if (body_.empty() || body_.back() != '\n') return false;  // Then nothing below leaves the body.
+  if (body_.size() - position_ - size <= 2 * (1 + simple_number_bytes)) return false;
   const char* p = body_.data() + position_ + size;
   if (*p != ' ') return false;
   p = read_simple_decimal(p + 1, value_);
   if (p == nullptr) return false;
   if (*p == ' ' && format_ == TextFormat::prometheus) {
-    double timestamp = 0;
-    p = read_simple_decimal(p + 1, timestamp);
-    if (p == nullptr || timestamp < 0 || timestamp != std::floor(timestamp)) return false;
-    if (p[-1] == '.') return false;
+    const char* const digits = p + 1;
+    uint64_t timestamp = 0;
+    p = append_simple_digits(digits, timestamp);
+    if (p == digits || *p != '\n') return false;
     timestamp_ms_ = static_cast<int64_t>(timestamp);
   }
-  if (*p != '\n') {
-    timestamp_ms_.reset();
-    return false;
-  }
+  if (*p != '\n') return false;
   position_ = static_cast<size_t>(p + 1 - body_.data());
   return true;
 }

@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "signals/metric_batch.h"
+#include "wire/float_text.h"
 
 namespace alloy::wire {
 
@@ -63,6 +64,17 @@ class ExpositionParser {
   // Reads the next entry, whose first `size` bytes the caller knows to be a series that this kind
   // of parser has read before. Its labels are not looked at.
   Entry next_known(size_t size);
+  // The same for the usual line, in which only a simple number follows the series. Returns that
+  // number and changes nothing but rest(). Any other line is left for next_known().
+  [[gnu::always_inline]] std::optional<double> next_known_value(size_t size) {
+    if (body_.size() - position_ <= size + simple_number_bytes) return std::nullopt;
+    const char* const blank = body_.data() + position_ + size;
+    double value = 0;
+    const char* const end = *blank == ' ' ? read_simple_decimal(blank + 1, value) : nullptr;
+    if (end == nullptr || *end != '\n') return std::nullopt;
+    position_ = static_cast<size_t>(end + 1 - body_.data());
+    return value;
+  }
 
   // Returns the bytes of a series in the body. Within one format and one TYPE, equal bytes always
   // mean the same labels.

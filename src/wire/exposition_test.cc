@@ -2,6 +2,7 @@
 #include "wire/exposition.h"
 
 #include <cmath>
+#include <random>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -137,19 +138,38 @@ TEST_CASE("values are Go's floats") {
 }
 
 TEST_CASE("simple decimals give the same doubles as the full parser") {
-  for (const char* spelling : {"0", "-0", "1", "123456789012345", "0.1", "-12.75", "1.7976931",
-                               "9007199254740991", "0.000001", "99.95", "5."}) {
-    CAPTURE(spelling);
+  // Returns whether the spelling is a simple one.
+  const auto check = [](const std::string& spelling) {
+    const std::string line = spelling + std::string(simple_number_bytes, '\n');
     double value = 0;
-    REQUIRE(read_simple_decimal(spelling, value) != nullptr);
-    CHECK(std::bit_cast<uint64_t>(value) == std::bit_cast<uint64_t>(*parse_float(spelling)));
+    const char* const end = read_simple_decimal(line.data(), value);
+    if (end == nullptr || *end != '\n') return false;
+    const auto parsed = parse_float(spelling);
+    if (!parsed || std::bit_cast<uint64_t>(value) != std::bit_cast<uint64_t>(*parsed))
+      FAIL_CHECK(spelling);
+    return true;
+  };
+  for (const char* simple : {"0", "-0", "1", "123456789012345", "0.1", "-12.75", "1.7976931", "5.",
+                             "9007199254740991", "0.000001", "1.234567e+06", "2.5e-05", "1e+22"})
+    CHECK_MESSAGE(check(simple), simple);
+  for (const char* other : {"", "-", ".", "NaN", "+1", "900719925474099.3", "12345678901234567890",
+                            "1e+23", "1e+100", "1e6", "e+06", "1e+", "1:", "1/", "1\xb1"})
+    CHECK_MESSAGE(!check(other), other);
+
+  std::mt19937_64 random(1);
+  const auto digits = [&](size_t count_max) {
+    std::string text(random() % (count_max + 1), ' ');
+    for (char& digit : text) digit = static_cast<char>('0' + random() % 10);
+    return text;
+  };
+  int simple = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    std::string spelling = (i % 7 == 0 ? "-" : "") + digits(18);
+    if (i % 2 == 0) spelling += "." + digits(18);
+    if (i % 3 == 0) spelling += fmt::format("e{:+03}", static_cast<int>(random() % 60) - 30);
+    simple += check(spelling) ? 1 : 0;
   }
-  double value = 0;
-  for (const char* other :
-       {"", "-", ".", "NaN", "+1", "9007199254740993", "12345678901234567890"}) {
-    CAPTURE(other);
-    CHECK(read_simple_decimal(other, value) == nullptr);
-  }
+  CHECK(simple > 5'000);
 }
 
 TEST_CASE("OpenMetrics gives exemplars, units and timestamps in seconds") {

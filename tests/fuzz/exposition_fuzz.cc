@@ -20,6 +20,11 @@ void expect(bool condition) {
 // next_known() must read a line as next() did, unless it reports that it can't.
 void check_known(ExpositionParser before, const ExpositionParser& after) {
   if (!before.rest().starts_with(after.series())) return;  // Blank lines stood before it.
+  ExpositionParser hasty = before;
+  if (const auto value = hasty.next_known_value(after.series().size())) {
+    expect(std::bit_cast<uint64_t>(*value) == std::bit_cast<uint64_t>(after.value()));
+    expect(hasty.rest().size() == after.rest().size() && !after.timestamp_ms());
+  }
   const auto entry = before.next_known(after.series().size());
   if (entry == ExpositionParser::Entry::unknown) return;
   expect(entry == ExpositionParser::Entry::series);
@@ -36,7 +41,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const TextFormat format = data[0] % 2 == 0 ? TextFormat::prometheus : TextFormat::open_metrics;
   std::string body(reinterpret_cast<const char*>(data + 1), size - 1);
-  if (format == TextFormat::prometheus) ExpositionParser::with_last_newline(body);
+  // The short ways aren't taken near the end of a body.
+  if (format == TextFormat::prometheus) body.append(100, '\n');
   ExpositionParser parser(body, format);
   LabelBuilder keeper;
   for (;;) {

@@ -155,11 +155,40 @@ void Ingest::release() {
   if (std::exchange(has_told_, false) && settings_.honor_metadata) families_.mark_told();
 }
 
+// Reads lines as long as they are those of the last scrape with other values, and take_sample()
+// would do nothing but add their sample. These are nearly all lines.
+void Ingest::read_usual_lines(wire::ExpositionParser& parser, int64_t time_ms,
+                              IngestScratch& scratch, IngestCounts& counts) {
+  const bool has_natives = scratch.natives_taken < scratch.natives.size();
+  if (has_natives || tells_family_ || time_ms < settings_.oldest_sample_ms) return;
+  std::span<const SeriesCache::Entry> entries = cache_.upcoming();
+  const size_t samples_before = scratch.samples.size();
+  if (const size_t limit = settings_.sample_limit; limit > 0) {
+    const size_t room = limit - std::min(limit, samples_before + scratch.histograms.size());
+    entries = entries.first(std::min(entries.size(), room));
+  }
+  size_t lines = 0;
+  for (const SeriesCache::Entry& entry : entries) {
+    const bool is_dropped = entry.series == dropped_number_;
+    if (!is_dropped && !(entry.is_tracked && entry.is_counted)) break;
+    if (!cache_.begins_with(parser.rest(), entry)) break;
+    const std::optional<double> value = parser.next_known_value(entry.size);
+    if (!value) break;
+    if (!is_dropped) scratch.samples.emplace_back(&store_.at(entry.series), time_ms, *value);
+    ++lines;
+  }
+  cache_.skip(lines);
+  counts.samples += lines;
+  counts.after_relabeling += scratch.samples.size() - samples_before;
+}
+
 Result<void> Ingest::read_entries(wire::ExpositionParser& parser, int64_t time_ms,
                                   IngestScratch& scratch, IngestCounts& counts) {
   bool reads_labels = false;
   for (;;) {
-    SeriesCache::Entry* known = reads_labels ? nullptr : cache_.expected(parser.rest());
+    const auto may_be_known = [&] { return !reads_labels && !parser.rest().starts_with('#'); };
+    if (may_be_known()) read_usual_lines(parser, time_ms, scratch, counts);
+    SeriesCache::Entry* known = may_be_known() ? cache_.expected(parser.rest()) : nullptr;
     if (known != nullptr) [[likely]] {
       const Entry kind = parser.next_known(known->size);
       if (kind == Entry::series) [[likely]] {

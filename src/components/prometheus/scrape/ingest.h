@@ -148,6 +148,8 @@ class Ingest {
 
   Result<void> read_entries(wire::ExpositionParser& parser, int64_t time_ms, IngestScratch& scratch,
                             IngestCounts& counts);
+  void read_usual_lines(wire::ExpositionParser& parser, int64_t time_ms, IngestScratch& scratch,
+                        IngestCounts& counts);
   Result<SeriesCache::Entry*> read_new(const Line& line, IngestScratch& scratch,
                                        IngestCounts& counts);
   void take_metadata(const wire::ExpositionParser& parser, wire::ExpositionParser::Entry kind);

@@ -1,6 +1,8 @@
 // From the body of a scrape to a batch.
 #include "components/prometheus/scrape/ingest.h"
 
+#include <random>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -75,6 +77,40 @@ TEST_CASE_FIXTURE(Fixture, "a series that vanishes ends, all do when a scrape fa
   CHECK(counts.samples == 1);
   CHECK(read("a 3\n") == "a 3\n");
   CHECK(counts.series_added == 0);
+}
+
+TEST_CASE("known lines are read like new ones") {
+  constexpr std::string_view ends[] = {
+      " 1",  " -2.5",  " 1.234567e+06", " NaN",   "  3", " 4 ",  "\t5",  " 6 1699999999000",
+      " 7x", " 8 1.0", " 9 1e+03",      " 0 -12", " ",   "b 10", "{} 11"};
+  std::mt19937 random(1);
+  for (int round = 0; round < 300; ++round) {
+    const auto make_body = [&](size_t odd_line) {
+      std::string text;
+      for (size_t line = 0; line < 30; ++line) {
+        if (line % 10 == 0) text += "# A comment.\n";
+        text +=
+            line % 3 == 0 ? fmt::format("a{}", line) : fmt::format("a{{line=\"{}\"}}", line % 29);
+        text += ends[random() % (line == odd_line ? std::size(ends) : 3)];
+        text += '\n';
+      }
+      return text;
+    };
+    Fixture known;
+    Fixture fresh;
+    known.read(make_body(30));
+    known.settings.sample_limit = fresh.settings.sample_limit = round % 5 == 0 ? 26 + round % 7 : 0;
+    const std::string body = make_body(random() % 30);
+    CAPTURE(body);
+    const auto without_markers = [](std::string_view samples) {
+      auto lines = split(samples, '\n');
+      std::erase_if(lines, [](std::string_view line) { return line.ends_with(" ended"); });
+      return std::vector<std::string>(lines.begin(), lines.end());
+    };
+    CHECK((without_markers(known.read(body)) == without_markers(fresh.read(body))));
+    CHECK(known.counts.samples == fresh.counts.samples);
+    CHECK(known.counts.after_relabeling == fresh.counts.after_relabeling);
+  }
 }
 
 TEST_CASE_FIXTURE(Fixture, "timestamps are honoured, and free a series from staleness") {

@@ -2,46 +2,14 @@
 #include "components/prometheus/scrape/series_cache.h"
 
 #include <algorithm>
-#include <array>
-#include <random>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "base/error.h"
 
 namespace alloy::prometheus::scrape {
 
-namespace {
-
-// Lines come from outside: nobody may be able to make up two with one hash.
-struct Secret {
-  Secret() {
-    std::random_device random;
-    seed = (uint64_t{random()} << 32) | random();
-    XXH3_generateSecret_fromSeed(bytes.data(), seed);
-  }
-  uint64_t seed = 0;
-  alignas(64) std::array<unsigned char, XXH3_SECRET_DEFAULT_SIZE> bytes;
-};
-
-const Secret& secret() {
-  static const Secret instance;
-  return instance;
-}
-
-}  // namespace
-
 SeriesCache::SeriesCache(SeriesStore& store) : store_(store) {}
 
 SeriesCache::~SeriesCache() { clear(); }
-
-uint64_t SeriesCache::hash(std::string_view series) const {
-  const Secret& key = secret();
-  return XXH3_64bits_withSecretandSeed(series.data(), series.size(), key.bytes.data(),
-                                       key.bytes.size(), key.seed) ^
-         context_;
-}
 
 void SeriesCache::begin() {
   position_ = 0;
@@ -51,10 +19,10 @@ void SeriesCache::begin() {
 SeriesCache::Entry* SeriesCache::expected(std::string_view text) {
   if (position_ >= entries_.size()) return nullptr;
   Entry& entry = entries_[position_];
-  if (entry.series == no_series || entry.size >= text.size()) return nullptr;
+  if (entry.series == no_series) return nullptr;
   // The line that it repeated may be among those that are gone.
   if (entry.is_duplicate && is_rebuilding_) return nullptr;
-  return hash(text.substr(0, entry.size)) == entry.hash ? &entry : nullptr;
+  return begins_with(text, entry) ? &entry : nullptr;
 }
 
 SeriesCache::Entry& SeriesCache::advance() {

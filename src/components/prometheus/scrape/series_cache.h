@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "components/prometheus/scrape/line_hash.h"
 #include "signals/id_table.h"
 #include "signals/series.h"
 
@@ -44,6 +45,17 @@ class SeriesCache {
   // their TYPE.
   void set_context(uint64_t context) { context_ = context; }
 
+  // Tells whether the text begins with the series of this entry, and has more behind it.
+  [[gnu::always_inline]] bool begins_with(std::string_view text, const Entry& entry) const {
+    return entry.size < text.size() && hash({text.data(), entry.size}) == entry.hash;
+  }
+  // The entries that are due, in their order, as long as the scrape has been like the last one.
+  // skip() does for some of them what advance() does.
+  std::span<const Entry> upcoming() const {
+    return is_rebuilding_ ? std::span<const Entry>() : std::span(entries_).subspan(position_);
+  }
+  void skip(size_t count) { position_ += count; }
+
   // The entry whose series the text begins with, if it is the one that is due.
   Entry* expected(std::string_view text);
   // Goes on behind the entry that expected() has returned.
@@ -73,13 +85,16 @@ class SeriesCache {
   size_t bytes() const { return entries_.capacity() * sizeof(Entry); }
 
  private:
-  uint64_t hash(std::string_view series) const;
+  [[gnu::always_inline]] uint64_t hash(std::string_view series) const {
+    return hash_(series) ^ context_;
+  }
   void start_rebuilding();
   Entry& take(size_t old_place);
   void settle(std::vector<const Series*>& ended);
   void end(const Entry& entry, std::vector<const Series*>& ended);
 
   SeriesStore& store_;
+  const LineHash& hash_ = LineHash::of_process();
   std::vector<Entry> entries_;  // In the order of the last successful scrape.
   size_t position_ = 0;         // The position of the next entry.
   uint64_t context_ = 0;

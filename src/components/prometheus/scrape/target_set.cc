@@ -170,6 +170,7 @@ Task<> TargetSet::run(StopToken stop, Look look) {
       take_back();
       const SteadyTime look_again = look ? look() : SteadyTime::max();
       const SteadyTime next = std::min(start_due(), look_again);
+      announce_wake(next);
       co_await environment_.clock.sleep_until(next, woken);
     }
   }
@@ -182,8 +183,14 @@ void TargetSet::take_back() {
   {
     const std::lock_guard lock(done_mutex_);
     done.swap(done_);
+    wakes_at_ = SteadyTime::max();
   }
   for (TargetLoop* loop : done) schedule(*loop);
+}
+
+void TargetSet::announce_wake(SteadyTime when) {
+  const std::lock_guard lock(done_mutex_);
+  wakes_at_ = when;
 }
 
 // Lets those begin whose turn it is; returns when the next one's is due.
@@ -198,7 +205,10 @@ Task<> TargetSet::take_turn(TargetLoop* loop) {
   co_await loop->take_turn();
   {
     const std::lock_guard lock(done_mutex_);
+    const std::optional<SteadyTime> next = loop->next_turn();
     done_.push_back(loop);
+    // Mostly, another target is due before this one, and the set needn't be woken twice.
+    if (next && *next > wakes_at_) co_return;
   }
   wake();
 }

@@ -59,6 +59,7 @@ class TargetSet final : private ScrapeSource {
                                            const TargetDefaults& defaults, size_t& failed);
   void schedule(TargetLoop& loop);
   void take_back();
+  void announce_wake(SteadyTime when);
   SteadyTime start_due();
   Task<> take_turn(TargetLoop* loop);
   Task<> finish();
@@ -73,8 +74,10 @@ class TargetSet final : private ScrapeSource {
   std::multimap<SteadyTime, TargetLoop*> due_;  // All but those whose turn it is.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 
-  std::mutex done_mutex_;          // Guards the following.
+  std::mutex done_mutex_;          // Guards the following two.
   std::vector<TargetLoop*> done_;  // Whose turn is over.
+  // The set takes them back at this time at the latest. It is the maximum while the set is awake.
+  SteadyTime wakes_at_ = SteadyTime::max();
 
   mutable std::mutex mutex_;  // Guards the following for those who are not on the strand.
   Loops loops_;
