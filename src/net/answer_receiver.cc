@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "net/exchange_trace.h"
+#include "net/whole_gzip_decoder.h"
 
 namespace alloy::net {
 namespace {
@@ -92,7 +93,7 @@ bool AnswerReceiver::finish_head() {
             ? encoding == "gzip"
             : equals_ignoring_case(encoding, "gzip") || equals_ignoring_case(encoding, "x-gzip");
     if (is_gzip) {
-      decoder_ = make_gzip_decoder();
+      decoder_ = request_.on_body ? make_gzip_decoder() : make_whole_gzip_decoder();
     } else if (request_.decoding == Decoding::gzip_zstd && equals_ignoring_case(encoding, "zstd")) {
       decoder_ = make_zstd_decoder();
     }
@@ -118,6 +119,15 @@ bool AnswerReceiver::receive_body(std::string_view piece) {
     return !has_enough_;
   }
   return keep(decoder_ ? decoder_->decode(piece, sink_) : sink_.write(piece));
+}
+
+bool AnswerReceiver::receive_body_in_place(size_t size, const Fill& fill) {
+  if (is_redirect_ || decoder_ || request_.on_body || size > sink_.room()) return true;
+  return keep(sink_.write_with(std::min<size_t>(size, reserve_max), [&](char* place, size_t room) {
+    const size_t written = fill(place, std::min(size, room));
+    response_.wire_size += written;
+    return written;
+  }));
 }
 
 Result<void> AnswerReceiver::finish() {

@@ -1,6 +1,7 @@
 // Undoes gzip and zstd while a body flows in, straight into where it is wanted.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,9 +22,11 @@ class BodySink {
       : receive_(std::move(receive)), size_max_(limit(size_max)) {}
 
   Result<void> write(std::string_view piece);
-  // Room for at most `size` bytes more; what `fill` says it wrote becomes part of the body.
+  // Gives `fill` room for at least `size` bytes; what it says it wrote becomes part of the body.
   Result<void> write_with(size_t size, const std::function<size_t(char*, size_t)>& fill);
   uint64_t size() const { return size_; }
+  // The number of bytes that the limit still allows.
+  uint64_t room() const { return size_max_ - std::min(size_, size_max_); }
 
  private:
   static size_t limit(size_t size_max) { return size_max == 0 ? SIZE_MAX : size_max; }

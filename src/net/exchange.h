@@ -23,6 +23,11 @@ class Receiver {
   // A line of the head without its line end; the empty line ends the head.
   virtual bool receive_head_line(std::string_view line) = 0;
   virtual bool receive_body(std::string_view piece) = 0;
+  // Writes bytes to a place of this size, and returns how many.
+  using Fill = std::function<size_t(char*, size_t)>;
+  // Like receive_body(), but `fill` writes up to `size` bytes straight to where the receiver keeps
+  // them. A receiver that has no such place doesn't call it.
+  virtual bool receive_body_in_place(size_t /*size*/, const Fill& /*fill*/) { return true; }
   // Tells whether the body must wait until the exchange's throttle opens.
   virtual bool is_held() const { return false; }
 };

@@ -36,6 +36,17 @@ Result<void> Http1Answer::take(std::string_view& data) {
   return {};
 }
 
+size_t Http1Answer::take_in_place(const Receiver::Fill& read) {
+  if (state_ != State::sized_body) return 0;
+  size_t taken = 0;
+  const bool is_accepted = receiver_.receive_body_in_place(
+      left_, [&](char* place, size_t size) { return taken = read(place, size); });
+  left_ -= taken;
+  if (left_ == 0) state_ = State::done;
+  if (!is_accepted) refuse();
+  return taken;
+}
+
 Result<void> Http1Answer::end() const {
   const bool can_end = state_ != State::sized_body && state_ != State::chunked_body;
   return can_end ? Result<void>() : fail("unexpected EOF");

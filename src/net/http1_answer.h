@@ -18,6 +18,9 @@ class Http1Answer {
   // Takes what has come from the front of `data`. The beginning of a line is left there until the
   // rest of it has come.
   Result<void> take(std::string_view& data);
+  // Lets `read` write the next bytes straight into the receiver's memory, if they are the body and
+  // nothing else, and the receiver keeps them as they are. Returns their number.
+  size_t take_in_place(const Receiver::Fill& read);
   // The server has closed the connection. Fails if the body was not complete.
   Result<void> end() const;
 
