@@ -147,7 +147,7 @@ struct Samples {
   std::vector<std::vector<Sample>> targets;
 };
 
-void samples(benchmark::State& state, wire::RemoteWriteProtocol protocol) {
+void samples(benchmark::State& state, wire::RemoteWriteProtocol protocol, size_t lanes) {
   Samples*& data = shared_data<Samples>();
   if (state.thread_index() == 0) data = new Samples(protocol);
   size_t next = 0;
@@ -159,16 +159,22 @@ void samples(benchmark::State& state, wire::RemoteWriteProtocol protocol) {
       sample.timestamp_ms += 10'000;
       sample.value += 3;
     }
+    // The lanes come when the series are known, as they do when an endpoint falls behind.
+    if (next == Samples::targets_of_thread + 1 && state.thread_index() == 0)
+      data->outbox.set_lanes(lanes);
     data->outbox.receive({.samples = batch, .source = &batch});
     data->folder.drain();
   }
   state.SetItemsProcessed(state.iterations() * Samples::series_of_target);
   if (state.thread_index() == 0) delete std::exchange(data, nullptr);
 }
-BENCHMARK_CAPTURE(samples, v1, wire::RemoteWriteProtocol::v1)
+BENCHMARK_CAPTURE(samples, v1, wire::RemoteWriteProtocol::v1, 1)
     ->ThreadRange(1, threads_max)
     ->UseRealTime();
-BENCHMARK_CAPTURE(samples, v2, wire::RemoteWriteProtocol::v2)
+BENCHMARK_CAPTURE(samples, v1_lanes, wire::RemoteWriteProtocol::v1, 4)
+    ->ThreadRange(1, threads_max)
+    ->UseRealTime();
+BENCHMARK_CAPTURE(samples, v2, wire::RemoteWriteProtocol::v2, 1)
     ->ThreadRange(1, threads_max)
     ->UseRealTime();
 

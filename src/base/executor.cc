@@ -4,7 +4,6 @@
 #include <future>
 #include <mutex>
 #include <pthread.h>
-#include <sched.h>
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -14,18 +13,12 @@
 
 #include "base/strand.h"
 #include "base/thread.h"
+#include "base/usable_cores.h"
 
 namespace alloy {
 namespace asio = boost::asio;
 
 namespace {
-
-// The cores that this process may use, which a container or taskset can make fewer than there are.
-unsigned usable_cores() {
-  cpu_set_t cores;
-  if (sched_getaffinity(0, sizeof cores, &cores) != 0) return std::thread::hardware_concurrency();
-  return static_cast<unsigned>(CPU_COUNT(&cores));
-}
 
 // A call may hold its thread for ever: a network file system without its server does that. When all
 // threads have been held for so long, there is one more, up to a limit.
@@ -133,7 +126,7 @@ void Executor::State::watch() {
 }
 
 Result<std::unique_ptr<Executor>> Executor::create(unsigned threads, unsigned blocking_threads) {
-  if (threads == 0) threads = std::max(1u, usable_cores());
+  if (threads == 0) threads = usable_cores();
   std::unique_ptr<Executor> executor;
   try {
     executor.reset(new Executor(std::make_unique<State>(threads, blocking_threads)));

@@ -67,8 +67,8 @@ Event::~Event() = default;
 void Event::notify() {
   const auto state = state_;
   std::lock_guard lock(state->mutex);
-  state->notified = true;
-  if (state->waiter) expire(state->waiter);
+  // A waiter that has been notified before is waking up already.
+  if (!std::exchange(state->notified, true) && state->waiter) expire(state->waiter);
 }
 
 Task<Wake> Event::wait(StopToken stop, Duration timeout) {

@@ -22,14 +22,17 @@ bool Log::can_borrow() const {
 bool Log::lend(const RecordInfo& info, std::string_view payload, std::atomic<uint64_t>& announced,
                std::unique_ptr<Safekeeping>& kept) {
   ASSERT(payload.size() <= record_payload_bytes_max);
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (payload.empty() || !can_borrow()) return false;
   const RecordHeader header = next_header(info, payload.size());
   announced.store(header.sequence, std::memory_order_release);
   note_appended(header);
   memory_.push_back({.header = header, .payload = {}, .lent = payload});
   memory_.back().kept.push_back(std::move(kept));
-  for (const auto& [key, reader] : readers_) reader->appended->notify();
+  // The reader may run at once on this core, and would only wait for the lock.
+  const auto appended = readers_.begin()->second->appended;
+  lock.unlock();
+  appended->notify();
   return true;
 }
 

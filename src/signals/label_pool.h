@@ -45,6 +45,12 @@ class LabelPool {
     return encoded_long(text);
   }
 
+  // Has the processor fetch a pair whose encoded form has this size, without waiting for it.
+  void prefetch(LabelId id, size_t size) const {
+    __builtin_prefetch(&entry(id));
+    __builtin_prefetch(entry(id).text + size);
+  }
+
   size_t size() const;
   // Bytes that the pairs and their tables take.
   size_t bytes() const;

@@ -62,7 +62,8 @@ char* write_sample(char* out, const Sample& sample, int64_t created_ms) {
 
 }  // namespace
 
-BatchWriter2::BatchWriter2(LabelPool& pool) : pool_(pool), places_(places_count) {}
+BatchWriter2::BatchWriter2(LabelPool& pool)
+    : pool_(pool), places_(places_count), run_symbols_(run_symbols_count) {}
 
 BatchWriter2::~BatchWriter2() { forget(); }
 
@@ -72,9 +73,9 @@ void BatchWriter2::forget() {
   held_.clear();
   symbols_.clear();
   described_ = nullptr;
-  constexpr uint32_t requests_max = (1u << 27) - 1;
-  if (++request_ > requests_max) {
+  if (++request_ == 0) {
     places_.assign(places_count, {});
+    run_symbols_.assign(run_symbols_count, {});
     last_.clear();
     request_ = 1;
   }
@@ -136,11 +137,15 @@ bool BatchWriter2::make_kept_symbol(std::string_view text, uint32_t& number) {
   return write_symbol(text);
 }
 
-bool BatchWriter2::place_pair(LabelId id, Place& place) {
-  const Label label = pool_.label(id);
-  // Held before anything refers to its texts.
+// Returns the texts of a pair, which stay valid as long as the request lasts.
+Label BatchWriter2::hold(LabelId id) {
   pool_.acquire(id);
   held_.push_back(id);
+  return pool_.label(id);
+}
+
+bool BatchWriter2::place_pair(LabelId id, Place& place) {
+  const Label label = hold(id);
   uint32_t name = 0;
   uint32_t value = 0;
   if (!make_symbol(label.name, name) || !make_symbol(label.value, value)) return false;
@@ -151,11 +156,8 @@ bool BatchWriter2::place_pair(LabelId id, Place& place) {
   end = protobuf::write_varint(end, value);
   // Numbers of eight bytes together would take a request of gigabytes.
   ASSERT(end - text <= 8);
-  place.size = static_cast<uint32_t>(end - text) & 0xf;
+  place.size = static_cast<uint16_t>(end - text);
   std::memcpy(place.text, text, sizeof place.text);
-  place.is_fixed = std::max(name, value) < references_end ? 1 : 0;
-  write_reference(place.fixed[0], name);
-  write_reference(place.fixed[1], value);
   return true;
 }
 
@@ -249,42 +251,35 @@ bool BatchWriter2::add(const Exemplar& exemplar, const Series& series, const Ext
   return write_series(series, rest_);
 }
 
-// Writes the number of a symbol into a run; false: there is no room for the symbol.
-bool BatchWriter2::fill(const SeriesRun& run, const EncodedRun::Gap& gap, char* out) {
+// These two return `references_end` or more if a run can't refer to the symbol.
+inline uint32_t BatchWriter2::symbol_of(LabelId id, SeriesRun::Part part) {
+  const bool is_name = part == SeriesRun::Part::name;
+  // The two parts of a pair never have the same index.
+  RunSymbol& known = run_symbols_[hash(id, run_symbols_count) ^ (is_name ? 1 : 0)];
+  if (known.id == id && known.request == request_) return known.number;
+  const Label label = hold(id);
+  uint32_t number = 0;
+  if (!make_symbol(is_name ? label.name : label.value, number) || number >= references_end)
+    return references_end;
+  known = {id, request_, static_cast<uint16_t>(number)};
+  return number;
+}
+
+inline uint32_t BatchWriter2::symbol_of(const SeriesRun& run, const EncodedRun::Gap& gap) {
   using Part = SeriesRun::Part;
-  if (gap.part == Part::name || gap.part == Part::value) {
-    const Place* place = find_place(gap.id);
-    if (place == nullptr || place->is_fixed == 0) return false;
-    std::memcpy(out, place->fixed[gap.part == Part::value], reference_bytes);
-    return true;
-  }
+  if (gap.part == Part::value || gap.part == Part::name) return symbol_of(gap.id, gap.part);
   const FamilyMetadata& metadata = *run.families[gap.id].metadata;
   uint32_t number = 0;
-  if (!make_kept_symbol(gap.part == Part::help ? metadata.help : metadata.unit, number) ||
-      number >= references_end) {
-    return false;
-  }
-  write_reference(out, number);
-  return true;
+  const std::string_view text = gap.part == Part::help ? metadata.help : metadata.unit;
+  return make_kept_symbol(text, number) ? number : references_end;
 }
 
 bool BatchWriter2::add(const SeriesRun& run, const EncodedRun& encoded) {
   if (room() < encoded.bytes.size() + run.text_bytes + 2 * head_bytes_max) return false;
-  unknown_.clear();
   for (const EncodedRun::Gap& gap : encoded.gaps) {
-    const Place& place = places_[hash(gap.id, places_count)];
-    const bool is_value = gap.part == SeriesRun::Part::value;
-    if (!is_value && gap.part != SeriesRun::Part::name) {
-      unknown_.push_back(gap);
-    } else if (place.id == gap.id && place.request == request_ && place.is_fixed != 0) {
-      std::memcpy(&encoded.bytes[gap.offset], place.fixed[is_value], reference_bytes);
-    } else {
-      fetch_text(pool_, gap.id);
-      unknown_.push_back(gap);
-    }
-  }
-  for (const EncodedRun::Gap& gap : unknown_) {
-    if (!fill(run, gap, &encoded.bytes[gap.offset])) return false;
+    const uint32_t number = symbol_of(run, gap);
+    if (number >= references_end) return false;
+    write_reference(&encoded.bytes[gap.offset], number);
   }
   flush();
   write_part_head(out_, PartKind::compressed, encoded.bytes.size());

@@ -40,14 +40,18 @@ class BatchWriter2 final : public RequestWriter {
   // The references of a pair, as they are written.
   struct Place {
     LabelId id = 0;
-    uint32_t request : 27 = 0;  // In which request it is known; the first is 1.
-    uint32_t is_fixed : 1 = 0;
-    uint32_t size : 4 = 0;
+    uint16_t request = 0;  // In which request it is known; the first is 1.
+    uint16_t size = 0;
     char text[8] = {};
-    char fixed[2][2] =
-        {};  // The same as runs have them, unless the numbers are too large for that.
   };
   static constexpr size_t places_count = 8192;
+  // The symbol for the name or the value of a pair. Runs need the names of very few pairs.
+  struct RunSymbol {
+    LabelId id = 0;
+    uint16_t request = 0;
+    uint16_t number = 0;
+  };
+  static constexpr size_t run_symbols_count = 4096;
 
   void forget();
   size_t room() const { return static_cast<size_t>(block_.data() + block_.size() - out_); }
@@ -64,7 +68,9 @@ class BatchWriter2 final : public RequestWriter {
   bool write_exemplar(const Exemplar& exemplar, std::string& rest);
   bool write_series(const Series& series, std::string_view rest);
   void open_part();
-  bool fill(const SeriesRun& run, const EncodedRun::Gap& gap, char* out);
+  Label hold(LabelId id);
+  uint32_t symbol_of(LabelId id, SeriesRun::Part part);
+  uint32_t symbol_of(const SeriesRun& run, const EncodedRun::Gap& gap);
 
   LabelPool& pool_;
   std::span<char> block_;
@@ -72,12 +78,13 @@ class BatchWriter2 final : public RequestWriter {
   char* plain_part_ = nullptr;  // The head of the open plain part.
   uint32_t unpacked_ = 0;       // The size of what is before it, before compression.
   SymbolTable symbols_;
-  std::vector<Place> places_;  // The index is the hash of the pair.
-  std::vector<Place> last_;    // The labels of the previous series.
-  uint32_t request_ = 0;
-  std::vector<EncodedRun::Gap> unknown_;  // Those of a run that name new pairs.
-  std::vector<LabelId> held_;             // Every pair of the request: their texts are symbols.
-  std::vector<LabelId> labels_;           // Room for those of the current series.
+  // The index of these two is the hash of the pair.
+  std::vector<Place> places_;
+  std::vector<RunSymbol> run_symbols_;
+  std::vector<Place> last_;  // The labels of the previous series.
+  uint16_t request_ = 0;
+  std::vector<LabelId> held_;    // Every pair of the request: their texts are symbols.
+  std::vector<LabelId> labels_;  // Room for those of the current series.
   std::vector<char> references_;
   size_t references_size_ = 0;
   std::string rest_;

@@ -3,7 +3,6 @@
 #include <bit>
 
 #include "components/prometheus/remote_write/batch_writer.h"
-#include "components/prometheus/remote_write/fetch_text.h"
 #include "components/prometheus/remote_write/point_text.h"
 #include "components/prometheus/remote_write/run_plan.h"
 
@@ -27,11 +26,14 @@ bool have_one_time(std::span<const Sample> samples) {
 // follows, because it often goes on through the value.
 class RunEncoder {
  public:
-  RunEncoder(const SeriesRun& run, std::span<const Sample> samples, EncodedRuns& runs)
-      : samples_(samples),
+  RunEncoder(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
+             EncodedRuns& runs)
+      : pool_(pool),
+        samples_(samples),
         runs_(runs),
-        begin_(runs.begin_run((run.elements.size() / Move::bytes + 1) * move_bytes_max,
-                              run.elements.size() / Move::bytes)),
+        begin_(runs.begin_run(
+            (run.elements.size() / Move::bytes + samples.size() + 1) * move_bytes_max,
+            run.elements.size() / Move::bytes)),
         gap_(runs.gaps()),
         begin_position_(runs.values().begin_run()) {}
 
@@ -44,8 +46,11 @@ class RunEncoder {
         copy_distance_ = move.number;
         copy_size_ += move.kind;
         position_ += move.kind;
-      } else if (move.kind == Move::value) {
-        write_value(move.number, Move::read(at));  // At least its time follows.
+      } else if (move.is_value()) {
+        const bool is_near = move.kind != Move::value;
+        at -= is_near ? sizeof move.number : 0;
+        // At least its time follows.
+        write_value(is_near ? move.kind - Move::near_value : move.number, Move::read(at));
       } else if (move.kind == Move::label) {
         LabelId id = 0;
         std::memcpy(&id, at, sizeof id);
@@ -102,6 +107,8 @@ class RunEncoder {
 
   // The request knows whether it has the label already.
   [[gnu::always_inline]] void leave_gap(LabelId id, uint32_t size) {
+    // Now is the time to fetch it: later, others would wait for the request's lock meanwhile.
+    pool_.prefetch(id, size);
     close_copy();
     *gap_++ = {.offset = static_cast<uint32_t>(out_ - begin_),
                .position = position_ - begin_position_,
@@ -138,6 +145,7 @@ class RunEncoder {
                    .last_position = unpacked - usual_time_field_size - value_bytes});
   }
 
+  const LabelPool& pool_;
   const std::span<const Sample> samples_;  // The caller's.
   EncodedRuns& runs_;
   char* const begin_;
@@ -159,9 +167,7 @@ bool BatchWriter::encode(const LabelPool& pool, SeriesRun& run, std::span<const 
     run.is_unfit = true;
     return false;
   }
-  RunEncoder(run, samples, runs).make_moves(run.elements);
-  // Now is the time to wait for them: later, others would wait for the request's lock as well.
-  for (const EncodedRun::Gap& gap : runs.at(runs.size() - 1).gaps) fetch_text(pool, gap.id);
+  RunEncoder(pool, run, samples, runs).make_moves(run.elements);
   return true;
 }
 
@@ -184,7 +190,6 @@ void BatchWriter::write_text(LabelId id) {
 bool BatchWriter::add(const SeriesRun& run, const EncodedRun& encoded) {
   const size_t gaps_bytes = run.text_bytes + encoded.gaps.size() * label_head_bytes_max;
   if (out_.room() < encoded.bytes.size() + gaps_bytes + move_bytes_max) return false;
-  for (const EncodedRun::Gap& gap : encoded.gaps) __builtin_prefetch(&place_of(gap.id));
   const uint32_t begin = out_.position();
   const char* from = encoded.bytes.data();
   const auto copy_until = [&](size_t offset, uint32_t position) {
@@ -195,7 +200,10 @@ bool BatchWriter::add(const SeriesRun& run, const EncodedRun& encoded) {
     out_.set_end(out_.end() + size, begin + position);
     from += size;
   };
-  for (const EncodedRun::Gap& gap : encoded.gaps) {
+  constexpr size_t ahead = 8;  // The table has left the processor's cache since the last request.
+  for (size_t i = 0; i < encoded.gaps.size(); ++i) {
+    if (i + ahead < encoded.gaps.size()) __builtin_prefetch(&place_of(encoded.gaps[i + ahead].id));
+    const EncodedRun::Gap& gap = encoded.gaps[i];
     copy_until(gap.offset, gap.position);
     write_text(gap.id);
   }

@@ -1,7 +1,6 @@
 #include "components/prometheus/remote_write/outbox.h"
 
 #include <algorithm>
-#include <bit>
 #include <random>
 
 #include "components/prometheus/remote_write/snappy_writer.h"
@@ -15,9 +14,6 @@ constexpr size_t run_share = 4;
 // Shorter ones are not worth it.
 constexpr size_t run_size_min = 16;
 constexpr size_t run_size_max = 500;
-// Lanes get series in stretches of slots, and enough of them for about equal shares.
-constexpr size_t stretches_per_lane = 64;
-constexpr size_t stretch_max = 2048;
 // More than there are threads that write at the same time.
 constexpr size_t encoded_runs_kept = 16;
 
@@ -36,7 +32,6 @@ class Outbox::Lane final : public outgoing::OpenRequest {
   Lane(queue::OpenBatch::Options options, const EncodingSettings& settings, LabelPool& pool)
       : OpenRequest(std::move(options)),
         writer(make_request_writer(settings.protocol, pool)),
-        runs(run_size(settings)),
         settings_(settings) {}
 
   size_t items() const { return info_.counts[0] + info_.counts[1] + info_.counts[2]; }
@@ -52,10 +47,6 @@ class Outbox::Lane final : public outgoing::OpenRequest {
   size_t bytes_wanted() const { return 2 * writer->bytes_wanted() + envelope_; }
 
   const std::unique_ptr<RequestWriter> writer;
-  SeriesRuns runs;
-  std::vector<Sample> samples;  // The samples of the current batch, which are written as runs.
-  // The metadata of each sample; empty if none is known.
-  std::vector<const FamilyMetadata*> metadata;
 
  private:
   void start() override {
@@ -99,8 +90,8 @@ Outbox::Outbox(Options options, EncodingSettings settings)
       settings_(std::move(settings)),
       transforms_(!settings_.external_labels.empty() ||
                   (settings_.relabel_rules && !settings_.relabel_rules->empty())),
-      runs_(run_size(settings_)),
       encoded_runs_(encoded_runs_kept, options.clock),
+      layout_(std::make_shared<LaneLayout>(1, 0, run_size(settings_))),
       cache_(options.store) {
   std::vector<Label> extra;
   for (const auto& [name, value] : settings_.external_labels) extra.push_back({name, value});
@@ -133,27 +124,29 @@ const Series* Outbox::transform(const Series& series, size_t kind,
   return found->series;
 }
 
-Outbox::Lane& Outbox::lane_of(const Series& series, const outgoing::TenantPointer& tenant) {
-  return static_cast<Lane&>(find(tenant, series.slot() >> stretch_bits_));
+Outbox::Lane& Outbox::lane_of(const Series& received, const outgoing::TenantPointer& tenant) {
+  return static_cast<Lane&>(find(tenant, layout_->hash_of(received)));
 }
 
-// Series with neighbouring slots are mostly from one target. If they share a lane, fewer requests
-// need the texts of their labels. The order of a series is only kept while it stays in its lane, so
-// the stretches change together with the number of lanes, and never by themselves.
+std::shared_ptr<LaneLayout> Outbox::layout() const {
+  const std::lock_guard lock(layout_mutex_);
+  return layout_;
+}
+
+// The stretches of a layout change together with the number of lanes, and never by themselves.
 void Outbox::adapt_to_lanes() {
-  const size_t series = runs_.clear();  // Each of several lanes has runs of its own.
-  if (std::exchange(lanes_known_, lane_count()) == 1) series_known_ = series;
-  has_one_lane_.store(lanes_known_ == 1, std::memory_order_relaxed);
-  const size_t stretch = series_known_ / (lanes_known_ * stretches_per_lane);
-  stretch_bits_ =
-      static_cast<size_t>(std::bit_width(std::clamp<size_t>(stretch, 1, stretch_max))) - 1;
+  const size_t series = layout_->clear();
+  if (layout_->lanes() == 1) series_known_ = series;
+  auto next = std::make_shared<LaneLayout>(lane_count(), series_known_, run_size(settings_));
+  const std::lock_guard lock(layout_mutex_);
+  std::swap(layout_, next);
 }
 
 // Adds one item; a request that is full (or can't take it any more) is finished first.
 template <class Item>
 bool Outbox::write(size_t kind, const Item& item, const Series& series,
                    const outgoing::TenantPointer& tenant, const Extras& extras) {
-  Lane& lane = lane_of(series, tenant);
+  Lane& lane = lane_of(*item.series, tenant);
   if (!lane.writer->add(item, series, extras)) {
     seal(lane);
     if (!lane.writer->add(item, series, extras)) {
@@ -177,13 +170,19 @@ void Outbox::count(Lane& lane, const queue::Counts& written, int64_t timestamp_m
   if (lane.items() >= settings_.samples_max) seal(lane);
 }
 
-// Samples of a source, divided into runs, and the encoded form of the known ones.
+// The samples of a source, divided into lanes and runs, and the encoded form of the known runs.
 struct Outbox::Encoded {
-  std::shared_ptr<SourceRuns> source;
-  std::unique_lock<std::mutex> lock;  // On the source.
-  scrape::BufferPool<EncodedRuns>::Lease runs;
-  Labels labels;             // Whether the samples have been relabelled.
-  std::vector<Sample> sent;  // The relabelled samples of a run.
+  struct Share {
+    std::span<const Sample> samples;
+    std::shared_ptr<SourceRuns> source;
+    std::unique_lock<std::mutex> lock;  // On the source.
+  };
+
+  std::shared_ptr<LaneLayout> layout;
+  scrape::BufferPool<EncodedRuns>::Lease runs;  // Those of all shares, one after the other.
+  std::vector<Share> shares = {};
+  std::vector<Sample> divided = {};  // The samples of the shares, if there are several lanes.
+  std::vector<Sample> sent = {};     // The relabelled samples of a run.
 };
 
 // Tells whether the source probably sends the same series again, and nothing else with them.
@@ -195,22 +194,24 @@ bool Outbox::has_runs(const MetricBatch& batch) const {
          run_size(settings_) >= run_size_min;
 }
 
-Outbox::Encoded Outbox::encode(SeriesRuns& runs, const void* source,
-                               std::span<const Sample> samples, Labels labels) {
-  const std::shared_ptr<SourceRuns> found = runs.find(source, samples.size());
-  Encoded encoded{found, std::unique_lock(found->mutex()), encoded_runs_.borrow(), labels, {}};
+Outbox::Encoded Outbox::encode(const MetricBatch& batch) {
+  Encoded encoded{layout(), encoded_runs_.borrow()};
   encoded.runs->clear();
-  found->begin();
-  while (!samples.empty()) {
-    SeriesRun& run = found->next(samples);
-    if (!encode_run(run, samples.first(run.size()), encoded)) encoded.runs->add_unencoded();
-    samples = samples.subspan(run.size());
+  for (auto [lane, samples] : encoded.layout->divide(batch.samples, encoded.divided)) {
+    const auto source = encoded.layout->runs_of(lane).find(batch.source, samples.size());
+    encoded.shares.push_back({samples, source, std::unique_lock(source->mutex())});
+    source->begin();
+    while (!samples.empty()) {
+      SeriesRun& run = source->next(samples);
+      if (!encode_run(run, samples.first(run.size()), encoded)) encoded.runs->add_unencoded();
+      samples = samples.subspan(run.size());
+    }
   }
   return encoded;
 }
 
 bool Outbox::encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded& encoded) {
-  if (encoded.labels == Labels::as_received) {
+  if (transforms_) {
     // The rules have been applied to these series before.
     if (run.sent.size() != run.size()) return false;
     encoded.sent.clear();
@@ -229,10 +230,7 @@ bool Outbox::encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded
 void Outbox::receive(const MetricBatch& batch) {
   // Several threads can do this at the same time, so as much as possible is done here.
   std::optional<Encoded> encoded;
-  if (has_one_lane_.load(std::memory_order_relaxed) && has_runs(batch)) {
-    const Labels labels = transforms_ ? Labels::as_received : Labels::as_sent;
-    encoded.emplace(encode(runs_, batch.source, batch.samples, labels));
-  }
+  if (has_runs(batch)) encoded.emplace(encode(batch));
   take(nullptr, [&] {
     if (settings_.protocol == Protocol::v2) {
       metadata_.learn(batch.metadata);
@@ -240,8 +238,12 @@ void Outbox::receive(const MetricBatch& batch) {
                     settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                              : BatchExtras::Exemplars::ignored);
     }
-    if (lane_count() != lanes_known_) adapt_to_lanes();
-    add_samples(batch, encoded ? &*encoded : nullptr);
+    if (lane_count() != layout_->lanes()) adapt_to_lanes();
+    if (encoded && encoded->layout == layout_) {
+      write_runs(*encoded);
+    } else {
+      add_samples(batch);
+    }
     add_histograms(batch);
     add_exemplars(batch);
     if (tenants_) tenants_->sweep(false);
@@ -249,19 +251,7 @@ void Outbox::receive(const MetricBatch& batch) {
   });
 }
 
-void Outbox::add_samples(const MetricBatch& batch, Encoded* encoded) {
-  const bool is_described = !metadata_.empty();
-  if (encoded != nullptr && lane_count() == 1) {
-    Lane& lane = lane_of(*batch.samples.front().series, nobody_);
-    if (is_described) {
-      for (const Sample& sample : batch.samples) {
-        lane.metadata.push_back(metadata_.find(*sample.series));
-      }
-    }
-    write_runs(lane, *encoded, batch.samples);
-    return;
-  }
-  const bool as_runs = has_runs(batch);
+void Outbox::add_samples(const MetricBatch& batch) {
   // Series lie all over the memory: fetched some samples ahead.
   constexpr size_t ahead = 8;
   for (size_t i = 0; i < batch.samples.size(); ++i) {
@@ -274,71 +264,60 @@ void Outbox::add_samples(const MetricBatch& batch, Encoded* encoded) {
     const outgoing::TenantPointer* tenant = nullptr;
     const Series* series = transform(*sample.series, samples_count, tenant);
     if (series == nullptr) continue;
-    if (as_runs) {
-      Lane& lane = lane_of(*series, *tenant);
-      lane.samples.push_back({series, sample.timestamp_ms, sample.value});
-      if (is_described) lane.metadata.push_back(metadata_.find(*sample.series));
-    } else {
-      write(samples_count, sample, *series, *tenant,
-            extras_.find(*sample.series, sample.timestamp_ms));
-    }
+    write(samples_count, sample, *series, *tenant,
+          extras_.find(*sample.series, sample.timestamp_ms));
     if (!is_stale_marker(sample.value)) continue;
     if (tenants_) tenants_->forget(transforms_ ? *cache_.find(*sample.series) : *sample.series);
     if (transforms_) cache_.forget(*sample.series);
   }
-  if (!as_runs) return;
-  for (const auto& request : open_requests()) {
-    auto& lane = static_cast<Lane&>(*request);
-    if (lane.samples.empty()) continue;
-    Encoded runs = encode(lane.runs, batch.source, lane.samples, Labels::as_sent);
-    write_runs(lane, runs, lane.samples);
-    lane.samples.clear();
+}
+
+void Outbox::write_runs(Encoded& encoded) {
+  size_t index = 0;
+  for (const Encoded::Share& share : encoded.shares) {
+    std::span<const Sample> samples = share.samples;
+    for (size_t i = 0; i < share.source->count(); ++i) {
+      SeriesRun& run = share.source->at(i);
+      write_run(run, samples.first(run.size()), encoded.runs->at(index++));
+      samples = samples.subspan(run.size());
+    }
   }
 }
 
-// Known runs are joined with the request, the series of the others written one by one.
-void Outbox::write_runs(Lane& lane, Encoded& encoded, std::span<const Sample> samples) {
-  size_t begin = 0;
-  for (size_t i = 0; i < encoded.source->count(); ++i) {
-    SeriesRun& run = encoded.source->at(i);
-    std::span<const FamilyMetadata* const> metadata = lane.metadata;
-    if (!metadata.empty()) metadata = metadata.subspan(begin, run.size());
-    const auto now = samples.subspan(begin, run.size());
-    if (!run.describe(metadata) || !write_run(lane, run, encoded.runs->at(i))) {
-      write_each(run, now, metadata, encoded.labels);
-    }
-    begin += run.size();
-    if (encoded.labels == Labels::as_sent) continue;
-    for (const Sample& sample : now) {
-      if (!is_stale_marker(sample.value)) continue;
-      cache_.forget(*sample.series);
-      // The run won't come again, and its packed form names labels that may end now.
-      run.sent = {};
-      run.unpack();
-    }
+// A known run is joined with the request, the series of another are written one by one.
+void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded) {
+  run_metadata_.clear();
+  if (!metadata_.empty()) {
+    for (const Sample& sample : samples) run_metadata_.push_back(metadata_.find(*sample.series));
   }
-  lane.metadata.clear();
+  Lane& lane = lane_of(*samples.front().series, nobody_);
+  if (!run.describe(run_metadata_) || !join(lane, run, encoded)) write_each(run, samples);
+  if (!transforms_) return;
+  for (const Sample& sample : samples) {
+    if (!is_stale_marker(sample.value)) continue;
+    cache_.forget(*sample.series);
+    // The run won't come again, and its packed form names labels that may end now.
+    run.sent = {};
+    run.unpack();
+  }
 }
 
-void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples,
-                        std::span<const FamilyMetadata* const> metadata, Labels labels) {
+void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples) {
   SentSeries sent(store_);
   for (size_t i = 0; i < samples.size(); ++i) {
     const Sample& sample = samples[i];
-    const Series* series = sample.series;
-    if (labels == Labels::as_received) {
-      const outgoing::TenantPointer* tenant = nullptr;
-      series = transform(*sample.series, samples_count, tenant);
-      sent.add(series);
-    }
+    const outgoing::TenantPointer* tenant = nullptr;
+    const Series* series = transform(*sample.series, samples_count, tenant);
+    if (transforms_) sent.add(series);
     if (series == nullptr) continue;
     write(samples_count, sample, *series, nobody_,
-          {.metadata = metadata.empty() ? nullptr : metadata[i]});
+          {.metadata = run_metadata_.empty() ? nullptr : run_metadata_[i]});
   }
   run.sent = std::move(sent);
 }
 
-bool Outbox::write_run(Lane& lane, const SeriesRun& run, const EncodedRun& encoded) {
+// False: nothing has been written.
+bool Outbox::join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded) {
   if (encoded.bytes.empty()) return false;
   if (lane.items() + encoded.samples > settings_.samples_max) seal(lane);
   if (!lane.writer->add(run, encoded)) return false;
@@ -380,9 +359,8 @@ void Outbox::add_exemplars(const MetricBatch& batch) {
 }
 
 void Outbox::sweep() {
-  runs_.sweep();
+  layout_->sweep();
   encoded_runs_.tidy();
-  for (const auto& request : open_requests()) static_cast<Lane&>(*request).runs.sweep();
   if (transforms_) cache_.sweep(true);
   if (tenants_) tenants_->sweep(true);
 }

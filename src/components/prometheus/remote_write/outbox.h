@@ -1,14 +1,15 @@
 // Writes the samples for endpoints with equal encoding settings into requests.
 #pragma once
 
-#include <atomic>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "components/prometheus/remote_write/batch_extras.h"
 #include "components/prometheus/remote_write/encoding_settings.h"
+#include "components/prometheus/remote_write/lane_layout.h"
 #include "components/prometheus/remote_write/request_reader.h"
 #include "components/prometheus/remote_write/tenant_table.h"
 #include "components/prometheus/scrape/buffer_pool.h"
@@ -51,7 +52,8 @@ class Outbox final : public outgoing::Outbox {
   void sweep() override;
   const Series* transform(const Series& series, size_t kind,
                           const outgoing::TenantPointer*& tenant);
-  Lane& lane_of(const Series& series, const outgoing::TenantPointer& tenant);
+  Lane& lane_of(const Series& received, const outgoing::TenantPointer& tenant);
+  std::shared_ptr<LaneLayout> layout() const;
   void adapt_to_lanes();
   template <class Item>
   bool write(size_t kind, const Item& item, const Series& series,
@@ -59,15 +61,13 @@ class Outbox final : public outgoing::Outbox {
   void count(Lane& lane, const queue::Counts& written, int64_t timestamp_ms);
   struct Encoded;
   bool has_runs(const MetricBatch& batch) const;
-  enum class Labels : unsigned char { as_received, as_sent };
-  Encoded encode(SeriesRuns& runs, const void* source, std::span<const Sample> samples,
-                 Labels labels);
+  Encoded encode(const MetricBatch& batch);
   bool encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded& encoded);
-  void add_samples(const MetricBatch& batch, Encoded* encoded);
-  void write_runs(Lane& lane, Encoded& encoded, std::span<const Sample> samples);
-  bool write_run(Lane& lane, const SeriesRun& run, const EncodedRun& encoded);
-  void write_each(SeriesRun& run, std::span<const Sample> samples,
-                  std::span<const FamilyMetadata* const> metadata, Labels labels);
+  void add_samples(const MetricBatch& batch);
+  void write_runs(Encoded& encoded);
+  void write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded);
+  bool join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded);
+  void write_each(SeriesRun& run, std::span<const Sample> samples);
   void add_histograms(const MetricBatch& batch);
   void add_exemplars(const MetricBatch& batch);
 
@@ -75,16 +75,16 @@ class Outbox final : public outgoing::Outbox {
   const EncodingSettings settings_;
   const bool transforms_;
   const outgoing::TenantPointer nobody_ = std::make_shared<outgoing::Tenant>();
-  SeriesRuns runs_;  // Of samples that are encoded before the lock is taken.
   scrape::BufferPool<EncodedRuns> encoded_runs_;
-  std::atomic<bool> has_one_lane_ = true;
+  // The layout is replaced under both mutexes, so either is enough to read it.
+  mutable std::mutex layout_mutex_;
+  std::shared_ptr<LaneLayout> layout_;
   // Guarded by the mutex, as the following.
-  size_t lanes_known_ = 1;
   size_t series_known_ = 0;  // About how many there were when there last was one lane.
-  size_t stretch_bits_ = 0;  // Slots that differ only in so many bits share a lane.
   RelabelCache cache_;
   MetadataTable metadata_;  // Only of protocol 2.0, as the following.
   BatchExtras extras_;
+  std::vector<const FamilyMetadata*> run_metadata_;  // For each sample of a run, or empty.
   std::optional<TenantTable> tenants_;
   Dropped dropped_;
   int64_t newest_timestamp_ms_ = 0;

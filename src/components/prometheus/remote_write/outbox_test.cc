@@ -272,10 +272,12 @@ TEST_CASE("with several lanes every series stays in order and requests overlap")
 
 TEST_CASE("the series of a large source stay in order when they are spread over lanes") {
   constexpr int count = 1024;
-  constexpr int rounds = 8;
+  constexpr int rounds = 12;
   Fixture f;
   f.die();
   f.settings.samples_max = 200;
+  SUBCASE("as they are") {}
+  SUBCASE("with external labels") { f.settings.external_labels = {{"Area", "north"}}; }
   f.open();
   f.start();
   std::vector<SeriesRef> series;
@@ -288,7 +290,8 @@ TEST_CASE("the series of a large source stay in order when they are spread over 
     const int64_t time = 1'700'000'000'000 + round;
     for (const SeriesRef& one : series) samples.push_back({one.get(), time, 1.0 * round});
     f.outbox->receive({.samples = samples, .source = &f});
-    if (round % 2 == 1) f.outbox->set_lanes(round == 3 ? 2 : 4);
+    // The third batch in a layout is the first one whose runs are known.
+    if (round % 4 == 3) f.outbox->set_lanes(round == 3 ? 4 : 3);
   }
   f.outbox->seal();
   CHECK(f.drained());
@@ -302,7 +305,7 @@ TEST_CASE("the series of a large source stay in order when they are spread over 
   }
   CHECK(values.size() == count);
   for (const auto& [name, all] : values)
-    REQUIRE(all == std::vector<double>{0, 1, 2, 3, 4, 5, 6, 7});
+    REQUIRE(all == std::vector<double>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11});
 }
 
 TEST_CASE("scrapes of a source that has the same series each time arrive like any others") {

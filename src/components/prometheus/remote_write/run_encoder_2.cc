@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t long_copy_bytes = 3;
 constexpr size_t step_copy_bytes = 16;
+constexpr size_t usual_pair_bytes = 40;
 // Most bytes that a sample adds to its step: two literals, for a time of its own and for the value.
 constexpr size_t sample_literal_bytes_max = 2 * (1 + sizeof(double));
 
@@ -37,7 +38,8 @@ char* replace_time(char* out, int64_t timestamp_ms) {
 }
 
 // Copies the steps of a packed run and writes the values between them.
-void write_samples(const SeriesRun& run, std::span<const Sample> samples, EncodedRuns& runs) {
+void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
+                   EncodedRuns& runs) {
   char* const begin = runs.begin_run(
       run.elements.size() + samples.size() * sample_literal_bytes_max, run.references.size());
   EncodedRun::Gap* gap = runs.gaps();
@@ -62,6 +64,9 @@ void write_samples(const SeriesRun& run, std::span<const Sample> samples, Encode
       if (reference->part == SeriesRun::Part::time) {
         write_time(place, samples[i].timestamp_ms);
       } else {
+        // Now is the time to fetch it: later, others would wait for the request's lock meanwhile.
+        if (reference->part == SeriesRun::Part::value)
+          pool.prefetch(reference->id, usual_pair_bytes);
         *gap++ = {.offset = static_cast<uint32_t>(place - begin),
                   .id = reference->id,
                   .part = reference->part};
@@ -120,7 +125,7 @@ bool BatchWriter2::encode(const LabelPool& pool, SeriesRun& run, std::span<const
     run.elements.append(step_copy_bytes, '\0');
     run.elements.shrink_to_fit();
   }
-  write_samples(run, samples, runs);
+  write_samples(pool, run, samples, runs);
   return true;
 }
 

@@ -39,6 +39,7 @@ class RunPlanner {
   size_t count_equal(size_t part, size_t distance) const;
   size_t plan_new_parts();
   void write(Move move);
+  void write_value(size_t series_back);
   void write_new(const RunPart& part);
 
   const LabelPool& pool_;
@@ -63,6 +64,14 @@ void RunPlanner::add_part(uint8_t kind, uint64_t content, size_t size, size_t nu
 void RunPlanner::write(Move move) {
   run_.elements += static_cast<char>(move.kind);
   run_.elements.append(reinterpret_cast<const char*>(&move.number), sizeof move.number);
+}
+
+void RunPlanner::write_value(size_t series_back) {
+  if (Move::near_value + series_back < Move::value) {
+    run_.elements += static_cast<char>(Move::near_value + series_back);
+  } else {
+    write({Move::value, static_cast<uint16_t>(series_back)});
+  }
 }
 
 // Writes the move for a part that can't be copied.
@@ -146,7 +155,7 @@ bool RunPlanner::add(const Series& series) {
   const size_t distance = plan_new_parts();
 
   const size_t source = distance == 0 ? series_ : parts_[parts_.size() - distance].number;
-  write({Move::value, static_cast<uint16_t>(series_ - source)});
+  write_value(series_ - source);
   // A plan can't know values, so each one counts as different from all others.
   add_part(Move::value, series_, sizeof(double), series_);
   ++planned_;

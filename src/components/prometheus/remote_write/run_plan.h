@@ -12,13 +12,15 @@
 
 namespace alloy::prometheus::remote_write {
 
-// A move takes three bytes in SeriesRun::elements, and that of a label four more.
+// A move takes three bytes in SeriesRun::elements, that of a label four more, and most of those for
+// values only one.
 struct Move {
   static constexpr size_t bytes = 3;
   // Kinds up to this one are copies of so many bytes, and `number` is their distance.
-  static constexpr uint8_t copy_size_max = 250;
+  static constexpr uint8_t copy_size_max = 192;
   // The value of the series. The copy before it came from `number` series further up, unless that
-  // is 0.
+  // is 0. The kinds between these two stand for the numbers from 0 on, which then aren't stored.
+  static constexpr uint8_t near_value = copy_size_max + 1;
   static constexpr uint8_t value = 251;
   // A label of `number` bytes that isn't within reach in the run. Its id follows the move.
   static constexpr uint8_t label = 252;
@@ -37,6 +39,7 @@ struct Move {
     return move;
   }
   bool is_copy() const { return kind <= copy_size_max; }
+  bool is_value() const { return kind >= near_value && kind <= value; }
 };
 
 // Gives the run its plan. False: one of the series is too large.

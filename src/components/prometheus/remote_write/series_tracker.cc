@@ -1,15 +1,33 @@
 #include "components/prometheus/remote_write/series_tracker.h"
 
-#include <algorithm>
-
 namespace alloy::prometheus::remote_write {
 namespace {
 
-uint32_t in_seconds(int64_t time_ms) {
-  return static_cast<uint32_t>(std::clamp<int64_t>(time_ms / 1000, 0, UINT32_MAX));
+// Ticks repeat after two years, so times up to a year apart can be compared.
+constexpr int tick_shift = 12;
+constexpr uint32_t ticks_mask = (1 << 24) - 1;
+
+uint32_t tick_of(int64_t time_ms) { return static_cast<uint32_t>(time_ms >> tick_shift); }
+
+bool is_before(uint32_t tick, uint32_t other) {
+  return ((tick - other) & ticks_mask) > ticks_mask / 2;
 }
 
 }  // namespace
+
+inline void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended) {
+  const uint32_t slot = series.slot();
+  if (slot >= entries_.size()) [[unlikely]]
+    entries_.resize(slot + 1);
+  Entry& entry = entries_[slot];
+  const Entry next{.mark = (series.generation() & 0x7f) | 0x80,
+                   .last_tick = tick_of(time_ms) & ticks_mask};
+  if (entry.mark != next.mark || ended) [[unlikely]] {
+    replace(entry, next, ended);
+  } else if (is_before(entry.last_tick, next.last_tick)) {
+    entry = next;
+  }
+}
 
 void SeriesTracker::see(const MetricBatch& batch) {
   const std::lock_guard lock(mutex_);
@@ -19,32 +37,23 @@ void SeriesTracker::see(const MetricBatch& batch) {
     see(*sample.series, sample.timestamp_ms, is_stale_marker(sample.histogram->sum));
 }
 
-void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended) {
-  const uint32_t slot = series.slot();
-  if (slot >= entries_.size()) entries_.resize(slot + 1);
-  Entry& entry = entries_[slot];
-  const uint32_t generation = series.generation();
-  if (entry.generation == generation && !ended) {
-    entry.last_seconds = std::max(entry.last_seconds, in_seconds(time_ms));
-    return;
-  }
-  if (entry.generation != 0) {
+// The series of the entry, if there is one, has ended.
+void SeriesTracker::replace(Entry& entry, Entry next, bool ended) {
+  if (entry.mark != 0) {
     ++counts_.removed;
     --counts_.active;
   }
-  const bool was_known = entry.generation == generation;
-  entry = {};
+  entry = ended ? Entry() : next;
   if (ended) return;
-  if (!was_known) ++counts_.created;
+  ++counts_.created;
   ++counts_.active;
-  entry = {generation, in_seconds(time_ms)};
 }
 
 void SeriesTracker::sweep(int64_t oldest_ms) {
   const std::lock_guard lock(mutex_);
   counts_.removed += std::exchange(inactive_, 0);
   for (Entry& entry : entries_) {
-    if (entry.generation == 0 || entry.last_seconds >= in_seconds(oldest_ms)) continue;
+    if (entry.mark == 0 || !is_before(entry.last_tick, tick_of(oldest_ms))) continue;
     entry = {};
     ++inactive_;
     --counts_.active;

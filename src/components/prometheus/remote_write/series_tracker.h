@@ -24,11 +24,14 @@ class SeriesTracker {
   Counts counts() const;
 
  private:
+  // There is an entry for each of millions of series, so it has only the lowest bits of both
+  // numbers. A mistake would only show in the counts.
   struct Entry {
-    uint32_t generation = 0;    // That of the series in the slot; 0: none.
-    uint32_t last_seconds = 0;  // The time of its last sample in seconds since 1970.
+    uint32_t mark : 8 = 0;        // It is made from the generation of the series; 0: there is none.
+    uint32_t last_tick : 24 = 0;  // The time of its last sample.
   };
   void see(const Series& series, int64_t time_ms, bool ended);
+  void replace(Entry& entry, Entry next, bool ended);
 
   mutable std::mutex mutex_;    // Guards everything below.
   std::vector<Entry> entries_;  // The index is the slot.

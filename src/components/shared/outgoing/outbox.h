@@ -19,6 +19,11 @@
 
 namespace alloy::outgoing {
 
+// Returns the lane for items with this hash.
+inline size_t lane_for(uint64_t hash, size_t lanes) {
+  return lanes == 1 ? 0 : hash * 0x9e3779b97f4a7c15 % lanes;
+}
+
 class Outbox {
  public:
   virtual ~Outbox();
@@ -70,7 +75,7 @@ class Outbox {
 
   // The open request for items of this hash. Valid until the next call.
   OpenRequest& find(const TenantPointer& tenant, uint64_t hash) {
-    const size_t lane = lane_count_ == 1 ? 0 : hash * 0x9e3779b97f4a7c15 % lane_count_;
+    const size_t lane = lane_for(hash, lane_count_);
     if (lane < tenant->lanes.size() && tenant->lanes[lane] != nullptr) [[likely]]
       return *tenant->lanes[lane];
     return open(tenant, lane);

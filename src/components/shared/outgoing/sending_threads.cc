@@ -2,14 +2,16 @@
 
 #include <utility>
 
+#include "base/usable_cores.h"
+
 namespace alloy::outgoing {
 
 Executor& SendingThreads::executor() {
   const std::lock_guard lock(mutex_);
-  if (!own_) {
-    if (auto created = Executor::create()) own_ = *std::move(created);
+  if (own_.size() < usable_cores()) {
+    if (auto created = Executor::create(1)) own_.push_back(*std::move(created));
   }
-  return own_ ? *own_ : usual_;
+  return own_.empty() ? usual_ : *own_[given_++ % own_.size()];
 }
 
 Executor& sending_executor(const Services& services, Executor& usual) {

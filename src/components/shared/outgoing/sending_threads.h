@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <mutex>
+#include <vector>
 
 #include "base/executor.h"
 #include "component/services.h"
@@ -19,16 +20,18 @@ class SendingThreads {
   // `usual` does it if the system has no more threads.
   explicit SendingThreads(Executor& usual) : usual_(usual) {}
 
-  // Has one thread per core. They start with the first call, which may come from any thread.
+  // Returns a single thread for a writer, a new one until there is one per core. A pool would wake
+  // a second thread for each step of each request. The call may come from any thread.
   Executor& executor();
 
  private:
   Executor& usual_;
-  std::mutex mutex_;               // Guards everything below.
-  std::unique_ptr<Executor> own_;  // Null: not asked for yet.
+  std::mutex mutex_;  // Guards everything below.
+  std::vector<std::unique_ptr<Executor>> own_;
+  size_t given_ = 0;  // The number of times that a thread has been handed out.
 };
 
-// Those of the program; `usual` where there are none.
+// One of those of the program; `usual` where there are none.
 Executor& sending_executor(const Services& services, Executor& usual);
 
 }  // namespace alloy::outgoing

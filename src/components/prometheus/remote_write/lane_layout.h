@@ -1,0 +1,45 @@
+// Says in which lane a series is sent, and keeps the runs of each lane.
+//
+// A layout never changes, because the order of a series is only kept while it stays in its lane. So
+// batches can be divided and encoded without the lock of the outbox.
+#pragma once
+
+#include <deque>
+#include <span>
+#include <vector>
+
+#include "components/prometheus/remote_write/series_runs.h"
+
+namespace alloy::prometheus::remote_write {
+
+// From any thread.
+class LaneLayout {
+ public:
+  // The samples of a batch that go into one lane.
+  struct Share {
+    size_t lane = 0;
+    std::span<const Sample> samples;  // They belong to the batch, or to the room of divide().
+  };
+
+  // There are about `series` series, if that is known.
+  LaneLayout(size_t lanes, size_t series, size_t run_size);
+
+  size_t lanes() const { return runs_.size(); }
+  // Series with neighbouring slots are mostly from one target. If they share a lane, fewer requests
+  // need the texts of their labels. As in Prometheus, the series before relabelling decides.
+  uint64_t hash_of(const Series& received) const { return received.slot() >> stretch_bits_; }
+  // Returns the shares that aren't empty, in the order of the lanes.
+  std::vector<Share> divide(std::span<const Sample> samples, std::vector<Sample>& room) const;
+
+  SeriesRuns& runs_of(size_t lane) { return runs_[lane]; }
+  // Forgets the sources that have sent nothing since the last sweep.
+  void sweep();
+  // Forgets all sources. Returns how many samples their last batches had together.
+  size_t clear();
+
+ private:
+  const size_t stretch_bits_;  // Slots that differ only in so many bits share a lane.
+  std::deque<SeriesRuns> runs_;
+};
+
+}  // namespace alloy::prometheus::remote_write
