@@ -11,6 +11,8 @@ is on loopback.
 The scenarios with Kafka use the broker that tests/e2e/kafka_broker.py describes, or a mock broker.
 """
 import argparse
+import collections
+import concurrent.futures
 import ctypes
 import dataclasses
 import functools
@@ -39,6 +41,15 @@ from peers import free_port  # noqa: E402
 SPANS_PER_REQUEST = 1000
 SPANS_PER_TRACE = 10
 PARTITIONS = 4
+# The sample types of the profiles that pyroscope.scrape asks for by default.
+SAMPLE_TYPES = {
+    "profile": ["cpu/nanoseconds"],
+    "allocs": ["alloc_objects/count", "alloc_space/bytes", "inuse_objects/count", "inuse_space/bytes"],
+    "block": ["contentions/count", "delay/nanoseconds"],
+    "mutex": ["contentions/count", "delay/nanoseconds"],
+    "goroutine": ["goroutine/count"],
+}
+SCRAPES_MAX = 10
 
 
 # --- The endpoint -------------------------------------------------------------------------------
@@ -48,6 +59,18 @@ class Endpoint(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     last = 0.0
     received = 0
+    scrapes = collections.Counter()
+
+    def do_GET(self):
+        """Answers as the profiler of a Go program does, whose numbers grow from scrape to scrape."""
+        path = self.path.split("?")[0]
+        Endpoint.scrapes[path] += 1
+        body = make_profile(path.split("/")[-1], min(Endpoint.scrapes[path], SCRAPES_MAX))
+        self.send_response(200)
+        self.send_header("Content-Type", "application/octet-stream")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
 
     def do_POST(self):
         if "chunked" in self.headers.get("Transfer-Encoding", ""):
@@ -157,17 +180,20 @@ def jaeger(batch):
 
 
 @functools.cache
-def make_profile():
-    """A CPU profile in pprof's format: 2,000 stacks of 30 functions."""
-    texts = ["", "cpu", "nanoseconds"] + [f"example.com/shop/package{i}.Function{i}" for i in range(1000)]
+def make_profile(kind="profile", scrape=1):
+    """A profile in pprof's format: 2,000 stacks of 30 functions."""
+    types = SAMPLE_TYPES[kind]
+    texts = ["", *"/".join(types).split("/")]
+    first_name = len(texts)
+    texts += [f"example.com/shop/package{i}.Function{i}" for i in range(1000)]
     pick = random.Random(1)
-    out = field(1, b"\x08\x01\x10\x02")
+    out = b"".join(field(1, bytes([8, 2 * i + 1, 16, 2 * i + 2])) for i in range(len(types)))
     for _ in range(2000):
         stack = b"".join(varint(pick.randrange(1, 1001)) for _ in range(30))
-        out += field(2, field(1, stack) + field(2, varint(10_000_000)))
+        out += field(2, field(1, stack) + field(2, varint(10_000_000 * scrape) * len(types)))
     for i in range(1, 1001):
         out += field(4, b"\x08" + varint(i) + field(4, b"\x08" + varint(i)))
-        out += field(5, b"\x08" + varint(i) + b"\x10" + varint(i + 2))
+        out += field(5, b"\x08" + varint(i) + b"\x10" + varint(first_name + i - 1))
     out += b"".join(field(6, text) for text in texts)
     return gzip.compress(out + b"\x48" + varint(time.time_ns()) + b"\x50" + varint(10_000_000_000), 6)
 
@@ -194,6 +220,8 @@ class Scenario:
     patience: float = 1.5  # The endpoint has got everything when nothing came for so long.
     ends: bool = True  # False: something is sent for ever, and the measurement ends after the patience.
     lines: int = 0  # Log lines in a file instead of requests.
+    senders: int = 1  # They send at the same time.
+    scrapes: float = 0  # For so many seconds, the program fetches the items itself.
     messages: object = None  # Makes the messages of a batch, which go to Kafka instead of requests.
 
 
@@ -213,6 +241,10 @@ def receiver(text, **more):
 
 
 OUT = "\n  output { traces = [otelcol.exporter.otlphttp.last.input] }\n}\n"
+PROFILE_WRITER = 'pyroscope.write "last" { endpoint { url = "http://127.0.0.1:@SINK@" } }\n'
+PROFILE_TARGETS = ",".join(
+    f'{{__address__ = "127.0.0.1:@SINK@", service_name = "shop{i}", __profile_path_prefix__ = "/{i}"}}'
+    for i in range(15))
 PROFILES = """
 pyroscope.receive_http "in" {
   http {
@@ -221,8 +253,7 @@ pyroscope.receive_http "in" {
   }
   forward_to = [pyroscope.write.last.receiver]
 }
-pyroscope.write "last" { endpoint { url = "http://127.0.0.1:@SINK@" } }
-"""
+""" + PROFILE_WRITER
 SCENARIOS = {
     "transform": processor("""otelcol.processor.transform "x" {
   trace_statements {
@@ -287,7 +318,19 @@ otelcol.processor.batch "x" {
                          per_request=1, items=2000),
     "profiles_push": receiver(PROFILES, body=lambda _: make_push(), content_type="application/proto",
                               path="/push.v1.PusherService/Push", per_request=1, items=2000),
+    "profiles_scrape": receiver(f"""
+pyroscope.scrape "in" {{
+  targets         = [{PROFILE_TARGETS}]
+  scrape_interval = "3s"
+  scrape_timeout  = "4s"
+
+  delta_profiling_duration = "2s"
+  forward_to      = [pyroscope.write.last.receiver]
+}}
+""" + PROFILE_WRITER, scrapes=9),
 }
+SCENARIOS["profiles_many"] = dataclasses.replace(SCENARIOS["profiles"], senders=16, items=4000)
+SCENARIOS["profiles_push_many"] = dataclasses.replace(SCENARIOS["profiles_push"], senders=16, items=4000)
 EXPORTER = """
 otelcol.exporter.otlphttp "last" {
   client {
@@ -382,6 +425,23 @@ def write_messages(folder, scenario, items):
                     file.write(struct.pack("<I", len(message)) + message)
 
 
+def prepare_scrapes():
+    """Makes all profiles that the endpoint may be asked for."""
+    Endpoint.scrapes.clear()
+    for kind in SAMPLE_TYPES:
+        for scrape in range(1, SCRAPES_MAX + 1):
+            make_profile(kind, scrape)
+
+
+def measure_scrapes(program, seconds):
+    """Like measure(). The first scrapes aren't counted, because they have nothing to subtract from."""
+    time.sleep(4)
+    before, received = program.cpu(), Endpoint.received
+    time.sleep(seconds)
+    assert Endpoint.received > received, "nothing arrived\n" + pathlib.Path(program.log.name).read_text()[-2000:]
+    return (program.cpu() - before) * 1e6 / (Endpoint.received - received), program.memory()
+
+
 def measure(path, scenario, items):
     """CPU seconds for a million items, and memory in MiB."""
     if not scenario.messages:
@@ -402,9 +462,14 @@ def measure_with(path, scenario, items, kafka=None):
         config = config.replace(name, str(value))
     if kafka:  # Beforehand, as messages that trickle in cost more.
         write_messages(folder, scenario, items)
-    load = [] if kafka or scenario.lines else bodies(scenario.body, items // scenario.per_request)
+    is_sent = not (kafka or scenario.lines or scenario.scrapes)
+    load = bodies(scenario.body, items // scenario.per_request) if is_sent else []
+    if scenario.scrapes:
+        prepare_scrapes()
     program = Program(path, folder, config)
     try:
+        if scenario.scrapes:
+            return measure_scrapes(program, scenario.scrapes)
         Endpoint.last, Endpoint.received = time.monotonic(), 0
         before = program.cpu()
         if scenario.lines:
@@ -416,7 +481,9 @@ def measure_with(path, scenario, items, kafka=None):
                 kafka.tell("file", "in", part, folder / f"part{part}")
             patience = 6
         else:
-            send(port, scenario, load)
+            with concurrent.futures.ThreadPoolExecutor(scenario.senders) as senders:
+                shares = [load[i::scenario.senders] for i in range(scenario.senders)]
+                list(senders.map(functools.partial(send, port, scenario), shares))
             patience = scenario.patience
         sent = time.monotonic()
         while time.monotonic() - (Endpoint.last if scenario.ends else sent) < patience:

@@ -162,7 +162,7 @@ std::string totals_of(const std::string& events, const RecordingSpan& span = {})
     REQUIRE(view);
     REQUIRE(view->samples.size() == 1);
     totals += fmt::format("{}{} {} {}", totals.empty() ? "" : "; ", profile.name,
-                          view->value_types.back().type, view->samples[0].values.back());
+                          view->value_types.back().type, view->values_of(view->samples[0]).back());
   }
   return totals;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -10,8 +11,16 @@
 
 namespace alloy::pyroscope::scrape {
 
+// A profile has thousands of samples with dozens of locations each. So nothing is allocated for one
+// of them: its lists are parts of long ones. Functions and locations are named by their index here,
+// and references to those that don't exist are left out.
 class PprofView {
  public:
+  // A part of one of the long lists.
+  struct Range {
+    uint32_t begin = 0;
+    uint32_t end = 0;
+  };
   struct Function {
     std::string_view field;    // As it stands in the profile, with its tag.
     uint64_t strings[3] = {};  // Name, system name, file.
@@ -19,14 +28,14 @@ class PprofView {
   struct Location {
     std::string_view field;
     uint64_t hash = 0;  // The hash of its content, which is the same in each profile of a program.
-    std::vector<uint64_t> functions;
+    Range functions;
   };
   struct Sample {
     std::string_view message;
     uint64_t hash = 0;  // The hash of the stack and labels.
-    std::vector<uint64_t> locations;
-    std::vector<int64_t> values;
-    std::vector<uint64_t> strings;  // The strings that its labels refer to.
+    Range locations;
+    Range strings;
+    Range values;
   };
   struct ValueType {
     std::string_view type;
@@ -36,28 +45,71 @@ class PprofView {
   // The text must outlive the view.
   static Result<PprofView> read(std::string_view profile);
 
+  std::span<const uint32_t> functions_of(const Location& location) const {
+    return part(indexes_, location.functions);
+  }
+  std::span<const uint32_t> locations_of(const Sample& sample) const {
+    return part(indexes_, sample.locations);
+  }
+  // The strings that its labels refer to.
+  std::span<const uint64_t> strings_of(const Sample& sample) const {
+    return part(label_strings_, sample.strings);
+  }
+  // There is one for each value type.
+  std::span<const int64_t> values_of(const Sample& sample) const {
+    return part(values_, sample.values);
+  }
+
   std::vector<ValueType> value_types;
   std::vector<Sample> samples;
-  std::unordered_map<uint64_t, Location> locations;  // The key is the id, also for functions.
-  std::unordered_map<uint64_t, Function> functions;
+  std::vector<Location> locations;
+  std::vector<Function> functions;
   std::vector<std::string_view> strings;
   // All other fields as they stand, and the strings that they refer to.
   std::vector<std::string_view> other_fields;
   std::vector<uint64_t> other_strings;
 
  private:
+  // Finds the index for an id. Profilers count ids up from 1, but the format allows any.
+  class Indexes {
+   public:
+    static constexpr uint32_t none = UINT32_MAX;
+
+    // Ids up to `count` are the ones to expect.
+    void expect(size_t count) { of_small_ids_.assign(count + 1, none); }
+    void set(uint64_t id, size_t index);
+    uint32_t find(uint64_t id) const {
+      return id < of_small_ids_.size() ? of_small_ids_[id] : find_large(id);
+    }
+
+   private:
+    uint32_t find_large(uint64_t id) const;
+
+    std::vector<uint32_t> of_small_ids_;
+    std::unordered_map<uint64_t, uint32_t> of_large_ids_;
+  };
+
+  template <class Item>
+  static std::span<const Item> part(const std::vector<Item>& list, Range range) {
+    return std::span(list).subspan(range.begin, range.end - range.begin);
+  }
   std::string_view string_at(uint64_t index) const {
     return index < strings.size() ? strings[index] : std::string_view();
   }
   bool read_fields(std::string_view profile);
   bool read_other(std::string_view message, uint32_t field, uint64_t number);
-  bool read_function(std::string_view message, std::string_view field);
-  bool read_location(std::string_view message, std::string_view field);
-  bool read_sample(std::string_view message);
+  bool read_function(size_t index);
+  bool read_location(size_t index);
+  bool read_sample(Sample& sample);
+  uint64_t read_label(std::string_view message, uint64_t hash);
 
-  std::vector<std::pair<std::string_view, std::string_view>> location_messages_;
-  std::vector<std::string_view> sample_messages_;
   std::vector<std::string_view> type_messages_;
+  Indexes function_indexes_;
+  Indexes location_indexes_;
+  std::vector<uint32_t> indexes_;  // The functions of locations, then the locations of samples.
+  std::vector<uint64_t> label_strings_;
+  std::vector<int64_t> values_;
+  std::vector<uint64_t> stack_;  // The ids in the sample that is being read.
 };
 
 }  // namespace alloy::pyroscope::scrape

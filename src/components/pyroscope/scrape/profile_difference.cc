@@ -1,7 +1,6 @@
 #include "components/pyroscope/scrape/profile_difference.h"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "base/protobuf.h"
 #include "components/pyroscope/scrape/pprof_view.h"
@@ -25,26 +24,42 @@ bool only_grows(const PprofView::ValueType& type) {
 class Excerpt {
  public:
   explicit Excerpt(const PprofView& profile)
-      : profile_(profile), string_is_used_(profile.strings.size()) {
+      : profile_(profile),
+        location_is_used_(profile.locations.size()),
+        function_is_used_(profile.functions.size()),
+        string_is_used_(profile.strings.size()) {
     for (const std::string_view field : profile.other_fields) out_ += field;
     for (const uint64_t index : profile.other_strings) use_string(index);
   }
 
-  void add(const PprofView::Sample& sample, const std::vector<int64_t>& values) {
-    std::string message;
+  void add(const PprofView::Sample& sample, std::span<const int64_t> values) {
+    message_.clear();
     for (ProtobufReader fields(sample.message); fields.next();)
-      if (fields.field() != 2) message += fields.whole_field();
-    std::string packed;
+      if (fields.field() != 2) message_ += fields.whole_field();
+    packed_.resize(values.size() * varint_bytes_max);
+    char* end = packed_.data();
     for (const int64_t value : values)
-      protobuf::append_varint(packed, static_cast<uint64_t>(value));
-    protobuf::append_bytes_field(message, 2, packed);
-    protobuf::append_bytes_field(out_, 2, message);
-    for (const uint64_t id : sample.locations) use_location(id);
-    for (const uint64_t index : sample.strings) use_string(index);
+      end = protobuf::write_varint(end, static_cast<uint64_t>(value));
+    protobuf::append_bytes_field(message_, 2, {packed_.data(), end});
+    protobuf::append_bytes_field(out_, 2, message_);
+    for (const uint32_t index : profile_.locations_of(sample)) location_is_used_[index] = true;
+    for (const uint64_t index : profile_.strings_of(sample)) use_string(index);
   }
 
-  // Others refer to strings by their place, so that those without use become empty.
+  // Adds what the samples refer to.
   std::string finish() {
+    for (size_t i = 0; i < profile_.locations.size(); ++i) {
+      if (!location_is_used_[i]) continue;
+      const PprofView::Location& location = profile_.locations[i];
+      out_ += location.field;
+      for (const uint32_t index : profile_.functions_of(location)) function_is_used_[index] = true;
+    }
+    for (size_t i = 0; i < profile_.functions.size(); ++i) {
+      if (!function_is_used_[i]) continue;
+      out_ += profile_.functions[i].field;
+      for (const uint64_t index : profile_.functions[i].strings) use_string(index);
+    }
+    // Others refer to strings by their place, so that those without use become empty.
     for (size_t i = 0; i < profile_.strings.size(); ++i) {
       protobuf::append_bytes_field(out_, 6,
                                    string_is_used_[i] ? profile_.strings[i] : std::string_view());
@@ -53,43 +68,34 @@ class Excerpt {
   }
 
  private:
+  static constexpr size_t varint_bytes_max = 10;
+
   void use_string(uint64_t index) {
     if (index < string_is_used_.size()) string_is_used_[index] = true;
-  }
-  void use_location(uint64_t id) {
-    if (!locations_.insert(id).second) return;
-    const auto location = profile_.locations.find(id);
-    if (location == profile_.locations.end()) return;
-    out_ += location->second.field;
-    for (const uint64_t function : location->second.functions) use_function(function);
-  }
-  void use_function(uint64_t id) {
-    if (!functions_.insert(id).second) return;
-    const auto function = profile_.functions.find(id);
-    if (function == profile_.functions.end()) return;
-    out_ += function->second.field;
-    for (const uint64_t index : function->second.strings) use_string(index);
   }
 
   const PprofView& profile_;
   std::string out_;
+  // These two are reused from sample to sample.
+  std::string message_;
+  std::string packed_;
+  std::vector<bool> location_is_used_;
+  std::vector<bool> function_is_used_;
   std::vector<bool> string_is_used_;
-  std::unordered_set<uint64_t> locations_;
-  std::unordered_set<uint64_t> functions_;
 };
 
-void add_to(std::vector<int64_t>& sum, const std::vector<int64_t>& values) {
-  sum.resize(std::max(sum.size(), values.size()));
-  for (size_t i = 0; i < values.size(); ++i) {
-    sum[i] = static_cast<int64_t>(static_cast<uint64_t>(sum[i]) + static_cast<uint64_t>(values[i]));
-  }
+// Single values may fall a little by rounding, their sum doesn't.
+bool has_restarted(const std::vector<bool>& grows, const StackTotals& before,
+                   const StackTotals& now) {
+  for (size_t i = 0; i < std::min(grows.size(), before.sums().size()); ++i)
+    if (grows[i] && now.sums()[i] < before.sums()[i]) return true;
+  return false;
 }
 
-template <class Totals>
-std::vector<int64_t> sum_of(const Totals& totals) {
-  std::vector<int64_t> sum;
-  for (const auto& [hash, values] : totals) add_to(sum, values);
-  return sum;
+// Returns how much a value has grown, and never less than nothing.
+int64_t growth(int64_t before, int64_t now) {
+  int64_t difference = 0;
+  return __builtin_sub_overflow(now, before, &difference) ? 0 : std::max<int64_t>(difference, 0);
 }
 
 }  // namespace
@@ -104,29 +110,19 @@ Result<std::optional<std::string>> ProfileDifference::take(std::string_view enco
   std::vector<bool> grows;
   for (const PprofView::ValueType& type : profile.value_types) grows.push_back(only_grows(type));
 
-  Totals totals;
-  for (const PprofView::Sample& sample : profile.samples)
-    add_to(totals[sample.hash], sample.values);
-  const std::optional<Totals> before = std::exchange(before_, totals);
+  const std::optional<StackTotals> before = std::exchange(before_, StackTotals(profile));
   if (!before) return std::nullopt;
-
-  // Single values may fall a little by rounding, their sum doesn't.
-  const Values sum_before = sum_of(*before);
-  const Values sum = sum_of(totals);
-  bool has_restarted = false;
-  for (size_t i = 0; i < std::min({grows.size(), sum.size(), sum_before.size()}); ++i)
-    has_restarted = has_restarted || (grows[i] && sum[i] < sum_before[i]);
+  const StackTotals& totals = *before_;
+  const bool subtracts = !has_restarted(grows, *before, totals);
 
   Excerpt excerpt(profile);
-  for (const PprofView::Sample& sample : profile.samples) {
-    const auto total = totals.extract(sample.hash);
-    if (total.empty()) continue;  // It came before, with the values of all that are alike.
-    Values& values = total.mapped();
-    const auto earlier = before->find(sample.hash);
-    if (!has_restarted && earlier != before->end()) {
-      for (size_t i = 0; i < std::min(values.size(), earlier->second.size()); ++i)
-        if (grows[i]) values[i] = std::max<int64_t>(values[i] - earlier->second[i], 0);
-    }
+  std::vector<int64_t> values;
+  for (size_t stack = 0; stack < totals.size(); ++stack) {
+    const PprofView::Sample& sample = profile.samples[totals.first_sample(stack)];
+    values.assign(totals.values_of(stack).begin(), totals.values_of(stack).end());
+    const auto earlier = subtracts ? before->find(sample.hash) : std::span<const int64_t>();
+    for (size_t i = 0; i < std::min(values.size(), earlier.size()); ++i)
+      if (grows[i]) values[i] = growth(earlier[i], values[i]);
     const bool is_unchanged = std::ranges::all_of(values, [](int64_t value) { return value == 0; });
     if (!is_unchanged) excerpt.add(sample, values);
   }

@@ -4,14 +4,12 @@
 // Only samples are looked into. What they refer to is copied as it came, or left out.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
-#include <vector>
 
 #include "base/error.h"
+#include "components/pyroscope/scrape/stack_totals.h"
 
 namespace alloy::pyroscope::scrape {
 
@@ -24,11 +22,7 @@ class ProfileDifference {
   Result<std::optional<std::string>> take(std::string_view profile);
 
  private:
-  using Values = std::vector<int64_t>;
-  // The key is a hash of the stack and labels.
-  using Totals = std::unordered_map<uint64_t, Values>;
-
-  std::optional<Totals> before_;
+  std::optional<StackTotals> before_;
 };
 
 }  // namespace alloy::pyroscope::scrape

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "components/pyroscope/scrape/pprof_view.h"
 #include "components/pyroscope/shared/stack_profile.h"
 #include "net/body_codec.h"
@@ -35,10 +36,12 @@ std::string describe(const std::string& packed) {
   REQUIRE(view);
   std::string text;
   for (const PprofView::Sample& sample : view->samples) {
-    const auto& function =
-        view->functions.at(view->locations.at(sample.locations.at(0)).functions.at(0));
+    REQUIRE(view->locations_of(sample).size() == 1);
+    const auto functions = view->functions_of(view->locations.at(view->locations_of(sample)[0]));
+    REQUIRE(functions.size() == 1);
+    const auto& function = view->functions.at(functions[0]);
     text += fmt::format("{}{} {}", text.empty() ? "" : "; ", view->strings.at(function.strings[0]),
-                        fmt::join(sample.values, " "));
+                        fmt::join(view->values_of(sample), " "));
   }
   return text;
 }
@@ -72,10 +75,39 @@ TEST_CASE("one stack with other labels is another") {
   CHECK(take(difference, {{"f", {2, 2, 0}, "10"}, {"f", {9, 9, 0}, "20"}}) == "f 1 1 0; f 7 7 0");
 }
 
+TEST_CASE("a stack is recognised whatever its ids, and samples that are alike are added up") {
+  const auto with_ids = [](uint64_t id, uint64_t value) {
+    ProtobufWriter type, sample, line, location, function, profile;
+    type.number(1, 1);
+    type.number(2, 2);
+    profile.message(1, type);
+    sample.number(1, id);
+    sample.number(2, value);
+    profile.message(2, sample);
+    profile.message(2, sample);
+    line.number(1, id + 1);
+    location.number(1, id);
+    location.message(4, line);
+    profile.message(4, location);
+    function.number(1, id + 1);
+    function.number(2, 3);
+    profile.message(5, function);
+    for (const std::string_view text : {"", "contentions", "count", "f"}) profile.text(6, text);
+    return profile.bytes();
+  };
+  ProfileDifference difference;
+  REQUIRE(difference.take(with_ids(1, 10)));
+  CHECK(describe(difference.take(with_ids(uint64_t{1} << 60, 13)).value().value()) == "f 6");
+}
+
 TEST_CASE("what is no profile is refused") {
   ProfileDifference difference;
   CHECK_FALSE(difference.take("\x12\xff"));
   CHECK_FALSE(difference.take("\x1f\x8b rubbish"));
+  ProtobufWriter many_types;
+  for (int i = 0; i < 65; ++i) many_types.text(1, "");
+  CHECK(difference.take(many_types.bytes()).error().message() ==
+        "the profile has more than 64 sample types");
 }
 
 }  // namespace alloy::pyroscope::scrape
