@@ -44,7 +44,7 @@ std::unexpected<LoadFailure> failure(LoadFailure::Stage stage, syntax::Diagnosti
 }
 
 // What the components of a usual configuration take, per byte of its text.
-constexpr size_t heap_bytes_per_byte = 16;
+constexpr size_t heap_bytes_per_byte = 26;
 
 const std::string no_hash(64, '0');
 
@@ -113,7 +113,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   if (!content)
     co_return failure(Stage::parsing, std::move(content).error(), std::move(source.files));
 
-  expect_allocations(heap_bytes_per_byte * source.size());
+  const HeapRoom room(heap_bytes_per_byte * source.size());
   auto loaded = co_await state_->root->load(*std::move(content));
   if (!loaded && loaded.error().is_structure)
     co_return failure(Stage::structure, std::move(loaded).error().diagnostics,

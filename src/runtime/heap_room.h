@@ -5,8 +5,17 @@
 
 namespace alloy::runtime {
 
-// Says that the calling thread is about to allocate and write about as many bytes. It costs no
-// memory by itself.
-void expect_allocations(size_t bytes);
+// While it lives, the thread that made it can allocate and write about as many bytes with few
+// system calls and page faults. It costs no memory by itself.
+class HeapRoom {
+ public:
+  explicit HeapRoom(size_t bytes);
+  ~HeapRoom();
+  HeapRoom(const HeapRoom&) = delete;
+  HeapRoom& operator=(const HeapRoom&) = delete;
+
+ private:
+  void* last_block_ = nullptr;
+};
 
 }  // namespace alloy::runtime
