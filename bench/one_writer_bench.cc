@@ -1,6 +1,10 @@
 // Measures how much one writer accepts from one thread and from two. Two threads should reach
-// nearly twice as much on two cores. items_per_second is samples, or bytes of lines, per second.
+// nearly twice as much on two cores. Virtual cores may not allow that, so each case is also
+// measured with a writer for each thread. items_per_second is samples, or bytes of lines, per
+// second.
+#include <array>
 #include <filesystem>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -22,7 +26,7 @@ constexpr int threads_max = 2;
 class LogFolder {
  public:
   LogFolder() {
-    std::filesystem::remove_all(path_);
+    if (::mkdtemp(path_.data()) == nullptr) std::abort();
     auto opened = queue::Log::open({.folder = path_});
     if (!opened) std::abort();
     log_ = *opened;
@@ -42,7 +46,7 @@ class LogFolder {
   }
 
  private:
-  const std::string path_ = std::filesystem::temp_directory_path() / "alloy-one-writer-bench";
+  std::string path_ = std::filesystem::temp_directory_path() / "alloy-one-writer-XXXXXX";
   std::shared_ptr<queue::Log> log_;
   std::mutex mutex_;
   std::shared_ptr<queue::Reader> reader_;
@@ -89,15 +93,40 @@ struct Lines {
   }
 };
 
+enum class Writers : unsigned char { one, one_each };
+
+// The writers of a case. The first thread makes them before the others begin to measure.
 template <class Data>
-Data*& shared_data() {
-  static Data* data = nullptr;
-  return data;
+class Case {
+ public:
+  template <class... Arguments>
+  Case(const benchmark::State& state, Writers writers, const Arguments&... arguments)
+      : thread_(state.thread_index()), own_(writers == Writers::one ? 0 : thread_) {
+    if (thread_ != 0) return;
+    for (int i = 0; i < (writers == Writers::one ? 1 : state.threads()); ++i)
+      all_[i] = std::make_unique<Data>(arguments...);
+  }
+  ~Case() {
+    if (thread_ == 0) all_ = {};
+  }
+  Case(const Case&) = delete;
+  Case& operator=(const Case&) = delete;
+
+  // Only valid within the loop that is measured.
+  Data* operator->() const { return all_[own_].get(); }
+
+ private:
+  static inline std::array<std::unique_ptr<Data>, threads_max> all_;
+  const int thread_;
+  const int own_;
+};
+
+void with_threads(benchmark::internal::Benchmark* benchmark) {
+  benchmark->ThreadRange(1, threads_max)->Iterations(5000)->UseRealTime();
 }
 
-void logs(benchmark::State& state) {
-  Lines*& lines = shared_data<Lines>();
-  if (state.thread_index() == 0) lines = new Lines;
+void logs(benchmark::State& state, Writers writers) {
+  const Case<Lines> lines(state, writers);
   size_t next = 0;
   size_t bytes = 0;
   for (auto _ : state) {
@@ -107,16 +136,16 @@ void logs(benchmark::State& state) {
     bytes += lines->chunk_bytes;
   }
   state.SetItemsProcessed(static_cast<int64_t>(bytes));
-  if (state.thread_index() == 0) delete std::exchange(lines, nullptr);
 }
-BENCHMARK(logs)->ThreadRange(1, threads_max)->UseRealTime();
+BENCHMARK_CAPTURE(logs, one, Writers::one)->Apply(with_threads);
+BENCHMARK_CAPTURE(logs, one_each, Writers::one_each)->Apply(with_threads);
 
 // Scrapes of some targets for each thread, again and again.
 struct Samples {
   static constexpr int targets_of_thread = 50;
   static constexpr int series_of_target = 2000;
 
-  explicit Samples(wire::RemoteWriteProtocol protocol)
+  Samples(wire::RemoteWriteProtocol protocol, size_t lanes)
       : outbox({.log = folder.log(), .store = store, .clock = real_clock(), .logger = {}},
                {.protocol = protocol, .batch_deadline = 1h}) {
     for (int target = 0; target < threads_max * targets_of_thread; ++target) {
@@ -138,6 +167,21 @@ struct Samples {
         samples.push_back({series.back().get(), 1'795'500'000'000, i * 7919.0});
       }
     }
+    // Lanes come when the series are known, as they do when an endpoint falls behind. After three
+    // more scrapes, nothing is new.
+    for (int round = 0; round < 4; ++round) {
+      for (auto& batch : targets) send(batch);
+      outbox.set_lanes(lanes);
+    }
+  }
+
+  void send(std::vector<Sample>& batch) {
+    for (Sample& sample : batch) {
+      sample.timestamp_ms += 10'000;
+      sample.value += 3;
+    }
+    outbox.receive({.samples = batch, .source = &batch});
+    folder.drain();
   }
 
   SeriesStore store;
@@ -147,35 +191,19 @@ struct Samples {
   std::vector<std::vector<Sample>> targets;
 };
 
-void samples(benchmark::State& state, wire::RemoteWriteProtocol protocol, size_t lanes) {
-  Samples*& data = shared_data<Samples>();
-  if (state.thread_index() == 0) data = new Samples(protocol);
+void samples(benchmark::State& state, Writers writers, wire::RemoteWriteProtocol protocol,
+             size_t lanes) {
+  const Case<Samples> data(state, writers, protocol, lanes);
+  const auto first = static_cast<size_t>(state.thread_index()) * Samples::targets_of_thread;
   size_t next = 0;
-  for (auto _ : state) {
-    const size_t target = next++ % Samples::targets_of_thread * threads_max +
-                          static_cast<size_t>(state.thread_index());
-    auto& batch = data->targets[target];
-    for (Sample& sample : batch) {
-      sample.timestamp_ms += 10'000;
-      sample.value += 3;
-    }
-    // The lanes come when the series are known, as they do when an endpoint falls behind.
-    if (next == Samples::targets_of_thread + 1 && state.thread_index() == 0)
-      data->outbox.set_lanes(lanes);
-    data->outbox.receive({.samples = batch, .source = &batch});
-    data->folder.drain();
-  }
+  for (auto _ : state) data->send(data->targets[first + next++ % Samples::targets_of_thread]);
   state.SetItemsProcessed(state.iterations() * Samples::series_of_target);
-  if (state.thread_index() == 0) delete std::exchange(data, nullptr);
 }
-BENCHMARK_CAPTURE(samples, v1, wire::RemoteWriteProtocol::v1, 1)
-    ->ThreadRange(1, threads_max)
-    ->UseRealTime();
-BENCHMARK_CAPTURE(samples, v1_lanes, wire::RemoteWriteProtocol::v1, 4)
-    ->ThreadRange(1, threads_max)
-    ->UseRealTime();
-BENCHMARK_CAPTURE(samples, v2, wire::RemoteWriteProtocol::v2, 1)
-    ->ThreadRange(1, threads_max)
-    ->UseRealTime();
+using enum wire::RemoteWriteProtocol;
+BENCHMARK_CAPTURE(samples, v1_one, Writers::one, v1, 1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v1_one_each, Writers::one_each, v1, 1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v1_lanes_one, Writers::one, v1, 4)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v2_one, Writers::one, v2, 1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v2_one_each, Writers::one_each, v2, 1)->Apply(with_threads);
 
 }  // namespace

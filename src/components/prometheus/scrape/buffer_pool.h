@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "base/clock.h"
@@ -42,8 +43,12 @@ class BufferPool {
   Lease borrow() {
     const std::lock_guard lock(mutex_);
     if (free_.empty()) return {*this, std::make_unique<T>()};
-    std::unique_ptr<T> buffer = std::move(free_.back());
-    free_.pop_back();
+    // The one that this thread has used last is probably still in the cache of its core.
+    const auto own =
+        std::ranges::find(free_.rbegin(), free_.rend(), std::this_thread::get_id(), &Free::user);
+    const auto chosen = std::prev(own != free_.rend() ? own.base() : free_.end());
+    std::unique_ptr<T> buffer = std::move(chosen->buffer);
+    free_.erase(chosen);
     return {*this, std::move(buffer)};
   }
 
@@ -60,6 +65,11 @@ class BufferPool {
   }
 
  private:
+  struct Free {
+    std::unique_ptr<T> buffer;
+    std::thread::id user;
+  };
+
   static constexpr Duration period = 2min;
   static constexpr size_t always_kept_bytes = 8 << 20;
 
@@ -67,7 +77,7 @@ class BufferPool {
     const std::lock_guard lock(mutex_);
     turn_period();
     largest_ = std::max(largest_, used_bytes(*buffer));
-    if (free_.size() < kept_max_) free_.push_back(std::move(buffer));
+    if (free_.size() < kept_max_) free_.push_back({std::move(buffer), std::this_thread::get_id()});
     shrink();
   }
 
@@ -82,7 +92,7 @@ class BufferPool {
 
   size_t sum() const {
     size_t bytes = 0;
-    for (const auto& buffer : free_) bytes += held_bytes(*buffer);
+    for (const Free& one : free_) bytes += held_bytes(*one.buffer);
     return bytes;
   }
 
@@ -91,14 +101,14 @@ class BufferPool {
     const size_t most = std::max(always_kept_bytes, 2 * std::max(largest_, largest_before_));
     while (sum() > most) {
       free_.erase(std::ranges::max_element(
-          free_, {}, [](const std::unique_ptr<T>& buffer) { return held_bytes(*buffer); }));
+          free_, {}, [](const Free& one) { return held_bytes(*one.buffer); }));
     }
   }
 
   const size_t kept_max_;
   Clock& clock_;
   std::mutex mutex_;  // Guards everything below.
-  std::vector<std::unique_ptr<T>> free_;
+  std::vector<Free> free_;
   SteadyTime period_begin_{};
   size_t largest_ = 0;  // The largest use in this period.
   size_t largest_before_ = 0;
