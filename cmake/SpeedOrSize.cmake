@@ -108,3 +108,15 @@ function(alloy_compile_for_size)
       -Xclang -fmerge-functions)
   endif()
 endfunction()
+
+# alloy_prefer_busy_code(PROGRAM <library>...)
+# Many files have a copy of the same template, such as those of strings and of Asio, and the linker keeps the
+# first one that it sees. This lets it see those first that were compiled for speed.
+function(alloy_prefer_busy_code program)
+  if(NOT ALLOY_JOIN_SOURCES)
+    return()
+  endif()
+  foreach(library ${ARGN})
+    target_sources(${program} PRIVATE "$<FILTER:$<TARGET_OBJECTS:${library}>,EXCLUDE,_rest[.]cc>")
+  endforeach()
+endfunction()

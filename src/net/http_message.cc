@@ -32,7 +32,9 @@ bool equals_ignoring_case(std::string_view a, std::string_view b) {
 }
 
 void Headers::add(std::string name, std::string value) {
-  fields_.push_back({std::move(name), std::move(value)});
+  constexpr size_t usual_count = 8;
+  if (fields_.empty()) fields_.reserve(usual_count);
+  fields_.emplace_back(std::move(name), std::move(value));
 }
 
 void Headers::set(std::string name, std::string value) {
