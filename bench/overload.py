@@ -6,8 +6,10 @@
 
 One core for the agent, one second between scrapes. For each load: what is offered and what arrives
 in a window of 15 seconds, how old the oldest sample is on arrival, and the agent's memory.
+
+If the targets and the endpoint can't keep up with the agent, --rivals 3 leaves it a quarter of its core.
 """
-import argparse, importlib.machinery, importlib.util, json, os, shutil, tempfile, time
+import argparse, importlib.machinery, importlib.util, json, os, shutil, subprocess, sys, tempfile, time
 
 
 def load(path):
@@ -15,6 +17,15 @@ def load(path):
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader("bench", loader))
     loader.exec_module(module)
     return module
+
+
+def start_rivals(count, cpus):
+    """Starts processes that use these cores until their parent ends, each with the share of a whole program."""
+    loop = "import os\nparent = os.getppid()\nwhile os.getppid() == parent: pass"
+    rivals = [subprocess.Popen([sys.executable, "-c", loop], start_new_session=True) for _ in range(count)]
+    for rival in rivals:
+        os.sched_setaffinity(rival.pid, cpus)
+    return rivals
 
 
 def main():
@@ -27,6 +38,7 @@ def main():
     p.add_argument("--duration", type=float, default=15)
     p.add_argument("--cores", type=int, default=1)
     p.add_argument("--interval", type=float, default=1)
+    p.add_argument("--rivals", type=int, default=0, help="busy processes that share the agent's cores")
     p.add_argument("--loadgen")
     p.add_argument("--env", action="append", default=[], help="NAME=VALUE for the agent")
     p.add_argument("--log", help="file that gets the agent's log")
@@ -42,8 +54,10 @@ def main():
         for series in a.series:
             r = bench.Run(opt, agent, "overload")
             r.env.update(e.split("=", 1) for e in a.env)
+            rivals = []
             try:
                 bench.metrics_setup(r, series, opt.interval)
+                rivals = start_rivals(a.rivals, os.sched_getaffinity(r.proc.pid))
                 time.sleep(a.warm)
                 w = bench.metrics_window(r, a.duration)
                 seen = r.stats()["series"]
@@ -55,6 +69,9 @@ def main():
                 if a.log:
                     shutil.copy(os.path.join(r.work, "agent.log"), a.log)
             finally:
+                for rival in rivals:
+                    rival.kill()
+                    rival.wait()
                 r.close()
     finally:
         shutil.rmtree(work, ignore_errors=True)
