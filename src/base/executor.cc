@@ -1,6 +1,7 @@
 #include "base/executor.h"
 
 #include <condition_variable>
+#include <ctime>
 #include <future>
 #include <mutex>
 #include <pthread.h>
@@ -11,6 +12,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include "base/reactor.h"
 #include "base/strand.h"
 #include "base/thread.h"
 #include "base/usable_cores.h"
@@ -25,6 +27,16 @@ namespace {
 constexpr std::chrono::seconds patience{1};
 constexpr size_t blocking_threads_max = 64;
 constexpr std::chrono::seconds end_patience{10};
+// A spare thread helps for this long, and goes on if it had work for a part of that.
+constexpr std::chrono::milliseconds help_time{25};
+constexpr auto help_worth_it = help_time / 4;
+
+// The processor time that the calling thread has used.
+Duration time_worked() {
+  timespec time = {};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
 
 // Threads that work on one queue.
 class Pool {
@@ -36,10 +48,18 @@ class Pool {
   bool is_empty() const { return threads_.empty(); }
   void grow() { size_ = std::min(size_ + 1, std::max(size_, blocking_threads_max)); }
 
+  // Prepares it for sockets and timers. All threads but the first then only work while that one
+  // isn't enough. To be called before anything else.
+  void wait_for_events() {
+    if (size_ > 1) alarm_ = BusyAlarm::create();
+    add_reactor(io_, alarm_.get());
+  }
+
   // Starts the threads that are missing, as far as the system lets us.
   Result<void> start() {
     while (threads_.size() < size_) {
-      TRY(std::thread started, start_thread([this] {
+      TRY(std::thread started, start_thread([this, is_spare = alarm_ && !threads_.empty()] {
+            while (is_spare && wait_until_needed()) help();
             io_.run();
             const std::lock_guard lock(mutex_);
             ++ended_;
@@ -64,6 +84,24 @@ class Pool {
   }
 
  private:
+  // False: the pool has stopped.
+  bool wait_until_needed() {
+    // The alarm would wake all who wait for it.
+    const std::lock_guard lock(alarm_mutex_);
+    if (!io_.stopped()) alarm_->wait();
+    return !io_.stopped();
+  }
+
+  void help() {
+    Duration before;
+    do {
+      before = time_worked();
+      io_.run_for(help_time);
+    } while (time_worked() - before >= help_worth_it);
+  }
+
+  std::unique_ptr<BusyAlarm> alarm_;  // Null: all threads work all the time.
+  std::mutex alarm_mutex_;            // Whoever has it is the next to help.
   asio::io_context io_;
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   size_t size_;
@@ -83,8 +121,10 @@ Task<> invoke(std::function<void()> call) {
 
 struct Executor::State {
   State(unsigned threads, unsigned blocking_threads)
-      : pool(threads, "pool"), blocking(blocking_threads, "blocking"), timer(pool.io()) {
+      : pool(threads, "pool"), blocking(blocking_threads, "blocking") {
+    pool.wait_for_events();
     if (threads == 1) note_single_thread(pool.io());
+    timer.emplace(pool.io());
   }
 
   // Threads that could not be had before are tried again, those of both pools.
@@ -100,14 +140,14 @@ struct Executor::State {
   bool was_used = false;  // Since it was looked at last.
   // A call that does nothing: as long as it waits, all threads are held.
   bool is_probe_waiting = false;
-  asio::steady_timer timer;
+  std::optional<asio::steady_timer> timer;  // It would bring a reactor of its own if it came first.
 };
 
 // Looks now and then whether the threads for blocking calls come back, as long as there are calls.
 void Executor::State::watch() {
   is_watched = true;
-  timer.expires_after(patience);
-  timer.async_wait([this](boost::system::error_code error) {
+  timer->expires_after(patience);
+  timer->async_wait([this](boost::system::error_code error) {
     const std::lock_guard lock(mutex);
     is_watched = false;
     if (error || (!is_probe_waiting && !std::exchange(was_used, false))) return;

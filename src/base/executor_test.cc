@@ -2,6 +2,7 @@
 
 #include <latch>
 
+#include <boost/asio/post.hpp>
 #include <doctest/doctest.h>
 
 #include "base/thread_shortage.h"
@@ -24,6 +25,55 @@ TEST_CASE("without a single thread there is a reason and no executor") {
   const auto executor = Executor::create(2);
   REQUIRE(!executor);
   CHECK(executor.error().message() == "starting a thread: resource temporarily unavailable");
+}
+
+TEST_CASE("spare threads come one after the other while the others are held") {
+  constexpr unsigned threads = 5;
+  Executor executor(threads);
+  // After these pauses they still help, are about to leave, and have left.
+  for (const Duration pause : {0ms, 25ms, 100ms}) {
+    std::this_thread::sleep_for(pause);
+    const auto all_there = std::make_shared<std::latch>(threads + 1);
+    const auto come = std::make_shared<std::atomic<unsigned>>(0);
+    for (unsigned i = 0; i < threads; ++i) {
+      boost::asio::post(executor.any(), [all_there, come] {
+        ++*come;
+        all_there->arrive_and_wait();
+      });
+    }
+    all_there->arrive_and_wait();
+    CHECK(*come == threads);
+  }
+}
+
+TEST_CASE("a timer goes off although the thread that waited for it is held") {
+  std::latch has_slept(1);
+  Executor executor(2);
+  boost::asio::post(executor.any(), [&has_slept] { has_slept.wait(); });
+  struct Sleep {
+    static Task<> run(Wake* wake) { *wake = co_await sleep_for(60ms, {}); }
+  };
+  Wake wake = Wake::stopped;
+  executor.run(Sleep::run(&wake));
+  has_slept.count_down();
+  CHECK(wake == Wake::elapsed);
+}
+
+TEST_CASE("a timer goes off although there is always a handler to run") {
+  std::atomic<bool> has_slept = false;
+  Executor executor(1);
+  struct Tasks {
+    static Task<> spin(const std::atomic<bool>* until) {
+      while (!*until) co_await boost::asio::post(boost::asio::use_awaitable);
+    }
+    static Task<> sleep(Wake* wake) { *wake = co_await sleep_for(1ms, {}); }
+  };
+  std::thread spinner([&] { executor.run(Tasks::spin(&has_slept)); });
+  Wake wake = Wake::stopped;
+  executor.run(Tasks::sleep(&wake));
+  has_slept = true;
+  spinner.join();
+  CHECK(wake == Wake::elapsed);
 }
 
 TEST_CASE("blocking calls run on the pool until there are threads for them") {

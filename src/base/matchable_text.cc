@@ -7,9 +7,9 @@
 namespace alloy {
 namespace {
 
-constexpr std::string_view replacement = "\xEF\xBF\xBD";
+constexpr std::string_view replacement_bytes = "\xEF\xBF\xBD";
 // The replacement is longer than the byte that it replaces by this much.
-constexpr size_t excess = replacement.size() - 1;
+constexpr size_t excess = replacement_bytes.size() - 1;
 
 }  // namespace
 
@@ -24,7 +24,7 @@ MatchableText::MatchableText(std::string_view text) : text_(text), view_(text) {
     const bool is_invalid = next_code_point(text) == 0xFFFD && size - text.size() == 1;
     if (is_invalid) {
       replaced_.push_back(copy_.size());
-      copy_ += replacement;
+      copy_ += replacement_bytes;
     } else {
       copy_.append(begin, size - text.size());
     }
