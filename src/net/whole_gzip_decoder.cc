@@ -1,35 +1,14 @@
 #include "net/whole_gzip_decoder.h"
 
-#include <libdeflate.h>
+#include "net/gzip/member.h"
 
 namespace alloy::net {
 namespace {
 
 // A larger body is decoded as a stream, so that the limit of the sink ends an endless one.
 constexpr size_t collected_bytes_max = 4 << 20;
-constexpr size_t member_bytes_min = 18;  // Header and trailer.
 // Deflate can't compress better than this, so a larger size in the trailer is wrong.
 constexpr size_t compression_ratio_max = 1032;
-
-// Returns the size in the trailer (RFC 1952, section 2.3.1).
-size_t size_in_trailer(std::string_view member) {
-  size_t size = 0;
-  for (size_t i = 1; i <= 4; ++i)
-    size = size << 8 | static_cast<uint8_t>(member[member.size() - i]);
-  return size;
-}
-
-// False: the text isn't one flawless member of this size.
-bool inflate_member(std::string_view member, char* out, size_t size) {
-  thread_local const std::unique_ptr<libdeflate_decompressor,
-                                     decltype(&libdeflate_free_decompressor)>
-      decompressor(libdeflate_alloc_decompressor(), libdeflate_free_decompressor);
-  size_t read = 0;
-  return decompressor != nullptr &&
-         libdeflate_gzip_decompress_ex(decompressor.get(), member.data(), member.size(), out, size,
-                                       &read, nullptr) == LIBDEFLATE_SUCCESS &&
-         read == member.size();
-}
 
 // Anything but the usual case goes to the decoder for streams, which finds out what it is.
 class WholeGzipDecoder final : public ContentDecoder {
@@ -64,12 +43,13 @@ class WholeGzipDecoder final : public ContentDecoder {
 
   // False: nothing has been written.
   Result<bool> decode_at_once() {
-    if (collected_.size() < member_bytes_min) return false;
-    const size_t size = size_in_trailer(collected_);
+    if (collected_.size() < gzip_member_bytes_min) return false;
+    const size_t size = size_in_gzip_trailer(collected_);
     if (size > sink_->room() || size / compression_ratio_max > collected_.size()) return false;
     bool is_done = false;
     TRY(sink_->write_with(size, [&](char* out, size_t) {
-      is_done = inflate_member(collected_, out, size);
+      std::string_view rest = collected_;
+      is_done = inflate_gzip_member(rest, {out, size}) == size && rest.empty();
       return is_done ? size : 0;
     }));
     return is_done;

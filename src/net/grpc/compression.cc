@@ -1,13 +1,13 @@
 #include "net/grpc/compression.h"
 
 #include <algorithm>
-#include <libdeflate.h>
 #include <memory>
 
 #include <fmt/format.h>
 #include <zstd.h>
 
 #include "net/grpc/snappy_frames.h"
+#include "net/gzip/member.h"
 #include "net/gzip/telemetry_gzip.h"
 
 namespace alloy::net::grpc {
@@ -15,41 +15,23 @@ namespace {
 
 // The cheapest level: links between collectors are fast, processors are not.
 constexpr int zstd_level = 1;
-constexpr size_t gzip_bytes_min = 18;  // Header and trailer.
 // A sender may make us keep this much history (RFC 8878, section 3.1.1.1.2, recommends 8 MB).
 constexpr int zstd_window_log_max = 23;
 constexpr size_t first_guess_min = 4 << 10;
 
-// Returns the size in the last four bytes. It is only a guess, because the sender may lie.
-size_t announced_size(std::string_view gzip) {
-  size_t size = 0;
-  for (size_t i = 0; i < 4; ++i)
-    size |= static_cast<size_t>(static_cast<uint8_t>(gzip[gzip.size() - 4 + i])) << (8 * i);
-  return size;
-}
-
-// One member of a gzip file (RFC 1952) to the end of `out`; takes it from `message`.
+// One member of a gzip file to the end of `out`; takes it from `message`.
 Result<> add_member(std::string& out, std::string_view& message, size_t room) {
-  thread_local const std::unique_ptr<libdeflate_decompressor,
-                                     decltype(&libdeflate_free_decompressor)>
-      decompressor(libdeflate_alloc_decompressor(), libdeflate_free_decompressor);
   const size_t before = out.size();
-  size_t size = std::min(room, std::max(announced_size(message), first_guess_min));
+  size_t size = std::min(room, std::max(size_in_gzip_trailer(message), first_guess_min));
   while (true) {
-    libdeflate_result result = LIBDEFLATE_BAD_DATA;
-    size_t read = 0;
+    Result<size_t> written;
     out.resize_and_overwrite(before + size, [&](char* data, size_t) {
-      size_t written = 0;
-      result = libdeflate_gzip_decompress_ex(decompressor.get(), message.data(), message.size(),
-                                             data + before, size, &read, &written);
-      return before + (result == LIBDEFLATE_SUCCESS ? written : 0);
+      written = inflate_gzip_member(message, {data + before, size});
+      return before + written.value_or(0);
     });
-    if (result == LIBDEFLATE_SUCCESS) {
-      message.remove_prefix(read);
-      return {};
-    }
-    if (result != LIBDEFLATE_INSUFFICIENT_SPACE) return fail("gzip: invalid data");
-    if (size == room) return fail("gzip: too large", ErrorKind::full);
+    if (written) return {};
+    if (written.error().kind() != ErrorKind::full || size == room)
+      return std::unexpected(std::move(written).error());
     size = std::min(room, size * 4);
   }
 }
@@ -59,7 +41,7 @@ Result<std::string> decompress_gzip(std::string_view message, size_t size_max) {
   std::string out;
   while (!message.empty()) {
     if (message.size() < 2 || !message.starts_with("\x1f\x8b")) return fail("gzip: invalid header");
-    if (message.size() < gzip_bytes_min) return fail("unexpected EOF");
+    if (message.size() < gzip_member_bytes_min) return fail("unexpected EOF");
     TRY(add_member(out, message, size_max - out.size()));
   }
   return out;
