@@ -27,6 +27,8 @@ class Http1Answer {
   // Tells whether nothing more is to be read: the answer is complete, or the receiver refuses the
   // rest.
   bool is_done() const { return state_ == State::done; }
+  // The number of bytes that are known to be still to come.
+  uint64_t bytes_announced() const { return state_ == State::sized_body ? left_ : 0; }
   // Tells whether anything has come.
   bool has_begun() const { return has_begun_; }
   // Tells whether the connection can be used for another request.

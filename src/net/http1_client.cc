@@ -24,6 +24,7 @@ constexpr std::chrono::seconds connect_timeout{30};
 constexpr std::chrono::seconds connect_timeout_by_name{3};
 constexpr auto idle_max = KeptConnection::idle_max;
 constexpr size_t idle_connections_max = 32;  // To each server.
+constexpr size_t head_size_usual = 768;
 // A buffer is small until an answer fills it.
 constexpr size_t buffer_size_usual = 16 << 10;
 constexpr size_t buffer_size_max = 128 << 10;
@@ -145,8 +146,10 @@ Task<Result<void>> talk(KeptConnection* connection, std::string_view head, std::
       continue;
     }
     const TimePoint previous = std::exchange(last_read, steady_now());
-    if (received > large_answer && last_read - previous < trickle_interval)
-      co_await sleep_for(trickle_interval, stop);
+    if (received + answer->bytes_announced() > large_answer &&
+        last_read - previous < trickle_interval) {
+      co_await connection->pause(trickle_interval, stop);
+    }
   }
 }
 
@@ -217,7 +220,8 @@ std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& u
     request.server = {address, number};
   }
   std::string& head = request.head;
-  head = exchange.method + " " + exchange.target + " HTTP/1.1\r\n";
+  head.reserve(head_size_usual);
+  head.append(exchange.method).append(" ").append(exchange.target).append(" HTTP/1.1\r\n");
   const auto add = [&head](std::string_view name, std::string_view value) {
     for (const std::string_view part :
          {name, std::string_view(": "), value, std::string_view("\r\n")})

@@ -1,5 +1,7 @@
 #include "net/http_client.h"
 
+#include <algorithm>
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
@@ -66,12 +68,16 @@ bool is_for_everybody(std::string_view name) {
 
 // A line end in a field would begin another one.
 Result<void> check_headers(const Headers& headers) {
+  const auto ends_name = [](char c) {
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == ':';
+  };
+  const auto ends_value = [](char c) { return c == '\r' || c == '\n' || c == '\0'; };
   for (const Header& field : headers) {
-    if (field.name.empty() || field.name.find_first_of(" \t\r\n:") != std::string::npos) {
+    if (field.name.empty() || std::ranges::any_of(field.name, ends_name)) {
       return fail(fmt::format("net/http: invalid header field name {}", quote(field.name)),
                   ErrorKind::invalid);
     }
-    if (field.value.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos) {
+    if (std::ranges::any_of(field.value, ends_value)) {
       return fail(fmt::format("net/http: invalid header field value for {}", quote(field.name)),
                   ErrorKind::invalid);
     }
@@ -137,10 +143,12 @@ struct HttpClient::State {
   static Task<Result<Response>> run(std::shared_ptr<State> self, Request request, StopToken stop);
   // One request to one place.
   Task<Result<void>> hop(Chain* chain, AnswerReceiver* receiver, StopToken stop);
+  bool has_credentials(const Chain& chain) const;
   Task<Result<std::string>> authorization(const Chain* chain, StopToken stop);
-  Task<Result<std::shared_ptr<Exchange>>> make_exchange(const Chain* chain, StopToken stop);
+  Result<std::shared_ptr<Exchange>> make_exchange(const Chain& chain, std::string authorization);
   void add_headers(Exchange& exchange, const Chain& chain) const;
   Result<void> set_route(Exchange& exchange, const Url& url);
+  std::string curl_url(const Url& url) const;
   Task<Result<void>> perform(const Chain* chain, std::shared_ptr<Exchange> exchange,
                              StopToken stop);
 };
@@ -158,6 +166,10 @@ void HttpClient::State::add_headers(Exchange& exchange, const Chain& chain) cons
   }
 }
 
+bool HttpClient::State::has_credentials(const Chain& chain) const {
+  return chain.url.has_user || options.basic_auth || options.authorization || tokens;
+}
+
 Task<Result<std::string>> HttpClient::State::authorization(const Chain* chain, StopToken stop) {
   if (chain->request.headers.contains("Authorization") && chain->is_trusted()) co_return "";
   if (chain->url.has_user) {
@@ -171,64 +183,68 @@ Task<Result<std::string>> HttpClient::State::authorization(const Chain* chain, S
 }
 
 Result<void> HttpClient::State::set_route(Exchange& exchange, const Url& url) {
-  std::string host = url.host;
   exchange.proxy = choose_proxy(options.proxy, url);
   if (url.scheme == "https") {
     TRY(exchange.material, read_tls_material(options.tls, files));
     // CONNECT is the only request that carries these.
     if (!exchange.proxy.empty()) exchange.connect_headers = options.proxy.connect_headers;
     if (!options.tls.server_name.empty()) {
-      // libcurl takes the name to ask for and to verify from the URL: so that names the other host,
-      // and the connection goes to Grafana Alloy all the same.
+      // The URL for libcurl names the other host, and the connection goes to this one all the same.
       const std::string port = port_or_default(url);
       const std::string name = url.host_name();
       exchange.connect_to = fmt::format("{}:{}:{}:{}", options.tls.server_name, port,
                                         name.contains(':') ? "[" + name + "]" : name, port);
       if (!exchange.headers.contains("Host")) exchange.headers.add("Host", url.host_field());
-      host = fmt::format("{}:{}", options.tls.server_name, port);
     }
   }
   exchange.target = url.target();
-  exchange.url = fmt::format("{}://{}{}", url.scheme, host, exchange.target);
   return {};
 }
 
-Task<Result<std::shared_ptr<Exchange>>> HttpClient::State::make_exchange(const Chain* chain,
-                                                                         StopToken stop) {
-  CO_TRY(std::string authorization_value, co_await authorization(chain, std::move(stop)));
+// Returns the URL for libcurl, which takes the name to ask for and to verify from it.
+std::string HttpClient::State::curl_url(const Url& url) const {
+  const bool has_other_name = url.scheme == "https" && !options.tls.server_name.empty();
+  const std::string host = has_other_name
+                               ? fmt::format("{}:{}", options.tls.server_name, port_or_default(url))
+                               : url.host;
+  return fmt::format("{}://{}{}", url.scheme, host, url.target());
+}
+
+Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& chain,
+                                                                   std::string authorization) {
   auto exchange = std::make_shared<Exchange>();
-  exchange->method = chain->method;
-  exchange->body = chain->body;
+  exchange->method = chain.method;
+  exchange->body = chain.body;
   exchange->allow_http2 = options.enable_http2;
   exchange->http2_prior_knowledge = options.http2_prior_knowledge;
   exchange->tls = &options.tls;
   exchange->unix_socket = options.unix_socket;
-  exchange->throttle = chain->request.throttle;
-  exchange->trace = chain->request.trace;
-  add_headers(*exchange, *chain);
-  if (!authorization_value.empty()) {
-    exchange->headers.set("Authorization", std::move(authorization_value));
+  exchange->throttle = chain.request.throttle;
+  exchange->trace = chain.request.trace;
+  add_headers(*exchange, chain);
+  if (!authorization.empty()) {
+    exchange->headers.set("Authorization", std::move(authorization));
   }
   // Some servers refuse requests that don't say who sends them.
   if (!exchange->headers.contains("User-Agent")) {
     exchange->headers.add("User-Agent", options.user_agent.empty() ? "Alloy" : options.user_agent);
   }
-  if (chain->request.decoding != Decoding::none && chain->method != "HEAD" &&
+  if (chain.request.decoding != Decoding::none && chain.method != "HEAD" &&
       !exchange->headers.contains("Accept-Encoding") && !exchange->headers.contains("Range")) {
     exchange->headers.add("Accept-Encoding",
-                          chain->request.decoding == Decoding::gzip_zstd ? "zstd, gzip" : "gzip");
+                          chain.request.decoding == Decoding::gzip_zstd ? "zstd, gzip" : "gzip");
   }
-  CO_TRY(check_headers(exchange->headers));
-  CO_TRY(set_route(*exchange, chain->url));
-  const std::string& address = chain->request.address;
-  if (!address.empty() && chain->is_at_first_host() && exchange->proxy.empty()) {
+  TRY(check_headers(exchange->headers));
+  TRY(set_route(*exchange, chain.url));
+  const std::string& address = chain.request.address;
+  if (!address.empty() && chain.is_at_first_host() && exchange->proxy.empty()) {
     exchange->address = address;
     exchange->connect_to =
         fmt::format("::{}:", address.contains(':') ? fmt::format("[{}]", address) : address);
   }
   if (!options.unix_socket.empty()) exchange->proxy.clear();
-  exchange->timeout = chain->time_left();  // Getting a token may have taken some.
-  co_return exchange;
+  exchange->timeout = chain.time_left();  // Getting a token may have taken some.
+  return exchange;
 }
 
 // By itself if the request is plain and the server's address known, otherwise through libcurl.
@@ -248,6 +264,7 @@ Task<Result<void>> HttpClient::State::perform(const Chain* chain,
       exchange->timeout = chain->time_left();
     }
   }
+  exchange->url = curl_url(chain->url);
   auto done = co_await multi->perform(exchange, std::move(stop));
   if (exchange->wants_peer_address && exchange->curl_code == 0)
     servers.learn(host, exchange->peer_address);
@@ -255,7 +272,11 @@ Task<Result<void>> HttpClient::State::perform(const Chain* chain,
 }
 
 Task<Result<void>> HttpClient::State::hop(Chain* chain, AnswerReceiver* receiver, StopToken stop) {
-  CO_TRY(const auto exchange, co_await make_exchange(chain, stop));
+  std::string credentials;
+  if (has_credentials(*chain)) {
+    CO_TRY(credentials, co_await authorization(chain, stop));
+  }
+  CO_TRY(const auto exchange, make_exchange(*chain, std::move(credentials)));
   const auto in_memory = options.in_memory.empty()
                              ? options.in_memory.end()
                              : options.in_memory.find(fmt::format("{}:{}", chain->url.host_name(),

@@ -17,6 +17,8 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::chrono::seconds keep_alive_interval{60};
+// The system makes room for this much during a pause.
+constexpr int collected_bytes_max = 1 << 20;
 
 std::string peer_text(const KeptConnection::Endpoint& endpoint) {
   return endpoint_text(endpoint.address(), endpoint.port());
@@ -168,6 +170,17 @@ size_t KeptConnection::read_now(char* data, size_t size) {
   if (got >= 0) return static_cast<size_t>(got);
   if (errno != EAGAIN && errno != EINTR) read_errno_ = errno;
   return 0;
+}
+
+Task<> KeptConnection::pause(Duration duration, StopToken stop) {
+  error_code ignored;
+  socket_.set_option(asio::socket_base::receive_low_watermark(collected_bytes_max), ignored);
+  co_await sleep_for(duration, std::move(stop));
+  socket_.set_option(asio::socket_base::receive_low_watermark(1), ignored);
+  // Linux before 4.18 doesn't report what came meanwhile unless it is asked.
+  if (!check()) co_return;
+  co_await socket_.async_wait(asio::socket_base::wait_read,
+                              asio::redirect_error(asio::use_awaitable, ignored));
 }
 
 bool KeptConnection::is_usable() {

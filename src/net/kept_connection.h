@@ -80,6 +80,9 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   // Reads what has arrived, without waiting. An end or an error is left for the next read().
   size_t read_now(char* data, size_t size);
 
+  // Lets data collect for a while, and until there is some. Its packets wake no thread meanwhile.
+  Task<> pause(Duration duration, StopToken stop);
+
   // Tells whether an idle connection is still open, and silent as it should be.
   bool is_usable();
   TimePoint idle_since;

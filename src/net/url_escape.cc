@@ -1,6 +1,7 @@
 #include "net/url_escape.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -9,7 +10,7 @@
 namespace alloy::net {
 namespace {
 
-bool is_alphanumeric(char c) {
+constexpr bool is_alphanumeric(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
@@ -20,10 +21,10 @@ int hex_digit(char c) {
   return -1;
 }
 
-bool is_one_of(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
+constexpr bool is_one_of(char c, std::string_view set) { return set.contains(c); }
 
 // The table of Go's net/url: mostly RFC 3986, section 2, with its authors' leniencies.
-bool must_escape(char c, UrlPart part) {
+constexpr bool is_reserved(char c, UrlPart part) {
   if (is_alphanumeric(c)) return false;
   if (part == UrlPart::host && is_one_of(c, "!$&'()*+,;=:[]<>\"")) return false;
   if (is_one_of(c, "-_.~")) return false;
@@ -47,10 +48,32 @@ bool must_escape(char c, UrlPart part) {
   return true;
 }
 
+// For each byte, a bit per part in which it is reserved.
+constexpr auto reserved_in = [] {
+  using enum UrlPart;
+  std::array<uint8_t, 256> table = {};
+  for (size_t byte = 0; byte < table.size(); ++byte) {
+    for (const UrlPart part : {path, path_segment, host, user, query, fragment}) {
+      if (is_reserved(static_cast<char>(byte), part)) table[byte] |= 1 << std::to_underlying(part);
+    }
+  }
+  return table;
+}();
+
+bool must_escape(char c, UrlPart part) {
+  return (reserved_in[static_cast<unsigned char>(c)] >> std::to_underlying(part) & 1) != 0;
+}
+
+// Tells whether the text is the same with and without escapes, as nearly all are.
+bool needs_no_escape(std::string_view text, UrlPart part) {
+  return std::ranges::none_of(text, [part](char c) { return must_escape(c, part); });
+}
+
 }  // namespace
 
 std::string escape_url_part(std::string_view text, UrlPart part) {
   static constexpr char digits[] = "0123456789ABCDEF";
+  if (needs_no_escape(text, part)) return std::string(text);
   std::string out;
   out.reserve(text.size());
   for (const char c : text) {
@@ -67,6 +90,7 @@ std::string escape_url_part(std::string_view text, UrlPart part) {
 }
 
 Result<std::string> unescape_url_part(std::string_view text, UrlPart part) {
+  if (needs_no_escape(text, part)) return std::string(text);
   std::string out;
   out.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i) {

@@ -127,6 +127,10 @@ class RealFileSystem final : public FileSystem {
     return file;
   }
 
+  bool is_missing(const std::string& path) override {
+    return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+  }
+
   Result<> create_folder(const std::string& path) override { return make_private_folder(path); }
 
   Result<std::vector<std::string>> list(const std::string& folder) override {

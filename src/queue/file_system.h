@@ -40,6 +40,8 @@ class FileSystem {
  public:
   virtual ~FileSystem() = default;
   virtual Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) = 0;
+  // Tells whether there is certainly no such file.
+  virtual bool is_missing(const std::string& path) = 0;
   // Creates the folder and its parents; one that exists is fine.
   virtual Result<> create_folder(const std::string& path) = 0;
   // Names in the folder, sorted, without "." and "..".

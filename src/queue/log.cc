@@ -314,9 +314,7 @@ void Log::set_limits(LogLimits limits) {
 // If the folder was removed, the queue continues in a new one. Data in the old files would be lost
 // with the process.
 void Log::replace_lost_files() {
-  if (!end_file_) return;
-  const auto there = options_.files->open(path_of(end_file_name), OpenMode::read_only);
-  if (there || there.error().kind() != ErrorKind::not_found) return;
+  if (!end_file_ || !options_.files->is_missing(path_of(end_file_name))) return;
   options_.logger.error("the files of the queue are gone; it goes on with new ones",
                         {{"folder", options_.folder}});
   end_file_.reset();

@@ -36,6 +36,10 @@ class MemoryFileSystem final : public FileSystem {
     }
     return std::make_unique<MemoryFile>(*this, found->second);
   }
+  bool is_missing(const std::string& path) override {
+    const std::lock_guard lock(*mutex_);
+    return !contents.contains(path);
+  }
   Result<> create_folder(const std::string&) override {
     if (fail_opens) return fail("permission denied");
     return {};

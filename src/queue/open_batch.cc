@@ -185,15 +185,9 @@ bool OpenBatch::set_aside(Log& log, uint64_t sequence) {
   return true;
 }
 
-// Tells whether somebody has deleted the file. Data that is written to it would be lost with the
-// process.
-bool OpenBatch::has_lost_file() const {
-  const auto there = options_.files->open(options_.path, OpenMode::read_only);
-  return !there && there.error().kind() == ErrorKind::not_found;
-}
-
 void OpenBatch::clear(size_t capacity) {
-  const bool is_lost = durable_ && has_lost_file();
+  // Somebody may have deleted the file. Data that is written to it would be lost with the process.
+  const bool is_lost = durable_ && options_.files->is_missing(options_.path);
   if (is_lost) file_.reset();
   if (is_lost || !durable_ || capacity > bytes().size() || bytes().size() != options_.capacity) {
     options_.capacity = std::max(options_.capacity, capacity);

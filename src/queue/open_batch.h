@@ -80,7 +80,6 @@ class OpenBatch {
   Header& header() { return *reinterpret_cast<Header*>(mapping_->bytes().data()); }
   Result<> map_file(size_t capacity);
   void start();
-  bool has_lost_file() const;
   bool set_aside(Log& log, uint64_t sequence);
   void reopen();
 

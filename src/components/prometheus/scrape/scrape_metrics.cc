@@ -198,12 +198,10 @@ void ScrapeMetrics::count_scrape(double seconds, const IngestCounts& counts) {
   if (counts.bucket_limit_exceeded) numbers_->bucket_limit_exceeded.add();
 }
 
-void ScrapeMetrics::observe_interval(Duration configured, double seconds) {
-  registry_
-      .histogram("prometheus_target_interval_length_histogram_seconds",
-                 "Actual intervals between scrapes.", {0.01, 0.1, 1, 10, 60, 600},
-                 {{"interval", format_prometheus_duration(configured)}})
-      .observe(seconds);
+Histogram& ScrapeMetrics::intervals(Duration configured) {
+  return registry_.histogram("prometheus_target_interval_length_histogram_seconds",
+                             "Actual intervals between scrapes.", {0.01, 0.1, 1, 10, 60, 600},
+                             {{"interval", format_prometheus_duration(configured)}});
 }
 
 }  // namespace alloy::prometheus::scrape

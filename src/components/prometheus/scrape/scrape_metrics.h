@@ -31,7 +31,8 @@ class ScrapeMetrics {
   void count_scrape(double seconds, const IngestCounts& counts);
   void count_shed(ShedReason reason);
   void count_body_limit();
-  void observe_interval(Duration configured, double seconds);
+  // Returns the histogram for the actual intervals of targets with this one.
+  Histogram& intervals(Duration configured);
 
  private:
   struct Numbers;

@@ -182,6 +182,7 @@ std::optional<SteadyTime> TargetLoop::next_turn() {
     const SteadyTime first = first_scrape_time(target);
     if (next_ == SteadyTime() || is_past_term_ || interval_ != target.interval) {
       interval_ = target.interval;
+      intervals_ = nullptr;
       next_ = first;
       aligned_.reset();
     } else if (!has_begun && (first < next_ || due_time(target, next_) < target.term.from)) {
@@ -270,7 +271,8 @@ Task<> TargetLoop::scrape() {
   const Current& now = *held;
   const SteadyTime start = environment_.clock.steady();
   if (last_start_ != SteadyTime()) {
-    environment_.metrics.observe_interval(now.target.interval, in_seconds(start - last_start_));
+    if (intervals_ == nullptr) intervals_ = &environment_.metrics.intervals(interval_);
+    intervals_->observe(in_seconds(start - last_start_));
   }
   last_start_ = start;
   const int64_t time_ms = next_timestamp(now.target.interval);
@@ -318,9 +320,9 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
   }
   net::Request request;
   request.url = now->target.url;
-  request.headers = {
-      {"Accept", *settings.accept},
-      {"X-Prometheus-Scrape-Timeout-Seconds", format_double(in_seconds(now->target.timeout))}};
+  request.headers.add("Accept", *settings.accept);
+  request.headers.add("X-Prometheus-Scrape-Timeout-Seconds",
+                      format_double(in_seconds(now->target.timeout)));
   request.timeout = now->target.timeout;
   request.into = body;
   // A body of exactly the limit is too large already.

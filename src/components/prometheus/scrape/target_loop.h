@@ -141,6 +141,7 @@ class TargetLoop {
   SteadyTime last_start_{};
   SteadyTime next_{};  // When the next scrape is due.
   Duration interval_{};
+  Histogram* intervals_ = nullptr;  // That of this interval, once it has been needed.
   uint64_t updates_seen_ = 0;
   bool is_past_term_ = false;  // Waits until it is ours again.
   ScrapeGate::Turn turn_;
