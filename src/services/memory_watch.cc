@@ -16,7 +16,7 @@ constexpr Duration relief_interval_min = 1s;
 constexpr Duration relief_interval_max = 1min;
 // How often to look for freed memory, and how much of it is worth returning.
 constexpr Duration return_interval = 5s;
-constexpr uint64_t returned_min = 8 << 20;
+constexpr uint64_t returned_min = 2 << 20;
 // The same for the program's code. What runs all the time has to be mapped again after that, which
 // takes less than a millisecond.
 constexpr Duration code_interval = 1min;
@@ -123,7 +123,9 @@ void MemoryWatch::return_freed() {
 Task<> MemoryWatch::run(AnyExecutor blocking, StopToken stop) {
   const bool is_limited = budget_.limit() != 0;
   SteadyTime due = clock_.steady() + return_interval;
-  SteadyTime code_due = due;  // The first time is soon, as most code runs only at the start.
+  // The first times are soon, as most code runs only at the start and for the first data.
+  SteadyTime code_due = due;
+  Duration code_pause = return_interval;
   while (co_await clock_.sleep(is_limited ? look_interval : return_interval, stop) ==
          Wake::elapsed) {
     if (is_limited && look()) co_await run_blocking(blocking, [this] { give_back(); });
@@ -131,7 +133,8 @@ Task<> MemoryWatch::run(AnyExecutor blocking, StopToken stop) {
     due = clock_.steady() + return_interval;
     co_await run_blocking(blocking, [this] { return_freed(); });
     if (clock_.steady() < code_due) continue;
-    code_due = clock_.steady() + code_interval;
+    code_pause = std::min(2 * code_pause, code_interval);
+    code_due = clock_.steady() + code_pause;
     if (freed_.release_code) co_await run_blocking(blocking, freed_.release_code);
   }
 }
