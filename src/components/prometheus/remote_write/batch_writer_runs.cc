@@ -22,6 +22,14 @@ bool have_one_time(std::span<const Sample> samples) {
          std::ranges::all_of(samples, [&](const Sample& s) { return s.timestamp_ms == time; });
 }
 
+// Reads four bytes of a plan, and moves `at` behind them.
+uint32_t take_word(const char*& at) {
+  uint32_t word = 0;
+  std::memcpy(&word, at, sizeof word);
+  at += sizeof word;
+  return word;
+}
+
 // Makes the moves of a plan, as elements of a snappy block. A copy stays open until something else
 // follows, because it often goes on through the value.
 class RunEncoder {
@@ -51,11 +59,12 @@ class RunEncoder {
         at -= is_near ? sizeof move.number : 0;
         // At least its time follows.
         write_value(is_near ? move.kind - Move::near_value : move.number, Move::read(at));
+      } else if (move.kind == Move::short_label) {
+        at -= sizeof move.number;
+        const uint32_t word = take_word(at);
+        leave_gap(word >> 8, word & UINT8_MAX);
       } else if (move.kind == Move::label) {
-        LabelId id = 0;
-        std::memcpy(&id, at, sizeof id);
-        at += sizeof id;
-        leave_gap(id, move.number);
+        leave_gap(take_word(at), move.number);
       } else {
         write_plain(move);
       }

@@ -76,10 +76,15 @@ void RunPlanner::write_value(size_t series_back) {
 
 // Writes the move for a part that can't be copied.
 void RunPlanner::write_new(const RunPart& part) {
-  write({part.kind(), part.number});
-  if (part.kind() != Move::label) return;
-  const auto id = static_cast<LabelId>(part.content >> 8);
-  run_.elements.append(reinterpret_cast<const char*>(&id), sizeof id);
+  if (part.kind() != Move::label) return write({part.kind(), part.number});
+  auto word = static_cast<LabelId>(part.content >> 8);
+  if (part.number <= UINT8_MAX && word <= UINT32_MAX >> 8) {
+    run_.elements += static_cast<char>(Move::short_label);
+    word = word << 8 | part.number;
+  } else {
+    write({Move::label, part.number});
+  }
+  run_.elements.append(reinterpret_cast<const char*>(&word), sizeof word);
   run_.text_bytes += part.number;
 }
 

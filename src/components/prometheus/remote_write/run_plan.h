@@ -12,8 +12,8 @@
 
 namespace alloy::prometheus::remote_write {
 
-// A move takes three bytes in SeriesRun::elements, that of a label four more, and most of those for
-// values only one.
+// A move takes three bytes in SeriesRun::elements, that of a label two or four more, and most of
+// those for values only one.
 struct Move {
   static constexpr size_t bytes = 3;
   // Kinds up to this one are copies of so many bytes, and `number` is their distance.
@@ -21,7 +21,10 @@ struct Move {
   // The value of the series. The copy before it came from `number` series further up, unless that
   // is 0. The kinds between these two stand for the numbers from 0 on, which then aren't stored.
   static constexpr uint8_t near_value = copy_size_max + 1;
-  static constexpr uint8_t value = 251;
+  static constexpr uint8_t value = 250;
+  // The same as the next for most labels. Four bytes stand in the place of `number`: the size in
+  // the lowest one, and the id.
+  static constexpr uint8_t short_label = 251;
   // A label of `number` bytes that isn't within reach in the run. Its id follows the move.
   static constexpr uint8_t label = 252;
   // These three are written as they are: the tag and size of a series, which is `number`, what
