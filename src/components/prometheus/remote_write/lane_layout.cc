@@ -1,26 +1,18 @@
 #include "components/prometheus/remote_write/lane_layout.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "components/shared/outgoing/outbox.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Lanes get series in stretches of slots, and enough of them for about equal shares.
-constexpr size_t stretches_per_lane = 64;
-constexpr size_t stretch_max = 2048;
-
-size_t stretch_bits_for(size_t lanes, size_t series) {
-  const size_t stretch = std::clamp<size_t>(series / (lanes * stretches_per_lane), 1, stretch_max);
-  return static_cast<size_t>(std::bit_width(stretch)) - 1;
-}
+constexpr uint32_t stretches_per_lane = 8;
 
 }  // namespace
 
-LaneLayout::LaneLayout(size_t lanes, size_t series, size_t run_size)
-    : stretch_bits_(stretch_bits_for(lanes, series)) {
+LaneLayout::LaneLayout(size_t lanes, size_t run_size)
+    : stretches_(static_cast<uint32_t>(lanes) * stretches_per_lane) {
   for (size_t lane = 0; lane < lanes; ++lane) runs_.emplace_back(run_size);
 }
 
@@ -54,12 +46,6 @@ std::vector<LaneLayout::Share> LaneLayout::divide(std::span<const Sample> sample
 
 void LaneLayout::sweep() {
   for (SeriesRuns& runs : runs_) runs.sweep();
-}
-
-size_t LaneLayout::clear() {
-  size_t samples = 0;
-  for (SeriesRuns& runs : runs_) samples += runs.clear();
-  return samples;
 }
 
 }  // namespace alloy::prometheus::remote_write

@@ -4,6 +4,8 @@
 // batches can be divided and encoded without the lock of the outbox.
 #pragma once
 
+#include <algorithm>
+#include <bit>
 #include <deque>
 #include <span>
 #include <vector>
@@ -21,24 +23,29 @@ class LaneLayout {
     std::span<const Sample> samples;  // They belong to the batch, or to the room of divide().
   };
 
-  // There are about `series` series, if that is known.
-  LaneLayout(size_t lanes, size_t series, size_t run_size);
+  LaneLayout(size_t lanes, size_t run_size);
 
   size_t lanes() const { return runs_.size(); }
   // Series with neighbouring slots are mostly from one target. If they share a lane, fewer requests
-  // need the texts of their labels. As in Prometheus, the series before relabelling decides.
-  uint64_t hash_of(const Series& received) const { return received.slot() >> stretch_bits_; }
+  // need the texts of their labels. So this is the number of a stretch of slots. Stretches get
+  // longer with the slots, so that the lanes have about equal shares however many series there are.
+  // As in Prometheus, the series before relabelling decides.
+  uint64_t hash_of(const Series& received) const {
+    const uint32_t slot = received.slot();
+    const int bits = std::min<int>(std::bit_width(slot / (2 * stretches_)), stretch_bits_max);
+    return (slot >> bits) + bits * stretches_;
+  }
   // Returns the shares that aren't empty, in the order of the lanes.
   std::vector<Share> divide(std::span<const Sample> samples, std::vector<Sample>& room) const;
 
   SeriesRuns& runs_of(size_t lane) { return runs_[lane]; }
   // Forgets the sources that have sent nothing since the last sweep.
   void sweep();
-  // Forgets all sources. Returns how many samples their last batches had together.
-  size_t clear();
 
  private:
-  const size_t stretch_bits_;  // Slots that differ only in so many bits share a lane.
+  static constexpr int stretch_bits_max = 11;
+
+  const uint32_t stretches_;  // The number of them after which they get twice as long.
   std::deque<SeriesRuns> runs_;
 };
 

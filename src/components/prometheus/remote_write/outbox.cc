@@ -91,7 +91,7 @@ Outbox::Outbox(Options options, EncodingSettings settings)
       transforms_(!settings_.external_labels.empty() ||
                   (settings_.relabel_rules && !settings_.relabel_rules->empty())),
       encoded_runs_(encoded_runs_kept, options.clock),
-      layout_(std::make_shared<LaneLayout>(1, 0, run_size(settings_))),
+      layout_(std::make_shared<LaneLayout>(1, run_size(settings_))),
       cache_(options.store) {
   std::vector<Label> extra;
   for (const auto& [name, value] : settings_.external_labels) extra.push_back({name, value});
@@ -133,11 +133,8 @@ std::shared_ptr<LaneLayout> Outbox::layout() const {
   return layout_;
 }
 
-// The stretches of a layout change together with the number of lanes, and never by themselves.
 void Outbox::adapt_to_lanes() {
-  const size_t series = layout_->clear();
-  if (layout_->lanes() == 1) series_known_ = series;
-  auto next = std::make_shared<LaneLayout>(lane_count(), series_known_, run_size(settings_));
+  auto next = std::make_shared<LaneLayout>(lane_count(), run_size(settings_));
   const std::lock_guard lock(layout_mutex_);
   std::swap(layout_, next);
 }
@@ -198,7 +195,7 @@ Outbox::Encoded Outbox::encode(const MetricBatch& batch) {
   Encoded encoded{layout(), encoded_runs_.borrow()};
   encoded.runs->clear();
   for (auto [lane, samples] : encoded.layout->divide(batch.samples, encoded.divided)) {
-    const auto source = encoded.layout->runs_of(lane).find(batch.source, samples.size());
+    const auto source = encoded.layout->runs_of(lane).find(batch.source);
     encoded.shares.push_back({samples, source, std::unique_lock(source->mutex())});
     source->begin();
     while (!samples.empty()) {

@@ -80,7 +80,6 @@ class Outbox final : public outgoing::Outbox {
   mutable std::mutex layout_mutex_;
   std::shared_ptr<LaneLayout> layout_;
   // Guarded by the mutex, as the following.
-  size_t series_known_ = 0;  // About how many there were when there last was one lane.
   RelabelCache cache_;
   MetadataTable metadata_;  // Only of protocol 2.0, as the following.
   BatchExtras extras_;

@@ -109,21 +109,12 @@ SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   return run;
 }
 
-std::shared_ptr<SourceRuns> SeriesRuns::find(const void* source, size_t samples) {
+std::shared_ptr<SourceRuns> SeriesRuns::find(const void* source) {
   const std::lock_guard lock(mutex_);
   Source& found = sources_[source];
   if (!found.runs) found.runs = std::make_shared<SourceRuns>(size_);
-  found.samples = samples;
   found.is_in_use = true;
   return found.runs;
-}
-
-size_t SeriesRuns::clear() {
-  const std::lock_guard lock(mutex_);
-  size_t samples = 0;
-  for (const auto& [name, source] : sources_) samples += source.samples;
-  sources_.clear();
-  return samples;
 }
 
 void SeriesRuns::sweep() {

@@ -121,17 +121,14 @@ class SeriesRuns {
   // Runs begin with this many series; what joins them later may double that.
   explicit SeriesRuns(size_t size) : size_(size) {}
 
-  // The runs of this source (see MetricBatch), which sends so many samples now.
-  std::shared_ptr<SourceRuns> find(const void* source, size_t samples = 0);
+  // The runs of this source (see MetricBatch).
+  std::shared_ptr<SourceRuns> find(const void* source);
   // Forgets the sources that have sent nothing since the last sweep.
   void sweep();
-  // Forgets all sources. Returns how many samples their last batches had together.
-  size_t clear();
 
  private:
   struct Source {
     std::shared_ptr<SourceRuns> runs;
-    size_t samples = 0;
     bool is_in_use = true;
   };
 

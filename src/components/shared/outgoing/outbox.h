@@ -19,10 +19,8 @@
 
 namespace alloy::outgoing {
 
-// Returns the lane for items with this hash.
-inline size_t lane_for(uint64_t hash, size_t lanes) {
-  return lanes == 1 ? 0 : hash * 0x9e3779b97f4a7c15 % lanes;
-}
+// Returns the lane for items with this hash. Numbers that follow each other take the lanes in turn.
+inline size_t lane_for(uint64_t hash, size_t lanes) { return lanes == 1 ? 0 : hash % lanes; }
 
 class Outbox {
  public:
