@@ -1,9 +1,9 @@
 // The thread that takes profiles in and sends them on.
 //
-// A profile is received and sent in a chain of short steps with waits between them. In a pool, each
-// event wakes a second thread, which waits for the next event while the first one works, and that
-// costs more processor time than the steps. A single thread just goes on; it passes on several
-// thousand profiles per second.
+// A profile is received and sent in a chain of short steps with waits between them. Where several
+// threads are at work, each event wakes a second one, which waits for the next event while the
+// first one works, and that costs more processor time than the steps. A single thread just goes on;
+// it passes on several thousand profiles per second.
 #pragma once
 
 #include <memory>

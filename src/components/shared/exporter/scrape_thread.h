@@ -1,8 +1,8 @@
 // The thread on which exporters talk to their servers.
 //
-// Such a talk is a chain of short steps: send, wait, read, send again. In a pool, each event wakes
-// a second thread, which waits for the next event while the first one works, and that costs several
-// times as much processor time as the steps. A single thread just goes on.
+// Such a talk is a chain of short steps: send, wait, read, send again. Where several threads are at
+// work, each event wakes a second one, which waits for the next event while the first one works,
+// and that costs several times as much processor time as the steps. A single thread just goes on.
 #pragma once
 
 #include <memory>
