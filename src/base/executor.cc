@@ -98,6 +98,8 @@ class Pool {
       before = time_worked();
       io_.run_for(help_time);
     } while (time_worked() - before >= help_worth_it);
+    // Asio wakes nobody for what a handler defers, as it expects this thread to go on.
+    asio::post(io_, [] {});
   }
 
   std::unique_ptr<BusyAlarm> alarm_;  // Null: all threads work all the time.

@@ -1,7 +1,9 @@
 #include "base/executor.h"
 
+#include <future>
 #include <latch>
 
+#include <boost/asio/defer.hpp>
 #include <boost/asio/post.hpp>
 #include <doctest/doctest.h>
 
@@ -44,6 +46,19 @@ TEST_CASE("spare threads come one after the other while the others are held") {
     all_there->arrive_and_wait();
     CHECK(*come == threads);
   }
+}
+
+TEST_CASE("what a spare thread defers with its last handler is done by another") {
+  std::latch has_begun(1);
+  std::promise<void> deferred;
+  Executor executor(2);
+  boost::asio::post(executor.any(), [&] { has_begun.wait(); });
+  boost::asio::post(executor.any(), [&] {
+    has_begun.count_down();
+    std::this_thread::sleep_for(100ms);  // Its time to help is over, and the first one rests.
+    boost::asio::defer(executor.any(), [&] { deferred.set_value(); });
+  });
+  CHECK(deferred.get_future().wait_for(1min) == std::future_status::ready);
 }
 
 TEST_CASE("a timer goes off although the thread that waited for it is held") {
