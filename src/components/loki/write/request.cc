@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <atomic>
 
-#include <snappy.h>
-
 #include "components/shared/outgoing/envelope.h"
+#include "wire/log_snappy.h"
 #include "wire/loki_push.h"
 
 namespace alloy::loki::write {
@@ -19,11 +18,10 @@ uint64_t next_number() {
 // The record of a request, in memory that may be larger.
 std::string_view pack(std::string_view tenant, std::string_view request, std::string& space) {
   const size_t head = outgoing::envelope_size(tenant);
-  const size_t size_max = head + snappy::MaxCompressedLength(request.size());
+  const size_t size_max = head + wire::compressed_logs_bytes_max(request.size());
   if (space.size() < size_max) space.resize(size_max);
   outgoing::write_envelope(tenant, space);
-  size_t size = 0;
-  snappy::RawCompress(request.data(), request.size(), space.data() + head, &size);
+  const size_t size = wire::compress_logs(request, std::span(space).subspan(head)).size();
   return std::string_view(space).substr(0, head + size);
 }
 
