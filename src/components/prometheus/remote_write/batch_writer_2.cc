@@ -276,7 +276,11 @@ inline uint32_t BatchWriter2::symbol_of(const SeriesRun& run, const EncodedRun::
 
 bool BatchWriter2::add(const SeriesRun& run, const EncodedRun& encoded) {
   if (room() < encoded.bytes.size() + run.text_bytes + 2 * head_bytes_max) return false;
-  for (const EncodedRun::Gap& gap : encoded.gaps) {
+  constexpr size_t ahead = 8;  // The table has left the processor's cache since the last request.
+  for (size_t i = 0; i < encoded.gaps.size(); ++i) {
+    if (i + ahead < encoded.gaps.size())
+      __builtin_prefetch(&run_symbols_[hash(encoded.gaps[i + ahead].id, run_symbols_count)]);
+    const EncodedRun::Gap& gap = encoded.gaps[i];
     const uint32_t number = symbol_of(run, gap);
     if (number >= references_end) return false;
     write_reference(&encoded.bytes[gap.offset], number);
