@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
 
@@ -376,8 +377,11 @@ Task<Result<Response>> HttpClient::fetch(Request request, StopToken stop) {
   if (stop.stop_requested()) co_return fail("context canceled", ErrorKind::stopped);
   if (co_await asio::this_coro::executor == state->strand)
     co_return co_await State::run(state, std::move(request), std::move(stop));
-  co_return co_await asio::co_spawn(
+  auto response = co_await asio::co_spawn(
       state->strand, State::run(state, std::move(request), std::move(stop)), asio::use_awaitable);
+  // The caller goes on within the client's strand, where its work would hold up all other requests.
+  co_await asio::post(asio::use_awaitable);
+  co_return response;
 }
 
 }  // namespace alloy::net
