@@ -69,4 +69,20 @@ TEST_CASE("each request of a client ends at its own deadline") {
   CHECK((outcomes == std::array{ErrorKind::stopped, ErrorKind::timeout, ErrorKind::timeout}));
 }
 
+TEST_CASE("what a caller does with an answer doesn't hold up other requests") {
+  Executor executor(2);
+  const test::RawServer server("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
+                               test::RawServer::After::close);
+  const auto client = HttpClient::create(executor.any(), {}).value();
+  struct Caller {
+    static Task<int> run(Executor* executor, HttpClient* client, std::string url) {
+      (void)co_await client->fetch({.url = url}, {});
+      // This holds its thread until the other request has its answer.
+      const auto other = test::get(*executor, *client, url);
+      co_return other ? other->status : 0;
+    }
+  };
+  CHECK(test::wait_for(executor, Caller::run(&executor, client.get(), server.url("/"))) == 200);
+}
+
 }  // namespace alloy::net

@@ -75,21 +75,6 @@ TEST_CASE("a request says who sends it, even if nobody told the client") {
   CHECK(response->body.contains(" agent=Alloy "));
 }
 
-TEST_CASE("what a caller does with an answer doesn't hold up other requests") {
-  Executor executor(2);
-  RunningServer server(executor, echo_request);
-  const auto client = make_client(executor);
-  struct Caller {
-    static Task<int> run(Executor* executor, HttpClient* client, std::string url) {
-      (void)co_await client->fetch({.url = url}, {});
-      // This holds its thread until the other request has its answer.
-      const auto other = get(*executor, *client, url);
-      co_return other ? other->status : 0;
-    }
-  };
-  CHECK(wait_for(executor, Caller::run(&executor, client.get(), server.url("/"))) == 200);
-}
-
 TEST_CASE("connections are kept alive") {
   Executor executor(2);
   RunningServer server(executor, echo_request);
