@@ -29,7 +29,7 @@ class LaneLayout {
   // Series with neighbouring slots are mostly from one target. If they share a lane, fewer requests
   // need the texts of their labels. So this is the number of a stretch of slots. Stretches get
   // longer with the slots, so that the lanes have about equal shares however many series there are.
-  // As in Prometheus, the series before relabelling decides.
+  // The lane is chosen before relabelling, because Prometheus chooses its shard there.
   uint64_t hash_of(const Series& received) const {
     const uint32_t slot = received.slot();
     const int bits = std::min<int>(std::bit_width(slot / (2 * stretches_)), stretch_bits_max);
