@@ -14,7 +14,7 @@
 #include "base/executor.h"
 #include "net/grpc/compression.h"
 #include "net/grpc/server.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/shared/consumer.h"
 #include "wire/otlp_json.h"
 

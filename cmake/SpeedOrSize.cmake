@@ -10,7 +10,7 @@ set(ALLOY_BUSY_CODE
   queue/
   signals/[^/]*$
   signals/otlp/
-  "signals/ottl/(context|function|map_editors|path|paths|point_paths|program|span_paths|value|walk)[.]"
+  "ottl/(context|function|map_editors|path|paths|point_paths|program|span_paths|value|walk)[.]"
   wire/
 
   # Reading and writing JSON, logfmt, expressions and templates in stages.
@@ -20,8 +20,9 @@ set(ALLOY_BUSY_CODE
   "text/template/(executor|value)[.]"
 
   # Connections and messages, without what sets them up.
-  "net/(accept|answer|body|client_connection|content|curl_multi|exchange[.])"
-  "net/(http|kept_connection|server|stream|throttle|transport|udp|url|whole_gzip)"
+  "net/socket/(accept|client_connection|stream|throttle|transport|udp)"
+  "net/http/(client/|server/)?(accept|answer|body|content|curl_multi|exchange[.]|http|kept_connection|server|whole_gzip)"
+  net/url
   net/grpc/
   net/gzip/
 
@@ -46,7 +47,7 @@ set(ALLOY_BUSY_CODE
 set(ALLOY_QUIET_CODE
   "[/_](arguments|settings|resolver|authorizer|token)[.]"
   "/queue_metrics[.]"
-  "^net/(client_connection|http_server|udp_client|grpc/(dial|resolve|target))[.]"
+  "^net/(socket/(client_connection|udp_client)|http/server/http_server|grpc/(dial|resolve|target))[.]"
   "^base/(closest_name|command|dynamic_library|file_events|memory_limit|private_storage)[.]"
   "^syntax/diagnostics"
   "^wire/faro_"
@@ -63,7 +64,7 @@ set(ALLOY_QUIET_CODE
   "^components/pyroscope/(receive_http/(debug_info_calls|receive_http)|write/write)[.]"
   "^components/pyroscope/scrape/(profile_target|scrape)[.]"
   "^components/pyroscope/ebpf/(ebpf|process_targets|.*_layout)[.]"
-  "^components/otelcol/shared/(google_client|kafka_client|vendor_client|statement_mistakes|policy_totals)[.]"
+  "^components/otelcol/shared/[a-z]*/(google_client|kafka_client|vendor_client|statement_mistakes|policy_totals)[.]"
   "^components/otelcol/shared/operators/expression_(parser|tokens)[.]"
   "^components/otelcol/exporter/(kafka/kafka|loadbalancing/loadbalancing|otlp/otlp|otlphttp/otlphttp)[.]"
   "^components/otelcol/processor/k8sattributes/pod_facts[.]"

@@ -29,31 +29,34 @@ const std::map<std::string, std::set<std::string>, std::less<>> layers = {
     {"values", {"syntax"}},
     {"schema", {"values", "syntax"}},
     {"signals", {"schema", "values"}},
+    {"ottl", {"signals", "schema"}},
     {"wire", {"signals"}},
     {"queue", {"signals"}},
     {"cluster", {"net"}},
     {"component", {"signals", "schema", "values", "syntax"}},
     {"services", {"component", "cluster", "signals", "schema", "values", "net"}},
     {"components",
-     {"component", "services", "signals", "wire", "queue", "schema", "values", "net"}},
+     {"component", "services", "signals", "ottl", "wire", "queue", "schema", "values", "net"}},
     {"runtime",
      {"component", "services", "cluster", "signals", "schema", "values", "syntax", "net"}},
     {"lsp", {"runtime", "component", "schema", "values", "syntax", "net"}},
     {"convert", {"syntax", "values", "schema", "component"}},
 };
 
-// Libraries that only the layers named with them may include, and only in .cc files.
+// Libraries that only the layers or files named with them may include, and only in .cc files.
 const std::vector<std::pair<std::string_view, std::set<std::string>>> wrapped = {
     {"boost/beast", {"net"}},
     {"boost/regex", {}},
     {"curl/", {"net"}},
     {"nghttp2/", {"net"}},
-    {"openssl/", {"base", "text", "net", "values", "signals"}},
+    {"openssl/",
+     {"base", "text", "net", "values", "signals", "ottl",
+      "src/components/prometheus/exporter/snmp/protocol/snmp_security.cc"}},
     {"grpc", {"net"}},
     {"google/protobuf", {"net", "wire"}},
     {"yaml.h", {"values"}},
     {"yaml-cpp/", {"convert", "components"}},
-    {"simdjson", {"base", "text", "net", "values", "wire", "convert", "components", "app"}},
+    {"simdjson", {"base", "text", "net", "values", "ottl", "wire", "convert", "components", "app"}},
 };
 
 // Recorded output of the original stays as it is, so the rules don't apply to it.
@@ -273,7 +276,9 @@ TEST_CASE("heavy libraries stay in the .cc files of their wrapper") {
       CHECK_MESSAGE(include.path != "iostream", at);
       for (const auto& [prefix, allowed] : wrapped) {
         if (!include.path.starts_with(prefix)) continue;
-        CHECK_MESSAGE((file.path.ends_with(".cc") && allowed.contains(layer)), at);
+        CHECK_MESSAGE((file.path.ends_with(".cc") &&
+                       (allowed.contains(layer) || allowed.contains(file.path))),
+                      at);
       }
     }
   }

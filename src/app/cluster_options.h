@@ -5,8 +5,8 @@
 
 #include "app/run_options.h"
 #include "base/executor.h"
-#include "net/tls_peer_context.h"
-#include "services/cluster_service.h"
+#include "net/tls/tls_peer_context.h"
+#include "services/cluster/cluster_service.h"
 
 namespace alloy::app {
 

@@ -39,7 +39,7 @@ std::string suggestions(const Command& command, std::string_view word) {
   return found.empty() ? "" : "\n\nDid you mean this?\n" + found;
 }
 
-Result<void> check_count(const ArgumentCount& wanted, size_t got) {
+Result<> check_count(const ArgumentCount& wanted, size_t got) {
   if (got >= wanted.min && got <= wanted.max) return {};
   if (wanted.min == wanted.max)
     return fail(fmt::format("accepts {} arg(s), received {}", wanted.min, got));

@@ -81,32 +81,30 @@ struct Setter {
   std::string_view text;
   bool again = false;
 
-  Result<void> operator()(bool* target) const {
+  Result<> operator()(bool* target) const {
     TRY(*target, parse_bool(text));
     return {};
   }
-  Result<void> operator()(const std::shared_ptr<bool>& target) const {
-    return (*this)(target.get());
-  }
-  Result<void> operator()(int64_t* target) const {
+  Result<> operator()(const std::shared_ptr<bool>& target) const { return (*this)(target.get()); }
+  Result<> operator()(int64_t* target) const {
     TRY(*target, parse_int(text));
     return {};
   }
-  Result<void> operator()(std::string* target) const {
+  Result<> operator()(std::string* target) const {
     *target = text;
     return {};
   }
-  Result<void> operator()(Duration* target) const {
+  Result<> operator()(Duration* target) const {
     TRY(*target, parse_duration(text));
     return {};
   }
-  Result<void> operator()(std::vector<std::string>* target) const {
+  Result<> operator()(std::vector<std::string>* target) const {
     TRY(auto values, parse_list(text));
     if (!again) target->clear();
     target->insert(target->end(), values.begin(), values.end());
     return {};
   }
-  Result<void> operator()(const CustomValue& target) const { return target.set(text); }
+  Result<> operator()(const CustomValue& target) const { return target.set(text); }
 };
 
 struct ValueText {
@@ -200,8 +198,7 @@ Result<std::vector<std::string>> FlagSet::parse(const std::vector<std::string>& 
   return positional;
 }
 
-Result<void> FlagSet::parse_long(std::string_view text, Arguments& arguments,
-                                 std::string& notices) {
+Result<> FlagSet::parse_long(std::string_view text, Arguments& arguments, std::string& notices) {
   const std::string_view body = text.substr(2);
   const size_t equals = body.find('=');
   const std::string_view name = body.substr(0, equals);
@@ -216,8 +213,7 @@ Result<void> FlagSet::parse_long(std::string_view text, Arguments& arguments,
   return set(*flag, arguments.take(), notices);
 }
 
-Result<void> FlagSet::parse_short(std::string_view text, Arguments& arguments,
-                                  std::string& notices) {
+Result<> FlagSet::parse_short(std::string_view text, Arguments& arguments, std::string& notices) {
   std::string_view letters = text.substr(1);
   while (!letters.empty()) {
     const char letter = letters[0];
@@ -242,7 +238,7 @@ Result<void> FlagSet::parse_short(std::string_view text, Arguments& arguments,
   return {};
 }
 
-Result<void> FlagSet::set(Flag& flag, std::string_view value, std::string& notices) {
+Result<> FlagSet::set(Flag& flag, std::string_view value, std::string& notices) {
   if (auto done = std::visit(Setter{value, flag.is_set}, flag.target); !done) {
     const std::string letter = flag.shorthand ? fmt::format("-{}, ", flag.shorthand) : "";
     return fail(fmt::format("invalid argument {} for \"{}--{}\" flag: {}", quote(value), letter,
@@ -255,7 +251,7 @@ Result<void> FlagSet::set(Flag& flag, std::string_view value, std::string& notic
   return {};
 }
 
-Result<void> FlagSet::check_required() const {
+Result<> FlagSet::check_required() const {
   std::vector<std::string> missing;
   for (const Flag& flag : flags_)
     if (flag.required && !flag.is_set) missing.push_back(quote(flag.name));

@@ -19,7 +19,7 @@ namespace alloy::app {
 struct CustomValue {
   std::string type;                // Shown in the help behind the flag's name.
   std::vector<std::string> words;  // Words to offer for completion.
-  std::function<Result<void>(std::string_view)> set;
+  std::function<Result<>(std::string_view)> set;
   std::function<std::string()> text;  // The present value, as the help shows the default.
 };
 
@@ -50,7 +50,7 @@ class FlagSet {
   Result<std::vector<std::string>> parse(const std::vector<std::string>& arguments,
                                          std::string& notices);
   // `required flag(s) "a", "b" not set`, if so.
-  Result<void> check_required() const;
+  Result<> check_required() const;
   // The table of the help, without an end of line after the last row.
   std::string usages() const;
 
@@ -62,9 +62,9 @@ class FlagSet {
 
  private:
   struct Arguments;
-  Result<void> parse_long(std::string_view text, Arguments& arguments, std::string& notices);
-  Result<void> parse_short(std::string_view text, Arguments& arguments, std::string& notices);
-  Result<void> set(Flag& flag, std::string_view value, std::string& notices);
+  Result<> parse_long(std::string_view text, Arguments& arguments, std::string& notices);
+  Result<> parse_short(std::string_view text, Arguments& arguments, std::string& notices);
+  Result<> set(Flag& flag, std::string_view value, std::string& notices);
 
   std::vector<Flag> flags_;
 };

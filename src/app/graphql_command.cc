@@ -6,7 +6,7 @@
 #include "app/commands.h"
 #include "base/executor.h"
 #include "base/text.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/json/json_parser.h"
 
 namespace alloy::app {

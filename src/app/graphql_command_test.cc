@@ -2,7 +2,7 @@
 
 #include "app/commands.h"
 #include "base/executor.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy::app {
 namespace {

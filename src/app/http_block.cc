@@ -4,7 +4,7 @@
 #include "app/service_blocks.h"
 #include "app/windows_certificate_filter.h"
 #include "base/text.h"
-#include "net/tls_context.h"
+#include "net/tls/tls_context.h"
 #include "values/secret.h"
 
 namespace alloy::app {
@@ -191,7 +191,7 @@ struct TlsArguments {
             "Selects certificates from the certificate store of Windows."));
   }
 
-  Result<void> validate() const {
+  Result<> validate() const {
     if (!windows_certificate_filter) return net::validate(options());
     for (const auto* text :
          {&cert_pem, &cert_file, &key_pem.value, &key_file, &client_ca_pem, &client_ca_file})

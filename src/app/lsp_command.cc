@@ -34,7 +34,7 @@ constexpr std::array<std::pair<std::string_view, lsp::ConfigurationRule>, 3> rul
 
 CustomValue rule_value(lsp::ConfigurationRule& target) {
   CustomValue value = {.type = "<rule>",
-                       .set = [&target](std::string_view text) -> Result<void> {
+                       .set = [&target](std::string_view text) -> Result<> {
                          const auto found =
                              std::ranges::find(rules, text, [](const auto& r) { return r.first; });
                          if (found == rules.end())

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "components/shared/kubernetes/connection.h"
-#include "net/dns.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
+#include "net/socket/dns.h"
 #include "net/url_escape.h"
 #include "text/json_document.h"
 
@@ -188,7 +188,7 @@ Result<PeerDiscoveryArguments> parse_peer_discovery(std::string_view text) {
   return arguments;
 }
 
-Result<void> check_peer_discovery(std::string_view text) {
+Result<> check_peer_discovery(std::string_view text) {
   const auto arguments = parse_peer_discovery(text);
   if (!arguments) return {};
   const std::string_view provider = find(*arguments, "provider");

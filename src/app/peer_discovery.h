@@ -18,7 +18,7 @@ Result<PeerDiscoveryArguments> parse_peer_discovery(std::string_view text);
 
 // Refuses the providers that exist but that we don't have; what is simply wrong is reported when
 // nodes are looked for.
-Result<void> check_peer_discovery(std::string_view text);
+Result<> check_peer_discovery(std::string_view text);
 
 // Gives "ip", "ip:port" or "host:port" of each node.
 std::function<Task<Result<PeerAddresses>>(StopToken)> peer_discovery(Executor& executor,

@@ -17,7 +17,7 @@ constexpr std::string_view no_effect = "This flag is deprecated and has no effec
 
 CustomValue stability_value(Stability& target) {
   CustomValue value = {.type = "<stability_level>",
-                       .set = [&target](std::string_view text) -> Result<void> {
+                       .set = [&target](std::string_view text) -> Result<> {
                          TRY(target, parse_stability(text));
                          return {};
                        },
@@ -92,7 +92,7 @@ void add_cluster_flags(FlagSet& flags, ClusterOptions& o) {
 }
 
 // Flags that are accepted only with --stability.level=experimental.
-Result<void> check_experimental(const RunOptions& o) {
+Result<> check_experimental(const RunOptions& o) {
   const std::array<std::pair<bool, std::string_view>, 3> flags = {{
       {o.direct_fanout, "feature.prometheus.direct-fanout.enabled"},
       {o.enable_graphql, "server.http.enable-graphql"},
@@ -152,7 +152,7 @@ std::string describe_flags(RunOptions options) {
   return out;
 }
 
-Result<void> check_options(const RunOptions& o) {
+Result<> check_options(const RunOptions& o) {
   TRY(check_experimental(o));
   if (!o.cluster.join_addresses.empty() && !o.cluster.discover_peers.empty()) {
     std::vector<std::string> peers;

@@ -69,6 +69,6 @@ FlagSet run_flags(RunOptions& options);
 std::string describe_flags(RunOptions options);
 
 // Refuses what needs another --stability.level, contradicts itself or can't be honoured.
-Result<void> check_options(const RunOptions& options);
+Result<> check_options(const RunOptions& options);
 
 }  // namespace alloy::app

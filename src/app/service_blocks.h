@@ -7,7 +7,7 @@
 
 #include "runtime/controller.h"
 #include "runtime/validate.h"
-#include "services/http_service.h"
+#include "services/http/http_service.h"
 
 namespace alloy::app {
 

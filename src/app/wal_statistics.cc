@@ -42,7 +42,7 @@ void add_request(Found& found, std::string_view payload, const queue::RecordInfo
   }
 }
 
-Result<void> read_segment(Found& found, const std::string& path) {
+Result<> read_segment(Found& found, const std::string& path) {
   TRY(auto file, queue::real_file_system().open(path, queue::OpenMode::read_only));
   TRY(const uint64_t size, file->size());
   uint64_t offset = 0;

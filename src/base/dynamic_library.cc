@@ -6,7 +6,7 @@
 
 namespace alloy {
 
-Result<void> DynamicLibrary::load() const {
+Result<> DynamicLibrary::load() const {
   std::lock_guard lock(mutex_);
   if (handle_ == nullptr) handle_ = dlopen(file_, RTLD_LAZY | RTLD_LOCAL);
   if (handle_ == nullptr) return fail(fmt::format("loading {}: {}", file_, dlerror()));

@@ -19,7 +19,7 @@ class DynamicLibrary {
 
   // Loads it unless it is loaded, and says why that is impossible. A failure isn't remembered: it
   // may have been a lack of memory or descriptors. From any thread.
-  Result<void> load() const;
+  Result<> load() const;
 
   // The address of a function. Only once load() has succeeded; the name must exist.
   void* symbol(const char* name) const;

@@ -56,7 +56,7 @@ class Pool {
   }
 
   // Starts the threads that are missing, as far as the system lets us.
-  Result<void> start() {
+  Result<> start() {
     while (threads_.size() < size_) {
       TRY(std::thread started, start_thread([this, is_spare = alarm_ && !threads_.empty()] {
             while (is_spare && wait_until_needed()) help();
@@ -175,7 +175,7 @@ Result<std::unique_ptr<Executor>> Executor::create(unsigned threads, unsigned bl
   } catch (const std::system_error& error) {  // No descriptor is left to wait with.
     return fail(error.what());
   }
-  const Result<void> started = executor->state_->pool.start();
+  const Result<> started = executor->state_->pool.start();
   if (executor->state_->pool.is_empty()) return std::unexpected(started.error());
   return executor;
 }

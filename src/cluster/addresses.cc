@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "net/dns.h"
+#include "net/socket/dns.h"
 
 namespace alloy::cluster {
 namespace {

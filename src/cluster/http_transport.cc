@@ -182,10 +182,10 @@ Task<> HttpTransport::send_queued(Address to) {
   forget_if_idle(to);
 }
 
-Task<Result<void>> HttpTransport::post_packets(Address to, std::string body) {
+Task<Result<>> HttpTransport::post_packets(Address to, std::string body) {
   CO_TRY(const int status, co_await post(to, "message", std::move(body), packet_timeout));
   if (status != 200) co_return fail(fmt::format("unexpected status code {}", status));
-  co_return Result<void>{};
+  co_return Result<>{};
 }
 
 Task<Result<int>> HttpTransport::post(Address to, std::string_view kind, std::string body,

@@ -21,8 +21,8 @@
 #include "base/task.h"
 #include "cluster/inbound_budget.h"
 #include "cluster/node.h"
-#include "net/http2_peer.h"
-#include "net/http_message.h"
+#include "net/http/client/http2_peer.h"
+#include "net/http/http_message.h"
 
 namespace alloy::cluster {
 
@@ -52,10 +52,10 @@ class HttpTransport final : public Transport {
  public:
   // Receives messages for the node. Called on the strand.
   struct Inbound {
-    std::function<Result<void>(std::string_view packet)> on_packet;
+    std::function<Result<>(std::string_view packet)> on_packet;
     std::function<Result<std::string>(std::string_view request)> on_exchange;
     // Something that a node of our kind says outside of the protocol; a refusal is counted there.
-    std::function<Result<void>(OwnKind kind, std::string_view body)> on_own_kind = {};
+    std::function<Result<>(OwnKind kind, std::string_view body)> on_own_kind = {};
     std::function<void(const Address&)> on_connection_lost = {};
     std::function<void(const Address&)> on_refused = {};
   };
@@ -101,7 +101,7 @@ class HttpTransport final : public Transport {
   void close_unused(SteadyTime now);
   void drop_oldest(Destination& target);
   Task<> send_queued(Address to);
-  Task<Result<void>> post_packets(Address to, std::string body);
+  Task<Result<>> post_packets(Address to, std::string body);
   Task<Result<int>> post(Address to, std::string_view kind, std::string body, Duration timeout);
   Task<> run_exchange(Address to, std::string request,
                       std::function<void(Result<std::string>)> done);
@@ -109,14 +109,14 @@ class HttpTransport final : public Transport {
   Task<Result<std::shared_ptr<net::Http2Peer>>> connected(Address to, Duration timeout);
   Task<net::ServerResponse> receive_packets(std::shared_ptr<net::BodyReader> body,
                                             std::string from);
-  Task<Result<void>> read_packets(std::shared_ptr<net::BodyReader> body);
+  Task<Result<>> read_packets(std::shared_ptr<net::BodyReader> body);
   Task<net::ServerResponse> receive_own_kind(OwnKind kind, std::shared_ptr<net::BodyReader> body);
   Task<Result<std::string>> read_stream(std::shared_ptr<net::BodyReader> body);
-  Task<Result<void>> serve_stream(std::shared_ptr<net::BodyReader> body,
-                                  std::shared_ptr<net::BodyWriter> writer);
-  Task<Result<void>> accept_packet(std::string packet);
+  Task<Result<>> serve_stream(std::shared_ptr<net::BodyReader> body,
+                              std::shared_ptr<net::BodyWriter> writer);
+  Task<Result<>> accept_packet(std::string packet);
   Task<Result<std::string>> accept_exchange(std::string request);
-  Task<Result<void>> accept_own_kind(OwnKind kind, std::string body);
+  Task<Result<>> accept_own_kind(OwnKind kind, std::string body);
   void log_rejection(const Error& error, std::string_view what);
 
   AnyExecutor strand_;

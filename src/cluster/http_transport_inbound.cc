@@ -75,7 +75,7 @@ Task<net::ServerResponse> HttpTransport::receive_own_kind(OwnKind kind,
   co_return net::text_response(400, accepted.error().message());
 }
 
-Task<Result<void>> HttpTransport::accept_own_kind(OwnKind kind, std::string body) {
+Task<Result<>> HttpTransport::accept_own_kind(OwnKind kind, std::string body) {
   if (closed_ || !inbound_.on_own_kind)
     co_return fail("transport is shut down", ErrorKind::stopped);
   co_return inbound_.on_own_kind(kind, body);
@@ -94,7 +94,7 @@ Task<net::ServerResponse> HttpTransport::receive_packets(std::shared_ptr<net::Bo
   co_return net::text_response(400, received.error().message());
 }
 
-Task<Result<void>> HttpTransport::read_packets(std::shared_ptr<net::BodyReader> body) {
+Task<Result<>> HttpTransport::read_packets(std::shared_ptr<net::BodyReader> body) {
   InboundBudget::Share share(messages_budget_);
   if (!share.has_place()) co_return too_much();
   const SteadyTime deadline = real_clock().steady() + request_max;
@@ -117,10 +117,10 @@ Task<Result<void>> HttpTransport::read_packets(std::shared_ptr<net::BodyReader> 
       co_return fail("request takes too long", ErrorKind::timeout);
   }
   if (!reader.at_boundary()) co_return fail("unexpected EOF", ErrorKind::timeout);
-  co_return Result<void>{};
+  co_return Result<>{};
 }
 
-Task<Result<void>> HttpTransport::accept_packet(std::string packet) {
+Task<Result<>> HttpTransport::accept_packet(std::string packet) {
   if (closed_ || !inbound_.on_packet) co_return fail("transport is shut down", ErrorKind::stopped);
   co_return inbound_.on_packet(packet);
 }
@@ -156,8 +156,8 @@ Task<Result<std::string>> HttpTransport::read_stream(std::shared_ptr<net::BodyRe
   }
 }
 
-Task<Result<void>> HttpTransport::serve_stream(std::shared_ptr<net::BodyReader> body,
-                                               std::shared_ptr<net::BodyWriter> writer) {
+Task<Result<>> HttpTransport::serve_stream(std::shared_ptr<net::BodyReader> body,
+                                           std::shared_ptr<net::BodyWriter> writer) {
   const Gate::Pass pass = gate_.enter();
   if (!pass) co_return fail("transport is shut down", ErrorKind::stopped);
   ++stats_->streams;
@@ -173,7 +173,7 @@ Task<Result<void>> HttpTransport::serve_stream(std::shared_ptr<net::BodyReader> 
     // A stranger gets no answer: the stream just ends.
     if (rejections_->is_worth_a_line(reason_of(answer.error()), real_clock().steady()))
       logger_.error("discarding stream with " + answer.error().message());
-    co_return Result<void>{};
+    co_return Result<>{};
   }
   std::string framed;
   append_frame(framed, *answer);

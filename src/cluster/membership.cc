@@ -234,7 +234,7 @@ PushPull Membership::local_state(bool join, std::string user_state) const {
 }
 
 // Every node's current versions have to lie in what all living nodes understand.
-Result<void> Membership::check_versions(const PushPull& remote) const {
+Result<> Membership::check_versions(const PushPull& remote) const {
   struct Range {
     std::string_view what;
     size_t index;  // The index of minimum, maximum and current in the versions.
@@ -246,7 +246,7 @@ Result<void> Membership::check_versions(const PushPull& remote) const {
       range.min = std::max(range.min, version(versions, range.index));
       range.max = std::min(range.max, version(versions, range.index + 1));
     };
-    const auto check = [&](std::string_view name, std::string_view versions) -> Result<void> {
+    const auto check = [&](std::string_view name, std::string_view versions) -> Result<> {
       const unsigned current = version(versions, range.index + 2);
       if (current >= range.min && current <= range.max) return {};
       return fail(fmt::format("Node '{}' {} version ({}) is incompatible: [{}, {}]", name,
@@ -263,7 +263,7 @@ Result<void> Membership::check_versions(const PushPull& remote) const {
   return {};
 }
 
-Result<void> Membership::merge(const PushPull& remote, SteadyTime now) {
+Result<> Membership::merge(const PushPull& remote, SteadyTime now) {
   TRY(check_versions(remote));
   for (const PushPullNode& node : remote.nodes) {
     switch (node.state) {

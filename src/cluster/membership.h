@@ -73,7 +73,7 @@ class Membership {
   // Makes ourselves a member and starts the timers.
   void start(SteadyTime now);
   // Takes a packet as it came; a malformed one is dropped with a reason.
-  Result<void> handle_packet(std::string_view packet, SteadyTime now);
+  Result<> handle_packet(std::string_view packet, SteadyTime now);
   // A connection to the node there broke; it may have ended.
   void on_connection_lost(const Address& address);
   // Reports that the address refuses connections. If this continues, and no other node can connect
@@ -86,7 +86,7 @@ class Membership {
   // Our side of a push/pull exchange.
   PushPull local_state(bool join, std::string user_state) const;
   // Takes the other side. Refuses all of it if any node's versions are incompatible.
-  Result<void> merge(const PushPull& remote, SteadyTime now);
+  Result<> merge(const PushPull& remote, SteadyTime now);
 
   // Announces that this node leaves. `told` is called once enough packets have carried the message,
   // or at once if there are no other nodes.
@@ -168,9 +168,9 @@ class Membership {
   bool is_plausible_accuser(const std::string& from);
   void reject(Rejection reason, SteadyTime now, std::string_view text,
               std::initializer_list<LogField> fields = {});
-  Result<void> check_versions(const PushPull& remote) const;
+  Result<> check_versions(const PushPull& remote) const;
 
-  void dispatch(std::string_view message, SteadyTime now, Result<void>& problem);
+  void dispatch(std::string_view message, SteadyTime now, Result<>& problem);
   void on_ping(const Ping& ping, SteadyTime now);
   void on_indirect_ping(const IndirectPing& ping, SteadyTime now);
   void on_ack(const Ack& ack);

@@ -18,7 +18,7 @@ bool understands_checksums(std::string_view versions) {
 
 }  // namespace
 
-Result<void> Membership::handle_packet(std::string_view packet, SteadyTime now) {
+Result<> Membership::handle_packet(std::string_view packet, SteadyTime now) {
   const auto unpacked = unpack(packet, options_.label);
   if (!unpacked) {
     options_.rejections->count(reason_of(unpacked.error()));
@@ -27,12 +27,12 @@ Result<void> Membership::handle_packet(std::string_view packet, SteadyTime now) 
   if (unpacked->truncated_parts > 0)
     reject(Rejection::truncated, now, "Compound request had truncated messages",
            {{"truncated", unpacked->truncated_parts}});
-  Result<void> problem;
+  Result<> problem;
   for (const std::string& message : unpacked->messages) dispatch(message, now, problem);
   return problem;
 }
 
-void Membership::dispatch(std::string_view message, SteadyTime now, Result<void>& problem) {
+void Membership::dispatch(std::string_view message, SteadyTime now, Result<>& problem) {
   const std::string_view body = message.substr(1);
   const auto handle = [&](auto decoded, auto call) {
     if (decoded) return call(*decoded);

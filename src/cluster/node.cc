@@ -42,7 +42,7 @@ void Node::start() { membership_.start(clock_.steady()); }
 
 SteadyTime Node::tick() { return membership_.tick(clock_.steady()); }
 
-Result<void> Node::on_packet(std::string_view packet) {
+Result<> Node::on_packet(std::string_view packet) {
   return membership_.handle_packet(packet, clock_.steady());
 }
 
@@ -92,11 +92,11 @@ Result<std::string> Node::answer_exchange(std::string_view request) {
   }
 }
 
-void Node::push_pull(const Address& with, bool join, std::function<void(Result<void>)> done) {
+void Node::push_pull(const Address& with, bool join, std::function<void(Result<>)> done) {
   count("get_local_state");
   transport_.exchange(with, make_stream(own_state(join), options_.label),
                       [this, done = std::move(done)](const Result<std::string>& answer) {
-                        const auto take = [&]() -> Result<void> {
+                        const auto take = [&]() -> Result<> {
                           if (!answer) return std::unexpected(answer.error());
                           if (answer->empty()) return fail("EOF");
                           TRY(const std::string message, decompress_message(*answer));
@@ -115,7 +115,7 @@ void Node::push_pull(const Address& with, bool join, std::function<void(Result<v
 }
 
 // A table may contain many changes, which are reported as one.
-Result<void> Node::merge(const PushPull& remote) {
+Result<> Node::merge(const PushPull& remote) {
   is_merging_ = true;
   auto merged = merge_table(remote);
   is_merging_ = false;
@@ -123,7 +123,7 @@ Result<void> Node::merge(const PushPull& remote) {
   return merged;
 }
 
-Result<void> Node::merge_table(const PushPull& remote) {
+Result<> Node::merge_table(const PushPull& remote) {
   TRY(membership_.merge(remote, clock_.steady()));
   if (remote.user_state.empty()) return {};
   TRY(const RoleTable table, decode_role_table(remote.user_state));
@@ -146,7 +146,7 @@ void Node::join_next(std::shared_ptr<JoinProgress> progress) {
     return progress->done(fail(text + "\n\n"));
   }
   const Address address = progress->addresses[progress->next++];
-  push_pull(address, true, [this, progress, address](const Result<void>& result) {
+  push_pull(address, true, [this, progress, address](const Result<>& result) {
     if (result)
       ++progress->joined;
     else
@@ -156,7 +156,7 @@ void Node::join_next(std::shared_ptr<JoinProgress> progress) {
   });
 }
 
-Result<void> Node::change_role(NodeRole to, std::function<void()> told) {
+Result<> Node::change_role(NodeRole to, std::function<void()> told) {
   return roles_.change_own_role(to, std::move(told));
 }
 
@@ -184,7 +184,7 @@ void Node::send_packet(const Address& to, std::string packet) {
 }
 
 void Node::start_push_pull(const Address& with) {
-  push_pull(with, false, [this, with](const Result<void>& result) {
+  push_pull(with, false, [this, with](const Result<>& result) {
     if (!result)
       options_.logger.error("Push/Pull failed",
                             {{"peer", format_address(with)}, {"err", result.error()}});

@@ -51,7 +51,7 @@ class Node final : private MembershipHost {
   // Does what is due, and tells when to be called next.
   SteadyTime tick();
   // A packet that arrived. The error says why it, or part of it, was dropped.
-  Result<void> on_packet(std::string_view packet);
+  Result<> on_packet(std::string_view packet);
   // Reports events of the transport: a broken connection, or an address that refuses connections.
   void on_connection_lost(const Address& address);
   void on_refused(const Address& address);
@@ -62,7 +62,7 @@ class Node final : private MembershipHost {
   // answered, or with all errors if none did.
   void join(std::vector<Address> addresses, std::function<void(Result<size_t>)> done);
   // `told` is called once the others know (or there are none). Not again after an error.
-  Result<void> change_role(NodeRole to, std::function<void()> told);
+  Result<> change_role(NodeRole to, std::function<void()> told);
   // Tells everybody our role at once, ahead of gossip.
   void tell_role();
   // Says goodbye to everybody.
@@ -91,10 +91,10 @@ class Node final : private MembershipHost {
   void on_conflict(std::string_view name) override;
   void on_refuted() override;
 
-  void push_pull(const Address& with, bool join, std::function<void(Result<void>)> done);
+  void push_pull(const Address& with, bool join, std::function<void(Result<>)> done);
   std::string own_state(bool join) const;
-  Result<void> merge(const PushPull& remote);
-  Result<void> merge_table(const PushPull& remote);
+  Result<> merge(const PushPull& remote);
+  Result<> merge_table(const PushPull& remote);
   Result<std::string> answer_exchange(std::string_view request);
   void join_next(std::shared_ptr<struct JoinProgress> progress);
   void count(std::string_view event) { ++received_events_[std::string(event)]; }

@@ -41,7 +41,7 @@ std::string compress_message(std::string_view message) {
   return encode(Compressed{lzw_algorithm, lzw_compress(message)});
 }
 
-Result<void> unpack_message(std::string_view message, int depth, size_t& budget, Unpacked& out) {
+Result<> unpack_message(std::string_view message, int depth, size_t& budget, Unpacked& out) {
   if (depth > nesting_max) return fail("packet nested too deeply", ErrorKind::invalid);
   if (message.empty()) return fail("empty message", ErrorKind::invalid);
   if (is_type(message, MessageType::compress)) {
@@ -154,7 +154,7 @@ void append_frame(std::string& out, std::string_view payload) {
   out += payload;
 }
 
-Result<void> FrameReader::feed(std::string_view bytes, std::vector<std::string>& out) {
+Result<> FrameReader::feed(std::string_view bytes, std::vector<std::string>& out) {
   pending_ += bytes;
   std::string_view rest = pending_;
   while (!rest.empty()) {

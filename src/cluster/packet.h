@@ -56,7 +56,7 @@ class FrameReader {
 
   // Appends the payloads that are now complete to `out`. Fails at a wrong magic byte or an
   // oversized payload; the reader is then of no further use.
-  Result<void> feed(std::string_view bytes, std::vector<std::string>& out);
+  Result<> feed(std::string_view bytes, std::vector<std::string>& out);
   // Tells whether the stream may end here.
   bool at_boundary() const { return pending_.empty(); }
   // Returns the size of the incomplete frame.

@@ -11,7 +11,7 @@ Roles::Roles(std::string name, Address address, Broadcast broadcast, Changed cha
   peers_.emplace(name_, std::move(address));
 }
 
-Result<void> Roles::change_own_role(NodeRole to, std::function<void()> told) {
+Result<> Roles::change_own_role(NodeRole to, std::function<void()> told) {
   if (static_cast<int>(to) != static_cast<int>(own_role_) + 1)
     return fail(fmt::format("invalid transition from {} to {}", name_of(own_role_), name_of(to)),
                 ErrorKind::invalid);

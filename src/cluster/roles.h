@@ -32,7 +32,7 @@ class Roles {
 
   // viewer -> participant -> terminating, nothing else.
   // Error: invalid transition from A to B.
-  Result<void> change_own_role(NodeRole to, std::function<void()> told);
+  Result<> change_own_role(NodeRole to, std::function<void()> told);
 
   // Whoever took this node for dead has forgotten its role, and would give it no work until the
   // next exchange of everything.

@@ -12,6 +12,7 @@ set(unused ${chosen})
 list(APPEND chosen remote.http)  # import.http is made of it.
 
 # What only one family or group links: <family>_libraries, <family>_<group>_libraries.
+set(otelcol_libraries alloy_ottl)
 set(otelcol_auth_libraries crypt)
 set(prometheus_exporter_libraries alloy_mongoc_headers alloy_snmp_modules resolv)
 include(SnmpModules)

@@ -1,5 +1,5 @@
 // Corrections that diagnostics propose.
-#include "lsp/test_client.h"
+#include "lsp/testing/test_client.h"
 
 namespace alloy::lsp {
 namespace {

@@ -1,7 +1,7 @@
 // Tests the completions that an editor offers while somebody writes a configuration.
 #include <algorithm>
 
-#include "lsp/test_client.h"
+#include "lsp/testing/test_client.h"
 
 namespace alloy::lsp {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "runtime/blocks.h"
-#include "runtime/test_files.h"
+#include "runtime/testing/test_files.h"
 #include "syntax/parser.h"
 
 namespace alloy::lsp {

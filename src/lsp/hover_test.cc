@@ -1,7 +1,7 @@
 // Tests the text that an editor shows for the word under the cursor.
 #include "lsp/program_blocks.h"
 #include "lsp/standard_library.h"
-#include "lsp/test_client.h"
+#include "lsp/testing/test_client.h"
 #include "values/stdlib.h"
 
 namespace alloy::lsp {

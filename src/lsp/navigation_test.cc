@@ -1,8 +1,8 @@
 // Definitions, references and renaming, within a folder and across modules.
 #include <algorithm>
 
-#include "lsp/test_client.h"
-#include "lsp/test_folder.h"
+#include "lsp/testing/test_client.h"
+#include "lsp/testing/test_folder.h"
 
 namespace alloy::lsp {
 namespace {

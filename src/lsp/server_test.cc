@@ -1,7 +1,7 @@
 #include "lsp/server.h"
 
-#include "lsp/test_client.h"
-#include "lsp/test_folder.h"
+#include "lsp/testing/test_client.h"
+#include "lsp/testing/test_folder.h"
 
 namespace alloy::lsp {
 namespace {

@@ -57,7 +57,7 @@ Result<std::string> parse_host(std::string_view host) {
   return unescape_url_part(host, UrlPart::host);
 }
 
-Result<void> parse_authority(std::string_view authority, Url& url) {
+Result<> parse_authority(std::string_view authority, Url& url) {
   const size_t at = authority.rfind('@');
   if (at == std::string_view::npos) {
     TRY(url.host, parse_host(authority));
@@ -79,7 +79,7 @@ Result<void> parse_authority(std::string_view authority, Url& url) {
   return {};
 }
 
-Result<void> set_path(Url& url, std::string_view path) {
+Result<> set_path(Url& url, std::string_view path) {
   TRY(url.path, unescape_url_part(path, UrlPart::path));
   if (path != escape_url_part(url.path, UrlPart::path)) url.raw_path = path;
   return {};

@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "base/sha256.h"
-#include "runtime/test_files.h"
+#include "runtime/testing/test_files.h"
 
 namespace alloy::runtime {
 namespace fs = std::filesystem;

@@ -1,6 +1,6 @@
 #include "runtime/controller.h"
 
-#include "runtime/test_program.h"
+#include "runtime/testing/test_program.h"
 
 namespace alloy::runtime {
 namespace {

@@ -109,7 +109,7 @@ Result<GitRepositoryPointer> create(const GitLibrary& git, const std::string& fo
 
 // The git settings of the user who runs the program must not influence the configuration. In
 // addition, libgit2 1.5 leaks 20 KB for each entry that it compares with "url.*.insteadof".
-Result<void> forget_settings(const GitLibrary& git, git_repository* repository) {
+Result<> forget_settings(const GitLibrary& git, git_repository* repository) {
   git_config* empty = nullptr;
   int code = git.config_new(&empty);
   if (code == 0) code = git.repository_set_config(repository, empty);
@@ -118,8 +118,8 @@ Result<void> forget_settings(const GitLibrary& git, git_repository* repository) 
   return {};
 }
 
-Result<void> fetch(const GitLibrary& git, git_repository* repository, const GitRevision& wanted,
-                   Progress& progress) {
+Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevision& wanted,
+               Progress& progress) {
   git_remote* made = nullptr;
   if (const int code = git.remote_create_anonymous(&made, repository, wanted.repository.c_str());
       code < 0)
@@ -196,13 +196,13 @@ Result<GitClone::Update> check_out(const GitLibrary& git, git_repository* reposi
 // The maximum depth of nested repositories.
 constexpr int submodule_depth_max = 10;
 
-Result<void> update_submodules(const GitLibrary& git, git_repository* repository,
-                               const std::string& folder, const GitRevision& wanted,
-                               Progress& progress, int depth);
+Result<> update_submodules(const GitLibrary& git, git_repository* repository,
+                           const std::string& folder, const GitRevision& wanted, Progress& progress,
+                           int depth);
 
 // Checks out the commit that the outer repository refers to. It is only fetched if it is missing.
-Result<void> update_submodule(const GitLibrary& git, const std::string& folder,
-                              const GitRevision& wanted, Progress& progress, int depth) {
+Result<> update_submodule(const GitLibrary& git, const std::string& folder,
+                          const GitRevision& wanted, Progress& progress, int depth) {
   auto repository = open(git, folder);
   if (!repository) repository = create(git, folder);
   if (!repository) return std::unexpected(repository.error());
@@ -216,14 +216,14 @@ Result<void> update_submodule(const GitLibrary& git, const std::string& folder,
 
 // Updates the submodules of the current commit. All of them are tried, and the first error is
 // returned.
-Result<void> update_submodules(const GitLibrary& git, git_repository* repository,
-                               const std::string& folder, const GitRevision& wanted,
-                               Progress& progress, int depth) {
+Result<> update_submodules(const GitLibrary& git, git_repository* repository,
+                           const std::string& folder, const GitRevision& wanted, Progress& progress,
+                           int depth) {
   if (depth > submodule_depth_max) return fail("submodules lie too deep in each other");
   TRY(const GitObjectPointer commit, find_commit(git, repository, wanted.revision));
   TRY(const auto submodules, find_submodules(git, commit.get(), folder, wanted.repository));
   const std::string server = git_server_of(wanted.repository);
-  Result<void> result;
+  Result<> result;
   for (const GitSubmodule& submodule : submodules) {
     const std::string its_server = git_server_of(submodule.url);
     // Authors of the repository must not get access to files of this machine or credentials of its
@@ -250,7 +250,7 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
                                            Progress& progress) {
   TRY(forget_settings(git, repository));
   const std::string origin = shown(wanted.repository);
-  const Result<void> fetched = fetch(git, repository, wanted, progress);
+  const Result<> fetched = fetch(git, repository, wanted, progress);
   const Result<std::string> last_origin = read_file(origin_file(folder));
   if (fetched) {
     if (!last_origin || *last_origin != origin)

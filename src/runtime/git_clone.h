@@ -40,7 +40,7 @@ class GitClone {
   struct Update {
     std::string commit;  // The id of what is checked out now.
     // The error if the server could not be reached but a clone of the repository already existed.
-    Result<void> fetched;
+    Result<> fetched;
   };
   // Fetches all branches and tags and checks the revision out. If that fails, what was checked out
   // before stays as it was. Errors: `invalid revision "x"`, what the remote or libgit2 says, or

@@ -86,7 +86,7 @@ struct GitImport {
 };
 
 // A repository's symbolic links and a path's ".." must not lead to other files of this machine.
-Result<void> check_inside(const fs::path& folder, const fs::path& path) {
+Result<> check_inside(const fs::path& folder, const fs::path& path) {
   std::error_code failed;
   const fs::path real = fs::canonical(path, failed);
   if (failed) return fail(fmt::format("stat {}: no such file or directory", path.string()));

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "runtime/test_program.h"
+#include "runtime/testing/test_program.h"
 
 namespace alloy::runtime {
 namespace {

@@ -3,7 +3,7 @@
 #include <map>
 #include <random>
 
-#include "runtime/test_program.h"
+#include "runtime/testing/test_program.h"
 
 namespace alloy::runtime {
 namespace {

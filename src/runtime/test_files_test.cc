@@ -1,4 +1,4 @@
-#include "runtime/test_files.h"
+#include "runtime/testing/test_files.h"
 
 #include <doctest/doctest.h>
 

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "runtime/blocks.h"
 #include "runtime/graph.h"
-#include "runtime/test_files.h"
+#include "runtime/testing/test_files.h"
 #include "runtime/validate_strict.h"
 #include "runtime/validated_module.h"
 #include "schema/check.h"

@@ -21,7 +21,7 @@ struct Filter {
                   optional<&Filter::words>("words", "What else to look for."),
                   optional<&Filter::size>("size", "How much of it."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (size > 0) return {};
     return fail("size must be positive");
   }

@@ -4,7 +4,7 @@
 
 #include "schema/decode.h"
 #include "schema/json.h"
-#include "schema/schema_test_types.h"
+#include "schema/testing/schema_test_types.h"
 
 namespace alloy {
 namespace {

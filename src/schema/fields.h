@@ -13,7 +13,7 @@
 //           block<&Endpoint::basic_auth>("basic_auth", "User name and password."),
 //           blocks<&Endpoint::rules>("rule", "Rules, applied in order."));
 //     }
-//     Result<void> validate() const;  // If more than the types has to be right.
+//     Result<> validate() const;  // If more than the types has to be right.
 //     // What only `validate --strict` asks: texts that mean something when the component runs.
 //     std::vector<FieldMistake> check_strictly() const;
 //     // If the API is to leave out only what is zero, not all that equals its default.
@@ -76,7 +76,7 @@ struct Schema {
   std::shared_ptr<void> (*create)();
   void (*reset)(void* object);
   // Null if there is nothing to check.
-  Result<void> (*validate)(void* object);
+  Result<> (*validate)(void* object);
   // Looks at attributes only, never at blocks: called even if those are not known. May be null.
   std::vector<FieldMistake> (*check_strictly)(const void* object);
   // Tells whether the API also shows values that equal their default.
@@ -289,9 +289,9 @@ consteval Fields<sizeof...(List)> fields(List... list) {
 namespace schema_internal {
 
 template <class T>
-consteval auto validate_function() -> Result<void> (*)(void*) {
+consteval auto validate_function() -> Result<> (*)(void*) {
   if constexpr (requires(T& object) { object.validate(); }) {
-    return [](void* object) -> Result<void> { return static_cast<T*>(object)->validate(); };
+    return [](void* object) -> Result<> { return static_cast<T*>(object)->validate(); };
   } else {
     return nullptr;
   }

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "signals/otlp/messages.h"
 

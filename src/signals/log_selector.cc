@@ -48,8 +48,8 @@ class LogSelectorParser {
  private:
   using Operation = LogSelector::Operation;
 
-  Result<void> advance();
-  Result<void> scan_string();
+  Result<> advance();
+  Result<> scan_string();
   void skip_blanks();
   std::unexpected<Error> unexpected(std::string_view expected) const {
     return error("syntax error: unexpected " + std::string(name_of(token_)) + ", expecting " +
@@ -60,8 +60,8 @@ class LogSelectorParser {
                     std::to_string(column_) + ": " + std::string(message),
                 ErrorKind::invalid);
   }
-  Result<void> matcher(LogSelector& selector);
-  Result<void> filter(LogSelector& selector);
+  Result<> matcher(LogSelector& selector);
+  Result<> filter(LogSelector& selector);
   void step() {
     if (text_[place_] == '\n') {
       ++next_line_;
@@ -100,7 +100,7 @@ void LogSelectorParser::skip_blanks() {
   }
 }
 
-Result<void> LogSelectorParser::scan_string() {
+Result<> LogSelectorParser::scan_string() {
   const size_t start = place_;
   const char quote = at();
   step();
@@ -123,7 +123,7 @@ Result<void> LogSelectorParser::scan_string() {
   return {};
 }
 
-Result<void> LogSelectorParser::advance() {
+Result<> LogSelectorParser::advance() {
   skip_blanks();
   line_ = next_line_;
   column_ = next_column_;
@@ -157,7 +157,7 @@ Result<void> LogSelectorParser::advance() {
   return {};
 }
 
-Result<void> LogSelectorParser::matcher(LogSelector& selector) {
+Result<> LogSelectorParser::matcher(LogSelector& selector) {
   if (token_ != Token::identifier) return unexpected("IDENTIFIER");
   LogSelector::Matcher made{.label = value_, .operation = {}, .value = {}, .expression = {}};
   TRY(advance());
@@ -187,7 +187,7 @@ Result<void> LogSelectorParser::matcher(LogSelector& selector) {
   return advance();
 }
 
-Result<void> LogSelectorParser::filter(LogSelector& selector) {
+Result<> LogSelectorParser::filter(LogSelector& selector) {
   LogSelector::Filter made;
   switch (token_) {
     case Token::pipe_exact:

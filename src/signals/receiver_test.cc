@@ -13,7 +13,7 @@ namespace alloy {
 namespace {
 
 struct Taker final : LogsReceiver {
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     if (refuses) return fail("full", kind);
     lines += batch.entries.size();
     if (keeps) kept = batch.delivery;

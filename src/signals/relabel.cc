@@ -74,7 +74,7 @@ std::string enum_error(RelabelAction, std::string_view text) {
   return "unrecognized action type " + quote(text);
 }
 
-Result<void> RelabelRule::validate() const {
+Result<> RelabelRule::validate() const {
   using enum RelabelAction;
   static const RelabelRule defaults;
   const std::string_view name = name_of(action);

@@ -73,7 +73,7 @@ struct RelabelRule {
                   optional<&RelabelRule::action>("action", "Action of the rule."));
   }
   // Checks that the rule has the arguments that its action needs, and no others.
-  Result<void> validate() const;
+  Result<> validate() const;
 
   friend bool operator==(const RelabelRule&, const RelabelRule&) = default;
 };

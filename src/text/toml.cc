@@ -45,15 +45,15 @@ class Parser {
     }
   }
   Result<std::vector<std::string>> keys();
-  Result<void> header(bool is_array);
+  Result<> header(bool is_array);
   Result<TomlValue> value();
   Result<TomlValue> array();
   Result<TomlValue> inline_table();
   // "name = value", into a table.
-  Result<void> assignment(TomlTable& table);
+  Result<> assignment(TomlTable& table);
   Result<std::string> quoted();
   Result<std::string> basic(std::string_view end);
-  Result<void> escape(std::string& out);
+  Result<> escape(std::string& out);
   static TomlTable* inner(TomlTable& table, const std::string& key);
 
   std::string_view rest_;
@@ -95,7 +95,7 @@ Result<std::vector<std::string>> Parser::keys() {
   return names;
 }
 
-Result<void> Parser::header(bool is_array) {
+Result<> Parser::header(bool is_array) {
   TRY(const auto names, keys());
   if (!take(is_array ? "]]" : "]")) return error("the header of a table doesn't end");
   TomlTable* table = &root_;
@@ -105,7 +105,7 @@ Result<void> Parser::header(bool is_array) {
   }
   if (!is_array) {
     open_ = inner(*table, names.back());
-    return open_ == nullptr ? error(names.back() + " is no table") : Result<void>();
+    return open_ == nullptr ? error(names.back() + " is no table") : Result<>();
   }
   TomlValue& value = (*table)[names.back()];
   if (std::holds_alternative<bool>(value.content)) value.content = std::make_shared<TomlArray>();
@@ -117,7 +117,7 @@ Result<void> Parser::header(bool is_array) {
   return {};
 }
 
-Result<void> Parser::escape(std::string& out) {
+Result<> Parser::escape(std::string& out) {
   if (rest_.empty()) return error("a text that doesn't end");
   const char c = rest_[0];
   constexpr std::string_view letters = "btnfr\"\\e";
@@ -239,7 +239,7 @@ Result<TomlValue> Parser::value() {
   return TomlValue{.content = number};
 }
 
-Result<void> Parser::assignment(TomlTable& table) {
+Result<> Parser::assignment(TomlTable& table) {
   TRY(const auto names, keys());
   if (!take("=")) return error("an equals sign was expected");
   skip_blanks();

@@ -82,7 +82,7 @@ class JsonReader {
     return entries_.keep_array(labels_);
   }
 
-  Result<void> read_entry(json::value value) {
+  Result<> read_entry(json::value value) {
     LogEntry entry;
     json::array items;
     if (value.get_array().get(items)) return refuse("Value is not an array");
@@ -118,7 +118,7 @@ class JsonReader {
     return {};
   }
 
-  Result<void> read_values(json::value value) {
+  Result<> read_values(json::value value) {
     bool is_null = false;
     if (value.is_null().get(is_null)) return refuse("Malformed JSON");
     if (is_null) return {};
@@ -140,7 +140,7 @@ class JsonReader {
 
 }  // namespace
 
-Result<void> LokiPushRequest::read_json(std::string body) {
+Result<> LokiPushRequest::read_json(std::string body) {
   entries_.clear();
   streams_.clear();
   body_ = std::move(body);

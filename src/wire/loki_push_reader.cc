@@ -46,7 +46,7 @@ Result<int64_t> read_timestamp(std::string_view message) {
 
 }  // namespace
 
-Result<void> LokiPushRequest::read_protobuf(std::string body) {
+Result<> LokiPushRequest::read_protobuf(std::string body) {
   entries_.clear();
   streams_.clear();
   body_ = std::move(body);
@@ -58,7 +58,7 @@ Result<void> LokiPushRequest::read_protobuf(std::string body) {
   return {};
 }
 
-Result<void> LokiPushRequest::read_stream(std::string_view message) {
+Result<> LokiPushRequest::read_stream(std::string_view message) {
   Stream stream{.begin = entries_.entries().size()};
   std::string_view labels;
   ProtobufReader reader(message);
@@ -81,7 +81,7 @@ void LokiPushRequest::take_labels(Stream& stream, std::string_view text) {
   stream.labels = entries_.keep_array(labels_);
 }
 
-Result<void> LokiPushRequest::read_entry(std::string_view message) {
+Result<> LokiPushRequest::read_entry(std::string_view message) {
   LogEntry entry;
   bool has_metadata = false;
   bool has_parsed = false;

@@ -23,16 +23,16 @@ class LokiPushRequest {
   };
 
   // Each replaces what was read before. Lines of a protobuf request lie in the body, which is kept.
-  Result<void> read_protobuf(std::string body);
-  Result<void> read_json(std::string body);
+  Result<> read_protobuf(std::string body);
+  Result<> read_json(std::string body);
 
   const std::vector<Stream>& streams() const { return streams_; }
   // All entries, one stream after another, still without their labels.
   LogBatchBuilder& entries() { return entries_; }
 
  private:
-  Result<void> read_stream(std::string_view message);
-  Result<void> read_entry(std::string_view message);
+  Result<> read_stream(std::string_view message);
+  Result<> read_entry(std::string_view message);
   Result<std::span<const Label>> read_pairs(std::string_view message, uint32_t field);
   void take_labels(Stream& stream, std::string_view text);
 
@@ -44,7 +44,7 @@ class LokiPushRequest {
 
 // Reads {job="x", pod='y'} as Prometheus does, perhaps with the name of a metric in front, and
 // sorts by name. Texts with escapes go into `texts`.
-Result<void> parse_stream_labels(std::string_view text, LogBatchBuilder& texts,
-                                 std::vector<Label>& labels);
+Result<> parse_stream_labels(std::string_view text, LogBatchBuilder& texts,
+                             std::vector<Label>& labels);
 
 }  // namespace alloy::wire

@@ -347,8 +347,8 @@ void ExpositionWriter::write_created(std::string_view timestamp) {
 
 }  // namespace
 
-Result<void> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
-                           std::vector<NativeLine>& natives, StartTimes start_times) {
+Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
+                       std::vector<NativeLine>& natives, StartTimes start_times) {
   ExpositionWriter writer(mode, start_times, text, natives);
   ProtobufReader stream(body);
   size_t left = body.size();

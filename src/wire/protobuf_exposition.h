@@ -29,8 +29,8 @@ enum class StartTimes : unsigned char { ignored, as_lines };
 
 // Appends the whole text to `text` and the native histograms to `natives`, in the order of their
 // lines. Errors: what is wrong with the message; then the text has what stands before that.
-Result<void> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
-                           std::vector<NativeLine>& natives,
-                           StartTimes start_times = StartTimes::ignored);
+Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
+                       std::vector<NativeLine>& natives,
+                       StartTimes start_times = StartTimes::ignored);
 
 }  // namespace alloy::wire

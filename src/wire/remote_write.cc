@@ -132,7 +132,7 @@ void WriteRequest::clear() {
   series_.clear();
 }
 
-Result<void> WriteRequest::parse(std::string_view message, RemoteWriteProtocol protocol) {
+Result<> WriteRequest::parse(std::string_view message, RemoteWriteProtocol protocol) {
   clear();
   const bool is_v2 = protocol == RemoteWriteProtocol::v2;
   bool is_whole = true;

@@ -58,7 +58,7 @@ class WriteRequest {
   };
 
   // Replaces the content. Errors: what is wrong with the message.
-  Result<void> parse(std::string_view message, RemoteWriteProtocol protocol);
+  Result<> parse(std::string_view message, RemoteWriteProtocol protocol);
 
   std::span<const Series> series() const { return series_; }
   std::span<const Label> labels(Range range) const { return part(labels_, range); }

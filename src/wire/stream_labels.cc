@@ -20,7 +20,7 @@ class Parser {
   Parser(std::string_view text, LogBatchBuilder& texts, std::vector<Label>& labels)
       : text_(text), texts_(texts), labels_(labels) {}
 
-  Result<void> parse() {
+  Result<> parse() {
     labels_.clear();
     if (text_.empty()) return {};
     skip_space();
@@ -48,7 +48,7 @@ class Parser {
   }
 
  private:
-  Result<void> parse_pair() {
+  Result<> parse_pair() {
     skip_space();
     std::string_view name;
     if (at_ < text_.size() && (text_[at_] == '"' || text_[at_] == '\'')) {
@@ -174,8 +174,8 @@ class Parser {
 
 }  // namespace
 
-Result<void> parse_stream_labels(std::string_view text, LogBatchBuilder& texts,
-                                 std::vector<Label>& labels) {
+Result<> parse_stream_labels(std::string_view text, LogBatchBuilder& texts,
+                             std::vector<Label>& labels) {
   return Parser(text, texts, labels).parse();
 }
 

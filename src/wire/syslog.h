@@ -44,7 +44,7 @@ struct SyslogMessage {
 
 // RFC 5424. On failure the message has what came before the mistake: priority and version, if the
 // front was one of a syslog message at all.
-Result<void> parse_rfc5424(std::string_view text, SyslogMessage& message);
+Result<> parse_rfc5424(std::string_view text, SyslogMessage& message);
 // The message as RFC 5424 has it: absent parts as "-".
 std::string format_rfc5424(const SyslogMessage& message);
 
@@ -56,8 +56,8 @@ struct Rfc3164Options {
   // Times have no year; theirs is the one that brings them closest to this.
   int64_t now_ns = 0;
 };
-Result<void> parse_rfc3164(std::string_view text, const Rfc3164Options& options,
-                           SyslogMessage& message);
+Result<> parse_rfc3164(std::string_view text, const Rfc3164Options& options,
+                       SyslogMessage& message);
 
 // Any line: a priority in front is taken off, blanks around the rest too.
 void parse_syslog_line(std::string_view text, SyslogMessage& message);

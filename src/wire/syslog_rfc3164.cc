@@ -16,7 +16,7 @@ class Rfc3164Parser {
   Rfc3164Parser(std::string_view text, const Rfc3164Options& options, SyslogMessage& message)
       : text_(text), options_(options), message_(message) {}
 
-  Result<void> parse() {
+  Result<> parse() {
     message_.priority = text_.take_priority();
     if (!message_.priority) return refuse("expecting a priority value within angle brackets");
     text_.take_spaces();
@@ -116,8 +116,8 @@ class Rfc3164Parser {
 
 }  // namespace
 
-Result<void> parse_rfc3164(std::string_view text, const Rfc3164Options& options,
-                           SyslogMessage& message) {
+Result<> parse_rfc3164(std::string_view text, const Rfc3164Options& options,
+                       SyslogMessage& message) {
   message = {};
   return Rfc3164Parser(text, options, message).parse();
 }

@@ -27,7 +27,7 @@ class Rfc5424Parser {
  public:
   Rfc5424Parser(std::string_view text, SyslogMessage& message) : text_(text), message_(message) {}
 
-  Result<void> parse() {
+  Result<> parse() {
     message_.priority = text_.take_priority();
     if (!message_.priority) return refuse("expecting a priority value within angle brackets");
     const auto version = text_.take_number(3);
@@ -49,12 +49,12 @@ class Rfc5424Parser {
   }
 
  private:
-  Result<void> space() {
+  Result<> space() {
     if (text_.take(' ')) return {};
     return refuse("parsing error");
   }
 
-  Result<void> parse_timestamp() {
+  Result<> parse_timestamp() {
     TRY(space());
     const std::string_view word = text_.take_word();
     if (word == "-") return {};
@@ -75,7 +75,7 @@ class Rfc5424Parser {
     return word == "-" ? std::string_view() : word;
   }
 
-  Result<void> parse_structured_data() {
+  Result<> parse_structured_data() {
     if (text_.take('-')) return {};
     if (text_.peek() != '[') return refuse("expecting a structured data section");
     while (text_.take('[')) TRY(parse_element());
@@ -83,7 +83,7 @@ class Rfc5424Parser {
     return {};
   }
 
-  Result<void> parse_element() {
+  Result<> parse_element() {
     TRY(const std::string_view id, name());
     if (std::ranges::find(message_.elements, id) != message_.elements.end())
       return refuse("duplicate structured data element id");
@@ -159,7 +159,7 @@ void append_element(std::string& out, const SyslogMessage& message, std::string_
 
 }  // namespace
 
-Result<void> parse_rfc5424(std::string_view text, SyslogMessage& message) {
+Result<> parse_rfc5424(std::string_view text, SyslogMessage& message) {
   message = {};
   return Rfc5424Parser(text, message).parse();
 }

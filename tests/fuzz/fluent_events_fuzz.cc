@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "components/otelcol/receiver/fluentforward/events.h"
-#include "components/otelcol/shared/message_pack.h"
+#include "components/otelcol/shared/receiving/message_pack.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy;

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/http1_answer.h"
+#include "net/http/client/http1_answer.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "net/http1_head.h"
+#include "net/http/server/http1_head.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy::net;

@@ -1,8 +1,8 @@
 // Fuzzes the readers of HTTP responses: heads, gzip and zstd bodies, OAuth2 tokens.
 #include <string_view>
 
-#include "net/answer_receiver.h"
-#include "net/oauth2.h"
+#include "net/http/client/answer_receiver.h"
+#include "net/http/client/oauth2.h"
 
 namespace {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "services/basic_auth.h"
-#include "services/http_router.h"
+#include "services/http/basic_auth.h"
+#include "services/http/http_router.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy;

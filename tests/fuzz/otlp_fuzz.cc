@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "signals/ottl/walk.h"
+#include "ottl/walk.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy;

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "signals/ottl/program.h"
+#include "ottl/program.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy;

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "net/snmp_message.h"
+#include "components/prometheus/exporter/snmp/protocol/snmp_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto message = alloy::net::read_snmp_message({reinterpret_cast<const char*>(data), size});

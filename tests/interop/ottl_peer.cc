@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "signals/ottl/program.h"
+#include "ottl/program.h"
 
 namespace {
 

@@ -20,7 +20,7 @@
 
 #include "base/clock.h"
 #include "base/executor.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 #include "outage/exposition.h"
 #include "outage/ledger.h"
 

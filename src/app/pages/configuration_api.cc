@@ -6,7 +6,7 @@
 
 #include "app/diagnostics_formats.h"
 #include "app/unified_diff.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 
 namespace alloy::app {

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/executor.h"
 #include "runtime/controller.h"
-#include "services/http_router.h"
+#include "services/http/http_router.h"
 
 namespace alloy::app {
 

@@ -4,7 +4,7 @@
 
 #include "components/loki/process/trial.h"
 #include "schema/decode.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/relabel_trace.h"
 #include "syntax/parser.h"

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/executor.h"
-#include "services/http_router.h"
+#include "services/http/http_router.h"
 #include "signals/series.h"
 
 namespace alloy::app {

@@ -2,8 +2,8 @@
 #include "app/peer_discovery.h"
 #include "app/peers/signed_request.h"
 #include "base/sha256.h"
-#include "components/discovery/shared/fake_server.h"
-#include "components/shared/clouds/test_surroundings.h"
+#include "components/discovery/shared/testing/fake_server.h"
+#include "components/shared/testing/test_surroundings.h"
 
 namespace alloy::app {
 namespace {

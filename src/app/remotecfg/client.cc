@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "net/connect_error.h"
+#include "net/http/client/connect_error.h"
 #include "net/url.h"
 
 namespace alloy::app::remotecfg {
@@ -56,9 +56,9 @@ Task<Result<std::string>> Client::call(std::string procedure, std::string body, 
   co_return std::move(response->body);
 }
 
-Task<Result<void>> Client::register_collector(Collector collector, StopToken stop) {
+Task<Result<>> Client::register_collector(Collector collector, StopToken stop) {
   CO_TRY(co_await call("RegisterCollector", encode_register(collector), call_timeout, stop));
-  co_return Result<void>();
+  co_return Result<>();
 }
 
 Task<Result<ConfigAnswer>> Client::get_config(Collector collector, ConfigRequest request,
@@ -71,10 +71,10 @@ Task<Result<ConfigAnswer>> Client::get_config(Collector collector, ConfigRequest
   co_return decode_config_answer(*answer);
 }
 
-Task<Result<void>> Client::unregister_collector(Collector collector, StopToken stop) {
+Task<Result<>> Client::unregister_collector(Collector collector, StopToken stop) {
   CO_TRY(
       co_await call("UnregisterCollector", encode_unregister(collector), unregister_timeout, stop));
-  co_return Result<void>();
+  co_return Result<>();
 }
 
 }  // namespace alloy::app::remotecfg

@@ -6,7 +6,7 @@
 
 #include "app/remotecfg/messages.h"
 #include "base/metrics.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::app::remotecfg {
 
@@ -16,9 +16,9 @@ class Client {
   Client(std::unique_ptr<net::HttpClient> http, std::string url, Histogram& request_seconds);
 
   // Errors read like Connect's: "unavailable: dial tcp 127.0.0.1:9: connect: connection refused".
-  Task<Result<void>> register_collector(Collector collector, StopToken stop);
+  Task<Result<>> register_collector(Collector collector, StopToken stop);
   Task<Result<ConfigAnswer>> get_config(Collector collector, ConfigRequest request, StopToken stop);
-  Task<Result<void>> unregister_collector(Collector collector, StopToken stop);
+  Task<Result<>> unregister_collector(Collector collector, StopToken stop);
 
  private:
   Task<Result<std::string>> call(std::string procedure, std::string body, Duration timeout,

@@ -43,7 +43,7 @@ class Reader {
 
   bool at_end() const { return left_.empty(); }
   // The next field; its content is in number or text.
-  Result<void> next() {
+  Result<> next() {
     TRY(const uint64_t key, varint());
     field = key >> 3;
     switch (key & 7) {
@@ -79,7 +79,7 @@ class Reader {
     }
     return fail("malformed answer: unterminated number", ErrorKind::invalid);
   }
-  Result<void> take(uint64_t size) {
+  Result<> take(uint64_t size) {
     if (size > left_.size()) return fail("malformed answer: cut off", ErrorKind::invalid);
     text = left_.substr(0, size);
     left_.remove_prefix(size);

@@ -44,7 +44,7 @@ Duration with_jitter(Duration duration) {
 
 }  // namespace
 
-Result<void> Arguments::validate() {
+Result<> Arguments::validate() {
   if (poll_frequency < poll_frequency_min)
     return fail(fmt::format("poll_frequency must be at least {}, got {}",
                             quote(format_duration(poll_frequency_min)),

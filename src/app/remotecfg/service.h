@@ -36,7 +36,7 @@ struct Arguments {
         optional<&T::poll_frequency>("poll_frequency", "How often to request the configuration."),
         inlined<&T::http>());
   }
-  Result<void> validate();
+  Result<> validate();
 };
 
 struct ServiceOptions {

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "component/registry.h"
-#include "components/discovery/shared/fake_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
 #include "services/protobuf_writer.h"
 
 namespace alloy::app::remotecfg {

@@ -265,14 +265,14 @@ class Cast::Tap final : public ComponentHost {
 Cast::Cast(SeriesStore& store) : store_(store) {}
 Cast::~Cast() = default;
 
-Result<void> Cast::set_exports(const std::string& id, ObjectPointer exports) {
+Result<> Cast::set_exports(const std::string& id, ObjectPointer exports) {
   Role& role = roles_[id];
   if (role.is_real) {
     return fail(fmt::format("{} really runs: say what it exports before anything else happens", id),
                 ErrorKind::invalid);
   }
   role.exports = std::move(exports);
-  return role.stand_in != nullptr ? role.stand_in->publish() : Result<void>();
+  return role.stand_in != nullptr ? role.stand_in->publish() : Result<>();
 }
 
 std::vector<Item> Cast::take_arrivals(const std::string& id) {

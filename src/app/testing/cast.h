@@ -35,7 +35,7 @@ class Cast {
 
   // Sets what the component of this id ("a.b/local.file.c") exports from now on. It doesn't run,
   // whatever it is. An export that isn't named has its default. Fails if it runs already.
-  Result<void> set_exports(const std::string& id, ObjectPointer exports);
+  Result<> set_exports(const std::string& id, ObjectPointer exports);
   // Notes what arrives at the component from now on, though it is a real one.
   void watch(const std::string& id) { watched_.insert(id); }
   // Returns the items that have arrived since the last call.

@@ -21,7 +21,7 @@ std::vector<Label> labels_of(const std::optional<Texts>& texts) {
 
 }  // namespace
 
-Result<void> LogLine::validate() const {
+Result<> LogLine::validate() const {
   if (timestamp && !parse_rfc3339(*timestamp))
     return fail(fmt::format("{} is no time such as 2030-01-01T00:00:00Z", quote(*timestamp)));
   return {};

@@ -30,7 +30,7 @@ struct LogLine {
                   optional<&T::structured_metadata>("structured_metadata",
                                                     "Structured metadata of the line."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct LogLines {

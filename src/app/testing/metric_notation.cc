@@ -59,7 +59,7 @@ Result<SampleLine> parse_sample(std::string_view line) {
 
 }  // namespace
 
-Result<void> MetricSamples::validate() const {
+Result<> MetricSamples::validate() const {
   TRY(parse_samples(samples));
   return {};
 }

@@ -25,7 +25,7 @@ struct MetricSamples {
                       "The value `stale` marks the end of a series. The value `histogram` expects "
                       "a native histogram; tests can't send any."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct SampleLine {

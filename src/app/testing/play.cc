@@ -22,21 +22,21 @@ class Player {
   TestResult play();
 
  private:
-  Result<void> prepare();
-  Result<void> load();
-  Result<void> check_id(const std::string& id) const;
+  Result<> prepare();
+  Result<> load();
+  Result<> check_id(const std::string& id) const;
   static const std::string* place_of(const Expectation& expectation);
 
-  Result<void> act(const Input& input);
-  Result<void> act(const Expectation& expectation);
-  Result<void> act(const Wait& wait);
+  Result<> act(const Input& input);
+  Result<> act(const Expectation& expectation);
+  Result<> act(const Wait& wait);
 
   template <class Batch>
-  Result<void> send(const std::string& at, const Batch& batch);
-  Result<void> send(const TelemetryNotation& telemetry);
-  Result<void> give(const ComponentFields& exports);
-  Result<void> expect_items(const std::string& at, const std::vector<Item>& expected, Order order);
-  Result<void> expect_values(const ComponentFields& expected, const Value& values) const;
+  Result<> send(const std::string& at, const Batch& batch);
+  Result<> send(const TelemetryNotation& telemetry);
+  Result<> give(const ComponentFields& exports);
+  Result<> expect_items(const std::string& at, const std::vector<Item>& expected, Order order);
+  Result<> expect_values(const ComponentFields& expected, const Value& values) const;
 
   const TestFile& file_;
   const Test& test_;
@@ -74,7 +74,7 @@ TestResult Player::play() {
 }
 
 // These steps take effect before the configuration is loaded, because loading it needs them.
-Result<void> Player::prepare() {
+Result<> Player::prepare() {
   for (const ComponentFields& exports : file_.exports) TRY(give(exports));
   for (const Step& step : test_.steps) {
     const auto* expectation = std::get_if<Expectation>(&step.action);
@@ -86,7 +86,7 @@ Result<void> Player::prepare() {
 
 // Exports that stand at the top of a test are there from the beginning, so loading waits for the
 // first step that is something else.
-Result<void> Player::load() {
+Result<> Player::load() {
   if (is_loaded_) return {};
   if (const auto loaded = config_.load(source_); !loaded) {
     const runtime::LoadFailure& failure = loaded.error();
@@ -106,7 +106,7 @@ Result<void> Player::load() {
   return {};
 }
 
-Result<void> Player::check_id(const std::string& id) const {
+Result<> Player::check_id(const std::string& id) const {
   if (config_.controller().has_component(id) || id.starts_with("import.")) return {};
   const std::vector<std::string> ids = config_.component_ids();
   const std::vector<std::string_view> candidates(ids.begin(), ids.end());
@@ -115,7 +115,7 @@ Result<void> Player::check_id(const std::string& id) const {
       fmt::format("there is no component {}{}{}", quote(id), hint.empty() ? "" : "; ", hint));
 }
 
-Result<void> Player::act(const Input& input) {
+Result<> Player::act(const Input& input) {
   if (input.exports) return give(*input.exports);
   TRY(load());
   if (input.logs) {
@@ -132,7 +132,7 @@ Result<void> Player::act(const Input& input) {
   return send(*input.telemetry);
 }
 
-Result<void> Player::give(const ComponentFields& exports) {
+Result<> Player::give(const ComponentFields& exports) {
   std::vector<Object::Member> members;
   for (const auto& [name, value] : exports.values) members.push_back({name, value});
   if (is_loaded_) TRY(check_id(exports.at));
@@ -141,7 +141,7 @@ Result<void> Player::give(const ComponentFields& exports) {
   return {};
 }
 
-Result<void> Player::send(const TelemetryNotation& telemetry) {
+Result<> Player::send(const TelemetryNotation& telemetry) {
   for (const auto& [signal, part] : encode_telemetry(telemetry, config_.clock().wall(), steps_)) {
     TRY(send(telemetry.at,
              otlp::Batch{.signal = signal, .encoded = part.encoded, .items = part.items}));
@@ -151,7 +151,7 @@ Result<void> Player::send(const TelemetryNotation& telemetry) {
 
 // To the component if it takes such batches, else to whoever it hands on to.
 template <class Batch>
-Result<void> Player::send(const std::string& at, const Batch& batch) {
+Result<> Player::send(const std::string& at, const Batch& batch) {
   TRY(check_id(at));
   std::vector<ReceiverPointer<Batch>> receivers;
   if (const auto values = config_.controller().values_of(at)) {
@@ -165,13 +165,13 @@ Result<void> Player::send(const std::string& at, const Batch& batch) {
   return {};
 }
 
-Result<void> Player::act(const Wait& wait) {
+Result<> Player::act(const Wait& wait) {
   TRY(load());
   config_.pass(wait.duration);
   return {};
 }
 
-Result<void> Player::act(const Expectation& expectation) {
+Result<> Player::act(const Expectation& expectation) {
   TRY(load());
   if (const std::string* at = place_of(expectation)) TRY(check_id(*at));
   if (expectation.logs) {
@@ -196,8 +196,8 @@ Result<void> Player::act(const Expectation& expectation) {
   return expect_values(fields, expectation.exports ? values->exports : values->arguments);
 }
 
-Result<void> Player::expect_items(const std::string& at, const std::vector<Item>& expected,
-                                  Order order) {
+Result<> Player::expect_items(const std::string& at, const std::vector<Item>& expected,
+                              Order order) {
   const std::vector<Item> came = config_.cast().take_arrivals(at);
   const std::string different = difference(expected, came, order);
   if (different.empty()) return {};
@@ -222,7 +222,7 @@ std::vector<Item> items_of(const std::string& name, const Value& value) {
   return items;
 }
 
-Result<void> Player::expect_values(const ComponentFields& expected, const Value& values) const {
+Result<> Player::expect_values(const ComponentFields& expected, const Value& values) const {
   std::string message;
   for (const auto& [name, value] : expected.values) {
     const Value* actual = values.as_object()->find(name);

@@ -4,7 +4,7 @@
 #include "app/testing/telemetry_notation.h"
 #include "base/text.h"
 #include "base/time_text.h"
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/hex.h"
 
@@ -57,7 +57,7 @@ uint64_t nanoseconds(WallTime time) {
   return static_cast<uint64_t>(time.time_since_epoch().count());
 }
 
-Result<void> check_hex(const std::optional<std::string>& digits, size_t bytes) {
+Result<> check_hex(const std::optional<std::string>& digits, size_t bytes) {
   if (!digits) return {};
   const auto decoded = from_hex(*digits);
   if (decoded && decoded->size() == bytes) return {};
@@ -184,13 +184,13 @@ void encode_metrics(const TelemetryNotation& telemetry, WallTime now,
 
 }  // namespace
 
-Result<void> SpanNotation::validate() const {
+Result<> SpanNotation::validate() const {
   TRY(check_hex(trace_id, 16));
   TRY(check_hex(span_id, 8));
   return check_hex(parent_span_id, 8);
 }
 
-Result<void> LogNotation::validate() const {
+Result<> LogNotation::validate() const {
   if (timestamp && !parse_rfc3339(*timestamp))
     return fail(fmt::format("{} is no time such as 2030-01-01T00:00:00Z", quote(*timestamp)));
   TRY(check_hex(trace_id, 16));

@@ -75,7 +75,7 @@ struct SpanNotation {
                                      "Id of the parent span, 16 hexadecimal digits."),
         inlined<&T::origin>());
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct LogNotation {
@@ -100,7 +100,7 @@ struct LogNotation {
         optional<&T::span_id>("span_id", "Id of the span, 16 hexadecimal digits."),
         inlined<&T::origin>());
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 enum class PointType : uint8_t {

@@ -62,7 +62,7 @@ BlockStatement as_block(const syntax::File& file) {
 
 }  // namespace
 
-Result<void> Input::validate() const {
+Result<> Input::validate() const {
   if (metrics) {
     const auto lines = parse_samples(metrics->samples);
     if (lines && contains(*lines, true, &SampleLine::is_histogram))
@@ -76,12 +76,12 @@ Result<void> Input::validate() const {
   return {};
 }
 
-Result<void> Wait::validate() const {
+Result<> Wait::validate() const {
   if (duration > Duration::zero()) return {};
   return fail("duration must be greater than 0", ErrorKind::invalid);
 }
 
-Result<void> TestBlock::validate() const {
+Result<> TestBlock::validate() const {
   if (parse_rfc3339(time)) return {};
   return fail(fmt::format("{} is no time such as 2030-01-01T00:00:00Z", quote(time)),
               ErrorKind::invalid);

@@ -46,7 +46,7 @@ struct Input {
             "exports",
             "Sets what a component exports from now on. The component itself doesn't run."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct Silence {
@@ -84,7 +84,7 @@ struct Wait {
   static constexpr auto schema() {
     return fields(required<&Wait::duration>("duration", "How far to move the clock."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 using Action = std::variant<Input, Expectation, Wait>;
@@ -112,7 +112,7 @@ struct TestBlock {
                                  "What has happened at a component since the last `expect` there."),
         blocks<&T::waits>("wait", "Moves the test's clock forward."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct GivenExports {

@@ -107,7 +107,7 @@ class TestRun {
   }
 
  private:
-  Result<void> run_into(const std::string& path, FileResult& result) {
+  Result<> run_into(const std::string& path, FileResult& result) {
     TRY(std::string text, read_file(path));
     const syntax::SourcePointer source = syntax::make_source(path, std::move(text));
     auto file = parse_test_file(source);

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "components/shared/http_client_arguments.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/json_document.h"
 
 namespace alloy {

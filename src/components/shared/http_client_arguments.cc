@@ -55,7 +55,7 @@ std::string canonical_name(std::string name) {
   return name;
 }
 
-Result<void> check_headers(const HeaderArguments& headers) {
+Result<> check_headers(const HeaderArguments& headers) {
   for (const auto& [name, values] : headers) {
     const bool is_reserved = std::ranges::any_of(reserved_headers, [&](std::string_view reserved) {
       return net::equals_ignoring_case(reserved, name);
@@ -73,7 +73,7 @@ std::string enum_error(TlsClientVersion, std::string_view text) {
   return fmt::format("unknown TLS version: {}", text);
 }
 
-Result<void> TlsClientArguments::validate() const {
+Result<> TlsClientArguments::validate() const {
   if (!ca_pem.empty() && !ca_file.empty()) {
     return fail("at most one of ca_pem and ca_file must be configured");
   }
@@ -109,7 +109,7 @@ net::TlsClientOptions TlsClientArguments::options() const {
           .min_version = static_cast<net::TlsVersion>(min_version)};
 }
 
-Result<void> ProxyArguments::validate() const {
+Result<> ProxyArguments::validate() const {
   const bool has_url = proxy_url && !proxy_url->empty();
   if (!proxy_connect_header.empty() && !proxy_from_environment && !has_url) {
     return fail(
@@ -135,14 +135,14 @@ net::ProxyOptions ProxyArguments::options() const {
           .connect_headers = to_headers(proxy_connect_header)};
 }
 
-Result<void> BasicAuthArguments::validate() const {
+Result<> BasicAuthArguments::validate() const {
   if (!password.empty() && !password_file.empty()) {
     return fail("at most one of basic_auth password & password_file must be configured");
   }
   return {};
 }
 
-Result<void> AuthorizationArguments::validate() {
+Result<> AuthorizationArguments::validate() {
   if (!credentials.empty() && !credentials_file.empty()) {
     return fail("at most one of authorization credentials & credentials_file must be configured");
   }
@@ -154,7 +154,7 @@ Result<void> AuthorizationArguments::validate() {
   return {};
 }
 
-Result<void> OAuth2Arguments::validate() const {
+Result<> OAuth2Arguments::validate() const {
   if (client_id.empty()) return fail("oauth2 client_id must be configured");
   if (client_secret.empty() && client_secret_file.empty()) {
     return fail("either oauth2 client_secret or client_secret_file must be configured");
@@ -166,7 +166,7 @@ Result<void> OAuth2Arguments::validate() const {
   return proxy.validate();
 }
 
-Result<void> HttpClientArguments::validate() {
+Result<> HttpClientArguments::validate() {
   const int ways = int{basic_auth.has_value()} + int{authorization.has_value()} +
                    int{oauth2.has_value()} + int{!bearer_token.empty()} +
                    int{!bearer_token_file.empty()};
@@ -186,9 +186,9 @@ Result<void> HttpClientArguments::validate() {
   return proxy.validate();
 }
 
-Result<void> HttpClientArguments::settle() {
+Result<> HttpClientArguments::settle() {
   HttpClientArguments checked = *this;
-  const Result<void> problem = checked.validate();
+  const Result<> problem = checked.validate();
   if (problem) {
     *this = std::move(checked);
     return {};

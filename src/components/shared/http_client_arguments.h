@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "components/shared/url_argument.h"
-#include "net/http_client_options.h"
+#include "net/http/client/http_client_options.h"
 #include "schema/boxed.h"
 #include "schema/fields.h"
 
@@ -67,7 +67,7 @@ struct TlsClientArguments {
                       "insecure_skip_verify", "Whether to accept any certificate of the server."),
                   optional<&T::min_version>("min_version", "Minimum TLS version."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const TlsClientArguments&) const = default;
 
   net::TlsClientOptions options() const;
@@ -89,7 +89,7 @@ struct ProxyArguments {
                   optional<&T::proxy_connect_header>("proxy_connect_header",
                                                      "Headers to send to the proxy with CONNECT."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const ProxyArguments&) const = default;
 
   net::ProxyOptions options() const;
@@ -107,7 +107,7 @@ struct BasicAuthArguments {
         optional<&T::password>("password", "Password."),
         optional<&T::password_file>("password_file", "Path of a file with the password."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const BasicAuthArguments&) const = default;
 };
 
@@ -123,7 +123,7 @@ struct AuthorizationArguments {
         optional<&T::credentials>("credentials", "The credentials."),
         optional<&T::credentials_file>("credentials_file", "Path of a file with the credentials."));
   }
-  Result<void> validate();  // Fills in the type.
+  Result<> validate();  // Fills in the type.
   bool operator==(const AuthorizationArguments&) const = default;
 };
 
@@ -149,7 +149,7 @@ struct OAuth2Arguments {
         optional<&T::endpoint_params>("endpoint_params", "Additional parameters of the request."),
         inlined<&T::proxy>(), block<&T::tls>("tls_config", "TLS settings for the token endpoint."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const OAuth2Arguments&) const = default;
 };
 
@@ -181,11 +181,11 @@ struct HttpClientArguments {
         optional<&T::http_headers>("http_headers", "Headers to send with every request."));
   }
   // Turns a bearer token into an authorization block, as the API then shows it.
-  Result<void> validate();
+  Result<> validate();
   // In place of validate(), for components of which Grafana Alloy never checks these settings: of
   // several ways to authenticate the one that its client would use stays. Returns what validate()
   // complains about, which is worth a warning.
-  Result<void> settle();
+  Result<> settle();
   bool operator==(const HttpClientArguments&) const = default;
 
   // Returns the options for HttpClient::create(). `user_agent` is described in services/identity.h.

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "schema/decode.h"
-#include "schema/schema_test_types.h"
+#include "schema/testing/schema_test_types.h"
 
 namespace alloy {
 namespace {

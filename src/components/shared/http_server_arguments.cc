@@ -52,7 +52,7 @@ Result<net::TlsServerOptions> tls_options(const HttpServerTlsArguments& a) {
 }
 
 // Refuses settings that the server doesn't have.
-Result<void> check_http2(const Http2ServerArguments& a) {
+Result<> check_http2(const Http2ServerArguments& a) {
   using Http2 = Http2ServerArguments;
   const Http2 usual;
   // Go's server takes a 0 for its default.

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 #include "schema/fields.h"
 
 namespace alloy {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/task.h"
-#include "net/system_error.h"
+#include "net/socket/system_error.h"
 
 namespace alloy {
 

@@ -7,8 +7,8 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
-#include "net/http_client.h"
-#include "net/http_server.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy {
 namespace {

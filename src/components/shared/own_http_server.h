@@ -12,7 +12,7 @@
 #include "component/component.h"
 #include "components/shared/http_server_arguments.h"
 #include "components/shared/listener.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy {
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy {
 namespace {

@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
-#include "services/cluster.h"
-#include "services/cluster_key.h"
+#include "services/cluster/cluster.h"
+#include "services/cluster/cluster_key.h"
 #include "signals/targets.h"
 
 namespace alloy {

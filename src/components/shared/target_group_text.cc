@@ -7,7 +7,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include "base/text.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "text/json_document.h"
 
 namespace alloy::discovery {

@@ -19,9 +19,9 @@
 #include "net/grpc/compression.h"
 #include "net/grpc/message_stream.h"
 #include "net/grpc/status.h"
-#include "net/http_client_options.h"
-#include "net/http_message.h"
-#include "net/tls_state.h"
+#include "net/http/client/http_client_options.h"
+#include "net/http/http_message.h"
+#include "net/tls/tls_state.h"
 
 namespace alloy::net::grpc {
 

@@ -6,7 +6,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "net/grpc/metadata.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::net::grpc {
 namespace {

@@ -20,7 +20,7 @@
 #include "net/grpc/message_reader.h"
 #include "net/grpc/wire.h"
 #include "net/grpc/write_queue.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 struct nghttp2_session;
 

@@ -8,9 +8,9 @@
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
 
-#include "net/deadline.h"
-#include "net/listen.h"
-#include "net/system_error.h"
+#include "net/socket/deadline.h"
+#include "net/socket/listen.h"
+#include "net/socket/system_error.h"
 
 namespace alloy::net::grpc {
 namespace asio = boost::asio;

@@ -7,7 +7,7 @@
 
 #include "base/task.h"
 #include "net/grpc/wire.h"
-#include "net/http_client_options.h"
+#include "net/http/client/http_client_options.h"
 
 namespace alloy::net::grpc {
 

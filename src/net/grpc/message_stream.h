@@ -6,7 +6,7 @@
 
 #include "base/task.h"
 #include "net/grpc/status.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::net::grpc {
 

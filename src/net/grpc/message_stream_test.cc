@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "net/grpc/test_pair.h"
+#include "net/testing/test_pair.h"
 
 namespace alloy::net::grpc {
 namespace {

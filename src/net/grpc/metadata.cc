@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "net/authorization.h"
+#include "net/http/client/authorization.h"
 
 namespace alloy::net::grpc {
 namespace {

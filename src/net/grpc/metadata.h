@@ -7,7 +7,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::net::grpc {
 

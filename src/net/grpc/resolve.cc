@@ -3,9 +3,9 @@
 #include <boost/asio/ip/address.hpp>
 #include <fmt/format.h>
 
-#include "net/authorization.h"
-#include "net/dns.h"
-#include "net/proxy.h"
+#include "net/http/client/authorization.h"
+#include "net/http/client/proxy.h"
+#include "net/socket/dns.h"
 #include "net/url.h"
 
 namespace alloy::net::grpc {

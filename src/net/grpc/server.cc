@@ -10,10 +10,10 @@
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
 
-#include "net/fresh_tls.h"
 #include "net/grpc/server_connection.h"
-#include "net/listen.h"
-#include "net/system_error.h"
+#include "net/socket/listen.h"
+#include "net/socket/system_error.h"
+#include "net/tls/fresh_tls.h"
 
 namespace alloy::net::grpc {
 namespace asio = boost::asio;

@@ -21,8 +21,8 @@
 #include "base/task.h"
 #include "net/grpc/message_stream.h"
 #include "net/grpc/status.h"
-#include "net/http_message.h"
-#include "net/tls_server_options.h"
+#include "net/http/http_message.h"
+#include "net/tls/tls_server_options.h"
 
 namespace alloy::net::grpc {
 

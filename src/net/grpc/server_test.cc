@@ -9,7 +9,7 @@
 #include <boost/asio/write.hpp>
 #include <doctest/doctest.h>
 
-#include "net/grpc/test_pair.h"
+#include "net/testing/test_pair.h"
 
 namespace alloy::net::grpc {
 namespace {

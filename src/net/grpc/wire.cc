@@ -14,11 +14,11 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "net/deadline.h"
-#include "net/listen.h"
-#include "net/openssl_values.h"
-#include "net/system_error.h"
-#include "net/tls_client_context.h"
+#include "net/socket/deadline.h"
+#include "net/socket/listen.h"
+#include "net/socket/system_error.h"
+#include "net/tls/openssl_values.h"
+#include "net/tls/tls_client_context.h"
 
 namespace alloy::net::grpc {
 namespace asio = boost::asio;

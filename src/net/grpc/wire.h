@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/task.h"
-#include "net/http_client_options.h"
-#include "net/tls_context.h"
-#include "net/tls_state.h"
+#include "net/http/client/http_client_options.h"
+#include "net/tls/tls_context.h"
+#include "net/tls/tls_state.h"
 
 struct iovec;
 

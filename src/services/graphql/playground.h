@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "services/http_router.h"
+#include "services/http/http_router.h"
 
 namespace alloy::graphql {
 

@@ -2,8 +2,8 @@
 
 #include <memory>
 
-#include "services/component_json.h"
 #include "services/graphql/introspection.h"
+#include "services/http/component_json.h"
 
 namespace alloy::graphql {
 namespace {

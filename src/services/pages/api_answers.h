@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "net/http_message.h"
-#include "services/http_router.h"
+#include "net/http/http_message.h"
+#include "services/http/http_router.h"
 #include "services/pages/json_writer.h"
 #include "signals/labels.h"
 

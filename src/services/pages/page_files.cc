@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "net/accepted_coding.h"
-#include "net/content_decoder.h"
+#include "net/http/accepted_coding.h"
+#include "net/http/content_decoder.h"
 #include "services/pages/api_answers.h"
 
 namespace alloy::pages {
@@ -35,7 +35,7 @@ std::string unpacked(const PageFile& file) {
   net::BodySink sink(content, 0);
   const auto decoder = net::make_gzip_decoder();
   const std::string_view gzip(reinterpret_cast<const char*>(file.gzip.data()), file.gzip.size());
-  const Result<void> decoded = decoder->decode(gzip, sink);
+  const Result<> decoded = decoder->decode(gzip, sink);
   ASSERT(decoded.has_value());
   return content;
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "services/http_router.h"
+#include "services/http/http_router.h"
 
 namespace alloy::pages {
 

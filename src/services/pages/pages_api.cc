@@ -10,7 +10,7 @@
 #include "base/memory_limit.h"
 #include "base/text.h"
 #include "base/url_credentials.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_graph.h"
 #include "services/pages/shortened_json.h"
@@ -365,14 +365,14 @@ std::string overview_json(const PagesApi& api) {
 // The text of the overview. All open pages get the same.
 using OverviewText = SharedLook<std::string>;
 
-Task<Result<void>> stream_events(std::shared_ptr<const PagesApi> api,
-                                 std::shared_ptr<OverviewText> overview, StopToken hung_up,
-                                 std::shared_ptr<net::BodyWriter> writer) {
+Task<Result<>> stream_events(std::shared_ptr<const PagesApi> api,
+                             std::shared_ptr<OverviewText> overview, StopToken hung_up,
+                             std::shared_ptr<net::BodyWriter> writer) {
   const EitherStop stop(hung_up, api->closing);
   do {
     CO_TRY(co_await writer->write(fmt::format("event: overview\ndata: {}\n\n", *overview->look())));
   } while (co_await api->clock.sleep(event_interval, stop.token()) == Wake::elapsed);
-  co_return Result<void>();
+  co_return Result<>();
 }
 
 ServerResponse events_answer(const std::shared_ptr<const PagesApi>& api,

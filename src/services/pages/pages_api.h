@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "services/http_router.h"
+#include "services/http/http_router.h"
+#include "services/http/web_api.h"
 #include "services/pages/program_state.h"
-#include "services/web_api.h"
 
 namespace alloy::pages {
 

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "component/directory.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 #include "services/scraped_targets.h"
 
 namespace alloy::pages {

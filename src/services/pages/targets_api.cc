@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/relabel_trace.h"
 #include "signals/targets.h"

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "services/http_router.h"
+#include "services/http/http_router.h"
 #include "services/pages/program_state.h"
 #include "services/scraped_targets.h"
 

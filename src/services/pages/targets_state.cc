@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "services/cluster_key.h"
+#include "services/cluster/cluster_key.h"
 #include "signals/targets.h"
 
 namespace alloy::pages {

@@ -101,7 +101,7 @@ class Parser {
   Result<Node> let();
   Result<Node> behind_dot(int power);
   Result<Node> projected(int power);
-  Result<void> match(TokenKind kind);
+  Result<> match(TokenKind kind);
 
   const Token& at(size_t ahead = 0) const {
     return tokens_[std::min(next_ + ahead, tokens_.size() - 1)];
@@ -113,7 +113,7 @@ class Parser {
   int depth_ = 0;
 };
 
-Result<void> Parser::match(TokenKind wanted) {
+Result<> Parser::match(TokenKind wanted) {
   if (kind() != wanted) {
     return syntax_error("Expected " + std::string(name_of(wanted)) +
                         ", received: " + std::string(name_of(kind())));

@@ -420,7 +420,7 @@ Result<TextTemplate> TextTemplate::parse(std::string_view text) {
   return made;
 }
 
-Result<void> TextTemplate::execute(const go_template::Data& data, std::string& out) const {
+Result<> TextTemplate::execute(const go_template::Data& data, std::string& out) const {
   if (program_ == nullptr) return {};
   go_template::Executor executor(*program_, out);
   if (!executor.run(go_template::Value::data(data))) return fail(executor.error());

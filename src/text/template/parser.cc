@@ -39,7 +39,7 @@ class Parser {
     if (token.kind == TokenKind::error) return error(token.text, token.line);
     return error("unexpected " + token.describe() + " in " + std::string(context), token.line);
   }
-  Result<void> expect(TokenKind kind, std::string_view context) {
+  Result<> expect(TokenKind kind, std::string_view context) {
     const Token token = take();
     if (token.kind != kind) return unexpected(token, context);
     return {};
@@ -47,17 +47,17 @@ class Parser {
 
   // Reads nodes up to {{end}} or {{else}}, of which the opening is consumed.
   Result<Stop> list(std::vector<Node>& into);
-  Result<void> statement(std::vector<Node>& into);
-  Result<void> control(Node::Kind kind, std::vector<Node>& into);
-  Result<void> loop_exit(std::vector<Node>& into);
-  Result<void> call(std::vector<Node>& into);
-  Result<void> block(std::vector<Node>& into);
-  Result<void> define();
+  Result<> statement(std::vector<Node>& into);
+  Result<> control(Node::Kind kind, std::vector<Node>& into);
+  Result<> loop_exit(std::vector<Node>& into);
+  Result<> call(std::vector<Node>& into);
+  Result<> block(std::vector<Node>& into);
+  Result<> define();
   Result<std::string> template_name(std::string_view context);
-  Result<void> body_until_end(std::vector<Node>& into, std::string_view context);
+  Result<> body_until_end(std::vector<Node>& into, std::string_view context);
   Result<Pipeline> pipeline(std::string_view context, TokenKind end);
-  Result<void> declarations(Pipeline& into, std::string_view context);
-  Result<void> check(const Pipeline& pipeline, std::string_view context, int line) const;
+  Result<> declarations(Pipeline& into, std::string_view context);
+  Result<> check(const Pipeline& pipeline, std::string_view context, int line) const;
   Result<Command> command();
   Result<bool> operand(Command& into);
   Result<bool> term(Operand& into);
@@ -118,7 +118,7 @@ Result<Parser::Stop> Parser::list(std::vector<Node>& into) {
   }
 }
 
-Result<void> Parser::statement(std::vector<Node>& into) {
+Result<> Parser::statement(std::vector<Node>& into) {
   if (peek().kind == TokenKind::keyword) {
     const std::string word = peek().text;
     if (word == "if" || word == "with" || word == "range") {
@@ -139,7 +139,7 @@ Result<void> Parser::statement(std::vector<Node>& into) {
   return {};
 }
 
-Result<void> Parser::control(Node::Kind kind, std::vector<Node>& into) {
+Result<> Parser::control(Node::Kind kind, std::vector<Node>& into) {
   constexpr std::string_view contexts[] = {"if", "with", "range"};
   const std::string_view context = contexts[static_cast<size_t>(kind) - 2];
   if (++depth_ > template_depth_max) return error("the template is nested too deeply", peek().line);
@@ -169,7 +169,7 @@ Result<void> Parser::control(Node::Kind kind, std::vector<Node>& into) {
   return {};
 }
 
-Result<void> Parser::loop_exit(std::vector<Node>& into) {
+Result<> Parser::loop_exit(std::vector<Node>& into) {
   const Token word = take();
   if (peek().kind != TokenKind::close) return unexpected(peek(), "{{" + word.text + "}}");
   take();
@@ -188,7 +188,7 @@ Result<std::string> Parser::template_name(std::string_view context) {
   return *std::move(name);
 }
 
-Result<void> Parser::call(std::vector<Node>& into) {
+Result<> Parser::call(std::vector<Node>& into) {
   take();
   Node node;
   node.kind = Node::Kind::call;
@@ -203,7 +203,7 @@ Result<void> Parser::call(std::vector<Node>& into) {
   return {};
 }
 
-Result<void> Parser::body_until_end(std::vector<Node>& into, std::string_view context) {
+Result<> Parser::body_until_end(std::vector<Node>& into, std::string_view context) {
   ++depth_;
   const std::vector<std::string> variables = std::exchange(variables_, {"$"});
   const int ranges = std::exchange(ranges_, 0);
@@ -218,7 +218,7 @@ Result<void> Parser::body_until_end(std::vector<Node>& into, std::string_view co
   return {};
 }
 
-Result<void> Parser::define() {
+Result<> Parser::define() {
   TRY(const std::string name, template_name("define clause"));
   TRY(expect(TokenKind::close, "define clause"));
   std::vector<Node> body;
@@ -227,7 +227,7 @@ Result<void> Parser::define() {
   return {};
 }
 
-Result<void> Parser::block(std::vector<Node>& into) {
+Result<> Parser::block(std::vector<Node>& into) {
   take();
   Node node;
   node.kind = Node::Kind::call;
@@ -241,7 +241,7 @@ Result<void> Parser::block(std::vector<Node>& into) {
 }
 
 // $x := or $x = or, for a range, $i, $x :=
-Result<void> Parser::declarations(Pipeline& into, std::string_view context) {
+Result<> Parser::declarations(Pipeline& into, std::string_view context) {
   while (peek().kind == TokenKind::variable) {
     const TokenKind behind = tokens_[next_ + 1].kind;
     if (behind == TokenKind::declare || behind == TokenKind::assign) {
@@ -263,7 +263,7 @@ Result<void> Parser::declarations(Pipeline& into, std::string_view context) {
   return {};
 }
 
-Result<void> Parser::check(const Pipeline& made, std::string_view context, int line) const {
+Result<> Parser::check(const Pipeline& made, std::string_view context, int line) const {
   if (made.commands.empty()) return error("missing value for " + std::string(context), line);
   for (size_t i = 1; i < made.commands.size(); ++i) {
     const Operand::Kind kind = made.commands[i].operands.front().kind;

@@ -24,7 +24,7 @@ class TextTemplate {
 
   const std::string& text() const { return text_; }
   // Appends what the template makes of the data.
-  Result<void> execute(const go_template::Data& data, std::string& out) const;
+  Result<> execute(const go_template::Data& data, std::string& out) const;
 
   friend bool operator==(const TextTemplate& left, const TextTemplate& right) {
     return left.text_ == right.text_;

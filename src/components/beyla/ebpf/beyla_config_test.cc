@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/beyla/ebpf/child.h"
 
 namespace alloy {

@@ -11,9 +11,9 @@
 #include "components/beyla/ebpf/child.h"
 #include "components/beyla/ebpf/telemetry_intake.h"
 #include "components/beyla/ebpf/two_names.h"
-#include "net/http_client.h"
-#include "net/http_server.h"
-#include "services/component_http.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http_server.h"
+#include "services/http/component_http.h"
 #include "signals/targets.h"
 
 namespace alloy::beyla::ebpf {

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 
 namespace alloy {
 

@@ -1,6 +1,6 @@
 #include "components/beyla/ebpf/telemetry_intake.h"
 
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::beyla::ebpf {
 namespace {

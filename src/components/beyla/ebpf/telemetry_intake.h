@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "components/beyla/ebpf/arguments.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "signals/otlp/consumer.h"
 
 namespace alloy::beyla::ebpf {

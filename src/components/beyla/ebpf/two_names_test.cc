@@ -6,7 +6,7 @@
 
 #include "components/beyla/ebpf/beyla_config.h"
 #include "schema/decode.h"
-#include "schema/schema_test_types.h"
+#include "schema/testing/schema_test_types.h"
 
 namespace alloy::beyla::ebpf {
 namespace {

@@ -7,7 +7,7 @@
 #include "components/database_observability/shared/observer.h"
 #include "components/shared/mysql/connection.h"
 #include "components/shared/mysql/source.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 #include "services/identity.h"
 
 namespace alloy::database_observability::mysql {
@@ -120,8 +120,7 @@ Result<> Mysql::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType database_observability_mysql;
-const ComponentType database_observability_mysql = {
+extern constexpr ComponentType database_observability_mysql = {
     .name = "database_observability.mysql",
     .doc = "Observes the statements and tables of MySQL servers.",
     .arguments = &schema_of<database_observability::mysql::Arguments>,

@@ -2,7 +2,7 @@
 
 #include "components/database_observability/mysql/collectors.h"
 #include "components/database_observability/shared/explain_plan.h"
-#include "components/shared/exporter/exporter_harness.h"
+#include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
 

@@ -129,8 +129,7 @@ Result<> Postgres::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType database_observability_postgres;
-const ComponentType database_observability_postgres = {
+extern constexpr ComponentType database_observability_postgres = {
     .name = "database_observability.postgres",
     .doc = "Observes the statements and tables of a PostgreSQL server.",
     .arguments = &schema_of<database_observability::postgres::Arguments>,

@@ -88,7 +88,7 @@ void ServerLog::finish(const Problem& problem, const std::string& statement) {
                          .at(problem.time));
 }
 
-Result<void> ServerLog::receive(const LogBatch& batch) {
+Result<> ServerLog::receive(const LogBatch& batch) {
   const std::lock_guard lock(mutex_);
   for (const LogEntry& entry : batch.entries) {
     const auto line = read_log_line(entry.line, *zone_);

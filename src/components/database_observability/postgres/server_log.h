@@ -35,7 +35,7 @@ class ServerLog final : public LogsReceiver {
   void configure(bool tells_errors);
   // That of the server's log_timezone; until it is known, this machine's.
   void set_time_zone(TimeZonePointer zone);
-  Result<void> receive(const LogBatch& batch) override;
+  Result<> receive(const LogBatch& batch) override;
   std::string capsule_display() const override { return name_; }
 
   void add_metrics(Metrics& out) const;

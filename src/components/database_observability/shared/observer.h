@@ -3,7 +3,7 @@
 #pragma once
 
 #include "components/database_observability/shared/monitor.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 
 namespace alloy::database_observability {
 

@@ -75,8 +75,7 @@ Result<> SqlServer::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType database_observability_sql_server;
-const ComponentType database_observability_sql_server = {
+extern constexpr ComponentType database_observability_sql_server = {
     .name = "database_observability.sql_server",
     .doc = "Observes the statements and tables of a Microsoft SQL Server.",
     .stability = Stability::experimental,

@@ -92,8 +92,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_aws;
-const ComponentType discovery_aws = {
+extern constexpr ComponentType discovery_aws = {
     .name = "discovery.aws",
     .doc = "Discovers instances, containers and databases on AWS.",
     .supports_live_debugging = true,

@@ -1,7 +1,7 @@
 // The servers here answer as the documentation of AWS shows it.
 #include <cstdlib>
 
-#include "components/discovery/shared/fake_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
 
 namespace alloy {
 

@@ -279,8 +279,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_azure;
-const ComponentType discovery_azure = {
+extern constexpr ComponentType discovery_azure = {
     .name = "discovery.azure",
     .doc = "Discovers Azure's virtual machines.",
     .supports_live_debugging = true,

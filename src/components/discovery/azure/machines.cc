@@ -2,7 +2,7 @@
 #include "components/discovery/azure/machines.h"
 
 #include "base/text.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::discovery::azure {
 

@@ -314,8 +314,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_consul;
-const ComponentType discovery_consul = {
+extern constexpr ComponentType discovery_consul = {
     .name = "discovery.consul",
     .doc = "Discovers the services that are registered with Consul.",
     .supports_live_debugging = true,

@@ -1,5 +1,5 @@
-#include "base/test_variable.h"
-#include "components/discovery/shared/fake_server.h"
+#include "base/testing/test_variable.h"
+#include "components/discovery/shared/testing/fake_server.h"
 
 namespace alloy {
 

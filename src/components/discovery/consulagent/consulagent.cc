@@ -213,8 +213,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_consulagent;
-const ComponentType discovery_consulagent = {
+extern constexpr ComponentType discovery_consulagent = {
     .name = "discovery.consulagent",
     .doc = "Discovers the services that are registered with a Consul agent.",
     .supports_live_debugging = true,

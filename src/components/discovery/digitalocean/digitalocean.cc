@@ -78,8 +78,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_digitalocean;
-const ComponentType discovery_digitalocean = {
+extern constexpr ComponentType discovery_digitalocean = {
     .name = "discovery.digitalocean",
     .doc = "Discovers DigitalOcean's droplets.",
     .supports_live_debugging = true,

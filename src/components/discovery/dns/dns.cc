@@ -1,5 +1,5 @@
 // discovery.dns looks up names in the DNS and makes targets of the answers.
-#include "net/dns.h"
+#include "net/socket/dns.h"
 
 #include "base/file.h"
 #include "components/discovery/dns/search_list.h"
@@ -150,8 +150,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_dns;
-const ComponentType discovery_dns = {
+extern constexpr ComponentType discovery_dns = {
     .name = "discovery.dns",
     .doc = "Discovers targets by looking up names in the DNS.",
     .supports_live_debugging = true,

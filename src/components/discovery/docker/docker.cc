@@ -156,8 +156,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_docker;
-const ComponentType discovery_docker = {
+extern constexpr ComponentType discovery_docker = {
     .name = "discovery.docker",
     .doc = "Discovers the containers of a Docker engine.",
     .supports_live_debugging = true,

@@ -90,8 +90,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_dockerswarm;
-const ComponentType discovery_dockerswarm = {
+extern constexpr ComponentType discovery_dockerswarm = {
     .name = "discovery.dockerswarm",
     .doc = "Discovers the nodes, services and tasks of a Docker Swarm.",
     .supports_live_debugging = true,

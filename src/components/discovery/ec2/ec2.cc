@@ -41,8 +41,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_ec2;
-const ComponentType discovery_ec2 = {
+extern constexpr ComponentType discovery_ec2 = {
     .name = "discovery.ec2",
     .doc = "Discovers EC2 instances.",
     .supports_live_debugging = true,

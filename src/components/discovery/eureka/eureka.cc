@@ -108,8 +108,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_eureka;
-const ComponentType discovery_eureka = {
+extern constexpr ComponentType discovery_eureka = {
     .name = "discovery.eureka",
     .doc = "Discovers the applications that are registered with Eureka.",
     .supports_live_debugging = true,

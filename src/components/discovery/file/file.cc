@@ -262,8 +262,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_file;
-const ComponentType discovery_file = {
+extern constexpr ComponentType discovery_file = {
     .name = "discovery.file",
     .doc = "Discovers targets from files.",
     .supports_live_debugging = true,

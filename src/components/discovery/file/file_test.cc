@@ -1,7 +1,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "components/discovery/shared/fake_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
 
 namespace alloy {
 

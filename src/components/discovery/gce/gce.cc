@@ -91,8 +91,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_gce;
-const ComponentType discovery_gce = {
+extern constexpr ComponentType discovery_gce = {
     .name = "discovery.gce",
     .doc = "Discovers instances in Google Compute Engine.",
     .supports_live_debugging = true,

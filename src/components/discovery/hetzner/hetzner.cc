@@ -84,8 +84,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_hetzner;
-const ComponentType discovery_hetzner = {
+extern constexpr ComponentType discovery_hetzner = {
     .name = "discovery.hetzner",
     .doc = "Discovers Hetzner's servers.",
     .supports_live_debugging = true,

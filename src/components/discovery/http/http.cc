@@ -3,7 +3,7 @@
 #include "components/discovery/shared/http_refresh.h"
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/target_group_text.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::discovery::http {
 namespace {
@@ -86,8 +86,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_http;
-const ComponentType discovery_http = {
+extern constexpr ComponentType discovery_http = {
     .name = "discovery.http",
     .doc = "Discovers targets from a URL that returns them as JSON.",
     .supports_live_debugging = true,

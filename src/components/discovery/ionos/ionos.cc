@@ -57,8 +57,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_ionos;
-const ComponentType discovery_ionos = {
+extern constexpr ComponentType discovery_ionos = {
     .name = "discovery.ionos",
     .doc = "Discovers the servers of an IONOS data center.",
     .supports_live_debugging = true,

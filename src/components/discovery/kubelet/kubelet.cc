@@ -2,7 +2,7 @@
 #include "components/discovery/shared/refresh.h"
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/kubernetes/kubernetes_pod.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::discovery::kubelet {
 namespace {
@@ -88,8 +88,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_kubelet;
-const ComponentType discovery_kubelet = {
+extern constexpr ComponentType discovery_kubelet = {
     .name = "discovery.kubelet",
     .doc = "Discovers the pods that a kubelet runs.",
     .supports_live_debugging = true,

@@ -4,7 +4,7 @@
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/kubernetes/api_client.h"
 #include "components/shared/kubernetes/target_watch.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::discovery::kubernetes {
 namespace {
@@ -195,8 +195,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_kubernetes;
-const ComponentType discovery_kubernetes = {
+extern constexpr ComponentType discovery_kubernetes = {
     .name = "discovery.kubernetes",
     .doc = "Discovers targets in a Kubernetes cluster.",
     .supports_live_debugging = true,

@@ -1,6 +1,6 @@
 #include "base/text.h"
-#include "components/discovery/shared/fake_server.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
+#include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {
 

@@ -3,7 +3,7 @@
 // "nothing new".
 #include "base/text.h"
 #include "components/discovery/shared/http_refresh.h"
-#include "net/dns.h"
+#include "net/socket/dns.h"
 #include "net/url.h"
 
 namespace alloy::discovery::kuma {
@@ -198,8 +198,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_kuma;
-const ComponentType discovery_kuma = {
+extern constexpr ComponentType discovery_kuma = {
     .name = "discovery.kuma",
     .doc = "Discovers the data planes of a Kuma service mesh.",
     .supports_live_debugging = true,

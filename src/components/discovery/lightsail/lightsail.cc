@@ -34,8 +34,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_lightsail;
-const ComponentType discovery_lightsail = {
+extern constexpr ComponentType discovery_lightsail = {
     .name = "discovery.lightsail",
     .doc = "Discovers Lightsail instances.",
     .supports_live_debugging = true,

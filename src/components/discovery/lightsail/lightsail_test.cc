@@ -1,4 +1,4 @@
-#include "components/discovery/shared/fake_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
 
 namespace alloy {
 

@@ -100,8 +100,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_linode;
-const ComponentType discovery_linode = {
+extern constexpr ComponentType discovery_linode = {
     .name = "discovery.linode",
     .doc = "Discovers Linode's instances.",
     .supports_live_debugging = true,

@@ -169,8 +169,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_marathon;
-const ComponentType discovery_marathon = {
+extern constexpr ComponentType discovery_marathon = {
     .name = "discovery.marathon",
     .doc = "Discovers the applications that run on Marathon.",
     .supports_live_debugging = true,

@@ -53,8 +53,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_nerve;
-const ComponentType discovery_nerve = {
+extern constexpr ComponentType discovery_nerve = {
     .name = "discovery.nerve",
     .doc = "Discovers the services that Nerve keeps in ZooKeeper.",
     .supports_live_debugging = true,

@@ -1,5 +1,5 @@
-#include "components/discovery/shared/fake_server.h"
-#include "components/discovery/shared/fake_zookeeper.h"
+#include "components/discovery/shared/testing/fake_server.h"
+#include "components/discovery/shared/testing/fake_zookeeper.h"
 
 namespace alloy {
 

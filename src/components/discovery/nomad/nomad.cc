@@ -117,8 +117,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_nomad;
-const ComponentType discovery_nomad = {
+extern constexpr ComponentType discovery_nomad = {
     .name = "discovery.nomad",
     .doc = "Discovers the services that are registered with Nomad.",
     .supports_live_debugging = true,

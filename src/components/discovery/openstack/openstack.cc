@@ -303,8 +303,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_openstack;
-const ComponentType discovery_openstack = {
+extern constexpr ComponentType discovery_openstack = {
     .name = "discovery.openstack",
     .doc = "Discovers the instances and hypervisors of OpenStack.",
     .supports_live_debugging = true,

@@ -234,8 +234,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_ovhcloud;
-const ComponentType discovery_ovhcloud = {
+extern constexpr ComponentType discovery_ovhcloud = {
     .name = "discovery.ovhcloud",
     .doc = "Discovers OVHcloud's servers.",
     .supports_live_debugging = true,

@@ -89,8 +89,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_process;
-const ComponentType discovery_process = {
+extern constexpr ComponentType discovery_process = {
     .name = "discovery.process",
     .doc = "Discovers the processes of this machine.",
     .supports_live_debugging = true,

@@ -1,7 +1,7 @@
 #include <unistd.h>
 
 #include "components/discovery/process/process_list.h"
-#include "components/discovery/shared/fake_server.h"
+#include "components/discovery/shared/testing/fake_server.h"
 
 namespace alloy {
 

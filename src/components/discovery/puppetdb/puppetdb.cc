@@ -127,8 +127,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_puppetdb;
-const ComponentType discovery_puppetdb = {
+extern constexpr ComponentType discovery_puppetdb = {
     .name = "discovery.puppetdb",
     .doc = "Discovers resources with a PuppetDB query.",
     .supports_live_debugging = true,

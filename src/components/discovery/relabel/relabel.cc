@@ -86,8 +86,7 @@ void Relabel::show(const TargetList& before, const TargetList& after) const {
 
 namespace alloy {
 
-extern const ComponentType discovery_relabel;
-const ComponentType discovery_relabel = {
+extern constexpr ComponentType discovery_relabel = {
     .name = "discovery.relabel",
     .doc = "Rewrites the labels of targets with relabelling rules.",
     .supports_live_debugging = true,

@@ -1,7 +1,7 @@
 // discovery.relabel as its users see it.
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/targets.h"
 
 namespace alloy {

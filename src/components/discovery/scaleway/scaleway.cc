@@ -285,8 +285,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_scaleway;
-const ComponentType discovery_scaleway = {
+extern constexpr ComponentType discovery_scaleway = {
     .name = "discovery.scaleway",
     .doc = "Discovers Scaleway's instances and bare metal servers.",
     .supports_live_debugging = true,

@@ -64,8 +64,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_serverset;
-const ComponentType discovery_serverset = {
+extern constexpr ComponentType discovery_serverset = {
     .name = "discovery.serverset",
     .doc = "Discovers the members of server sets in ZooKeeper.",
     .supports_live_debugging = true,

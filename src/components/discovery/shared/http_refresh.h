@@ -4,7 +4,7 @@
 #include "components/discovery/shared/refresh.h"
 #include "components/shared/clouds/surroundings.h"
 #include "components/shared/http_client_arguments.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/json_document.h"
 
 namespace alloy::discovery {

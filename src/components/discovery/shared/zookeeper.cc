@@ -11,7 +11,7 @@
 #include <boost/asio/write.hpp>
 
 #include "components/discovery/shared/zookeeper_messages.h"
-#include "net/dns.h"
+#include "net/socket/dns.h"
 
 namespace alloy::discovery {
 namespace {

@@ -99,8 +99,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_triton;
-const ComponentType discovery_triton = {
+extern constexpr ComponentType discovery_triton = {
     .name = "discovery.triton",
     .doc = "Discovers the containers and compute nodes of Triton.",
     .supports_live_debugging = true,

@@ -164,8 +164,7 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
 
 namespace alloy {
 
-extern const ComponentType discovery_uyuni;
-const ComponentType discovery_uyuni = {
+extern constexpr ComponentType discovery_uyuni = {
     .name = "discovery.uyuni",
     .doc = "Discovers the exporters that Uyuni manages.",
     .supports_live_debugging = true,

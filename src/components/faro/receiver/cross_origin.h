@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::faro::receiver {
 

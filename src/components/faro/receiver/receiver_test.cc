@@ -2,10 +2,10 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/faro/receiver/rate_limits.h"
-#include "net/http_client.h"
-#include "net/http_server.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http_server.h"
 #include "signals/logs_receiver.h"
 #include "signals/series.h"
 

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "components/faro/receiver/cross_origin.h"
-#include "net/body_codec.h"
-#include "services/http_router.h"
+#include "net/http/body_codec.h"
+#include "services/http/http_router.h"
 
 namespace alloy::faro::receiver {
 namespace {

@@ -10,7 +10,7 @@
 #include "components/faro/receiver/arguments.h"
 #include "components/faro/receiver/rate_limits.h"
 #include "components/faro/receiver/source_maps.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "signals/series.h"
 #include "wire/faro_fields.h"
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "components/faro/receiver/source_maps.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy::faro::receiver {
 namespace {

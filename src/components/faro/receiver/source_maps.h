@@ -15,7 +15,7 @@
 #include "components/faro/receiver/arguments.h"
 #include "components/faro/receiver/counted_names.h"
 #include "components/faro/receiver/source_map.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "wire/faro_payload.h"
 
 namespace alloy::faro::receiver {

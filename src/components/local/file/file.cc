@@ -167,8 +167,7 @@ Task<> File::watch(std::string filename, Duration frequency, StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType local_file;
-const ComponentType local_file = {
+extern constexpr ComponentType local_file = {
     .name = "local.file",
     .doc = "Exports the content of a file and updates it when the file changes.",
     .arguments = &schema_of<local::file::Arguments>,

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "values/secret.h"
 
 namespace alloy {

@@ -95,8 +95,7 @@ Task<> FileMatch::pause(Duration duration, StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType local_file_match;
-const ComponentType local_file_match = {
+extern constexpr ComponentType local_file_match = {
     .name = "local.file_match",
     .doc = "Finds files by patterns and exports them as targets.",
     .arguments = &schema_of<local::file_match::Arguments>,

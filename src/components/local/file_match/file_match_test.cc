@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/local/file_match/search.h"
 #include "signals/targets.h"
 

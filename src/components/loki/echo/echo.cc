@@ -53,7 +53,7 @@ class Receiver final : public LogsReceiver {
   Receiver(const SeriesStore& store, Logger logger, std::string name)
       : store_(store), logger_(std::move(logger)), name_(std::move(name)) {}
 
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     if (!logger_.is_enabled(LogLevel::info)) return {};
     for (const LogEntry& entry : batch.entries) {
       logger_.info("received log entry",
@@ -96,8 +96,7 @@ Result<> Echo::update(Arguments) {
 
 namespace alloy {
 
-extern const ComponentType loki_echo;
-const ComponentType loki_echo = {
+extern constexpr ComponentType loki_echo = {
     .name = "loki.echo",
     .doc = "Prints the log entries that it receives to the program's log.",
     .arguments = &schema_of<loki::echo::Arguments>,

@@ -1,7 +1,7 @@
 // loki.echo as its users see it.
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy {

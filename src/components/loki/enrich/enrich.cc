@@ -162,8 +162,7 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
 
 namespace alloy {
 
-extern const ComponentType loki_enrich;
-const ComponentType loki_enrich = {
+extern constexpr ComponentType loki_enrich = {
     .name = "loki.enrich",
     .doc = "Adds labels of discovered targets to log entries.",
     .stability = Stability::experimental,

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy {
@@ -11,7 +11,7 @@ namespace {
 class Sink final : public LogsReceiver {
  public:
   explicit Sink(SeriesStore& store) : store_(store) {}
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     for (const LogEntry& entry : batch.entries) labels.push_back(store_.describe(*entry.labels));
     return {};
   }

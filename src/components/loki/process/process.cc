@@ -142,8 +142,7 @@ std::optional<Described> Process::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_process;
-const ComponentType loki_process = {
+extern constexpr ComponentType loki_process = {
     .name = "loki.process",
     .doc = "Parses, changes, drops and counts log lines in stages.",
     .supports_live_debugging = true,

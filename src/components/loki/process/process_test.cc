@@ -2,7 +2,7 @@
 #include <malloc.h>
 
 #include "base/is_sanitized.h"
-#include "components/loki/process/process_fixture.h"
+#include "components/loki/process/testing/process_fixture.h"
 
 namespace alloy {
 namespace {

@@ -89,7 +89,7 @@ Result<> Processor::take(const LogBatch& batch) {
   return result;
 }
 
-Result<void> Processor::send(Run& run, const LogBatch& batch) {
+Result<> Processor::send(Run& run, const LogBatch& batch) {
   if (live_.is_watched()) show("OUT", run.out);
   if (run.out.empty()) return {};
   const LogBatch out{.entries = run.out,
@@ -123,7 +123,7 @@ std::unique_ptr<Processor::Refused> Processor::keep(const LogBatch& batch,
   return refused;
 }
 
-Result<void> Processor::send_again(Refused& refused) {
+Result<> Processor::send_again(Refused& refused) {
   return fanout().receive(refused.lines.batch(refused.delivery, refused.read_at_ns));
 }
 
@@ -149,13 +149,13 @@ void Processor::forget_abandoned() {
   refused_many_ = std::max(2 * refused_.size(), refused_few);
 }
 
-Result<void> Processor::flush() {
+Result<> Processor::flush() {
   std::vector<std::unique_ptr<Refused>> earlier;
   {
     const std::lock_guard lock(refused_mutex_);
     earlier = std::exchange(refused_flushes_, {});
   }
-  Result<void> result;
+  Result<> result;
   for (auto& refused : earlier) {
     if (result) result = send_again(*refused);
     if (!result) remember(std::move(refused));

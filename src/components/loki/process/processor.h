@@ -25,7 +25,7 @@ class Processor final : public LogsRelay {
   void configure(std::unique_ptr<Pipeline> pipeline, std::vector<LogsReceiverPointer> forward_to);
   // Passes on lines whose time has come. Errors are those of the receivers, which get the lines
   // again the next time.
-  Result<void> flush();
+  Result<> flush();
   // Returns the time at which flush() has something to do, or none before more lines have come.
   std::optional<SteadyTime> next_flush();
   // Called, under a lock, when there is something to flush that wasn't there before.
@@ -53,8 +53,8 @@ class Processor final : public LogsRelay {
 
   Result<> take(const LogBatch& batch) override;
   std::unique_ptr<Run> take_run(Installed& installed);
-  Result<void> send(Run& run, const LogBatch& batch);
-  Result<void> send_again(Refused& refused);
+  Result<> send(Run& run, const LogBatch& batch);
+  Result<> send_again(Refused& refused);
   std::unique_ptr<Refused> keep(const LogBatch& batch, DeliveryPointer of_batch);
   void remember(std::unique_ptr<Refused> refused);
   void forget_abandoned();

@@ -1,5 +1,5 @@
 // Single stages change lines as their arguments say.
-#include "components/loki/process/process_fixture.h"
+#include "components/loki/process/testing/process_fixture.h"
 
 namespace alloy {
 namespace {

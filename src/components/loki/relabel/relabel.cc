@@ -67,8 +67,7 @@ Task<> Relabel::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_relabel;
-const ComponentType loki_relabel = {
+extern constexpr ComponentType loki_relabel = {
     .name = "loki.relabel",
     .doc = "Rewrites the labels of log streams with relabelling rules.",
     .supports_live_debugging = true,

@@ -1,7 +1,7 @@
 // loki.relabel as its users see it.
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy {
@@ -12,7 +12,7 @@ namespace {
 
 struct Collector final : LogsReceiver {
   explicit Collector(SeriesStore& series_store) : store(series_store) {}
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     if (refuses) return fail("full", ErrorKind::full);
     for (const LogEntry& entry : batch.entries)
       lines.push_back(store.describe(*entry.labels) + " " + std::string(entry.line));

@@ -160,7 +160,7 @@ Rule* find_rule(std::vector<Rule>& rules, std::string_view id) {
   return found == rules.end() ? nullptr : &*found;
 }
 
-Result<void> check(const Rule& rule) {
+Result<> check(const Rule& rule) {
   if (trim(rule.id).empty()) return fail("rule |id| is missing or empty");
   if (!rule.expression && rule.path.empty()) {
     return fail(rule.id + ": both |regex| and |path| are empty, this rule will have no effect");

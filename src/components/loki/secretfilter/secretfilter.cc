@@ -49,7 +49,7 @@ struct Arguments {
             "label_timed_out",
             "Whether to add the label secretfilter=\"timed-out\" to lines that take longer."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (rate >= 0 && rate <= 1) return {};
     return fail(
         fmt::format("secretfilter: rate must be between 0.0 and 1.0, received {:.6f}", rate));
@@ -244,8 +244,7 @@ class SecretFilter final : public ComponentWith<Arguments, Exports> {
 
 namespace alloy {
 
-extern const ComponentType loki_secretfilter;
-const ComponentType loki_secretfilter = {
+extern constexpr ComponentType loki_secretfilter = {
     .name = "loki.secretfilter",
     .doc = "Hides secrets in log lines.",
     .stability = Stability::public_preview,

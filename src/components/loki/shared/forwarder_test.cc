@@ -13,7 +13,7 @@ namespace {
 // Takes batches, refuses them, loses them or holds on to them.
 class Receiver final : public LogsReceiver {
  public:
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     const std::lock_guard lock(mutex_);
     ++calls;
     if (refusals_left > 0) {

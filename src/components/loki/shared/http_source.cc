@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "net/content_decoder.h"
-#include "services/http_router.h"
+#include "net/http/content_decoder.h"
+#include "services/http/http_router.h"
 
 namespace alloy::loki {
 namespace {

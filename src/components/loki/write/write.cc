@@ -206,7 +206,7 @@ void Write::show_queues(bool as_wal) {
 
 namespace alloy {
 
-extern const ComponentType loki_write = {
+extern constexpr ComponentType loki_write = {
     .name = "loki.write",
     .doc = "Sends logs to Loki.",
     .stability = Stability::generally_available,

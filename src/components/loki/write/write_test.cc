@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "base/memory_budget.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/loki/write/arguments.h"
-#include "components/shared/outgoing/test_endpoint.h"
+#include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
 
 namespace alloy {

@@ -1,5 +1,5 @@
 // Mistakes in the arguments of receivers, as a table.
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/task.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "schema/fields.h"
 #include "signals/otlp/batch.h"
 #include "values/capsule.h"

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/clouds/test_surroundings.h"
+#include "components/shared/testing/test_surroundings.h"
 
 namespace alloy::otelcol {
 

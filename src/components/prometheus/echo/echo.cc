@@ -33,7 +33,7 @@ class Receiver final : public MetricsReceiver {
     const std::lock_guard lock(mutex_);
     format_ = std::move(format);
   }
-  Result<void> receive(const MetricBatch& batch) override;
+  Result<> receive(const MetricBatch& batch) override;
   std::string_view capsule_type_name() const override { return "storage.Appendable"; }
 
  private:
@@ -43,7 +43,7 @@ class Receiver final : public MetricsReceiver {
   std::string format_;
 };
 
-Result<void> Receiver::receive(const MetricBatch& batch) {
+Result<> Receiver::receive(const MetricBatch& batch) {
   if (!logger_.is_enabled(LogLevel::info)) return {};
   std::string format;
   {
@@ -87,8 +87,7 @@ Result<> Echo::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_echo;
-const ComponentType prometheus_echo = {
+extern constexpr ComponentType prometheus_echo = {
     .name = "prometheus.echo",
     .doc = "Prints the metrics that it receives to the program's log.",
     .arguments = &schema_of<prometheus::echo::Arguments>,

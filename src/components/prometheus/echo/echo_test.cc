@@ -1,7 +1,7 @@
 // prometheus.echo as its users see it, and the text it writes.
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/metrics_receiver.h"
 #include "wire/exposition_writer.h"
 

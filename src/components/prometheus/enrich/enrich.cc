@@ -142,7 +142,7 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
 
 namespace alloy {
 
-extern const ComponentType prometheus_enrich = {
+extern constexpr ComponentType prometheus_enrich = {
     .name = "prometheus.enrich",
     .doc = "Adds labels of discovered targets to metrics.",
     .stability = Stability::experimental,

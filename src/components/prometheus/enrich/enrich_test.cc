@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/enrich/target_table.h"
 #include "signals/metrics_receiver.h"
 
@@ -13,7 +13,7 @@ namespace {
 
 struct Collector final : MetricsReceiver {
   explicit Collector(SeriesStore& series_store) : store(series_store) {}
-  Result<void> receive(const MetricBatch& batch) override {
+  Result<> receive(const MetricBatch& batch) override {
     for (const Sample& sample : batch.samples) series.push_back(store.describe(*sample.series));
     for (const Exemplar& exemplar : batch.exemplars) {
       series.push_back("exemplar of " + store.describe(*exemplar.series));

@@ -8,7 +8,7 @@
 
 namespace alloy::prometheus::receive_http {
 
-Result<void> Arguments::check(Stability allowed) const {
+Result<> Arguments::check(Stability allowed) const {
   const bool is_experimental = allowed == Stability::experimental;
   const auto needs = [](std::string_view what) {
     return fail(

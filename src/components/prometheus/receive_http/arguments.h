@@ -35,7 +35,7 @@ struct Arguments {
   }
 
   // Checks that the stability level allows the arguments and that the protocols exist.
-  Result<void> check(Stability allowed) const;
+  Result<> check(Stability allowed) const;
   bool accepts(wire::RemoteWriteProtocol protocol) const;
 };
 

@@ -49,7 +49,7 @@ class ReceiveHttp final : public AwaitingComponentWith<Arguments> {
 
 namespace alloy {
 
-extern const ComponentType prometheus_receive_http = {
+extern constexpr ComponentType prometheus_receive_http = {
     .name = "prometheus.receive_http",
     .doc = "Receives Prometheus remote write requests.",
     .stability = Stability::generally_available,

@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/receive_http/content_type.h"
 #include "components/prometheus/remote_write/protobuf.h"
-#include "net/http_client.h"
-#include "net/http_server.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http_server.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy {
@@ -23,7 +23,7 @@ class Collector final : public MetricsReceiver {
  public:
   explicit Collector(SeriesStore& store) : store_(store) {}
 
-  Result<void> receive(const MetricBatch& batch) override {
+  Result<> receive(const MetricBatch& batch) override {
     const std::lock_guard lock(mutex_);
     if (fails_) return fail("full");
     for (const Sample& sample : batch.samples) {

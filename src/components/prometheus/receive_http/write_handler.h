@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "components/prometheus/receive_http/arguments.h"
 #include "components/prometheus/shared/series_keeper.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::prometheus::receive_http {
 

@@ -25,10 +25,10 @@ struct Arguments {
         optional<&Arguments::cache_ttl>(
             "cache_ttl", "How long to remember the result for a series without samples."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (max_cache_size < 0)
     return fail(fmt::format("max_cache_size must be >= 0; got {}", max_cache_size));
   if (cache_ttl < 0s)
@@ -154,8 +154,7 @@ Task<> Relabel::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_relabel;
-const ComponentType prometheus_relabel = {
+extern constexpr ComponentType prometheus_relabel = {
     .name = "prometheus.relabel",
     .doc = "Rewrites the labels of metrics with relabelling rules.",
     .supports_live_debugging = true,

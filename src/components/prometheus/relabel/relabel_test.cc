@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/relabel/receiver.h"
 #include "signals/metrics_receiver.h"
 
@@ -15,7 +15,7 @@ namespace {
 
 struct Collector final : MetricsReceiver {
   explicit Collector(SeriesStore& series_store) : store(series_store) {}
-  Result<void> receive(const MetricBatch& batch) override {
+  Result<> receive(const MetricBatch& batch) override {
     for (const Sample& sample : batch.samples) series.push_back(store.describe(*sample.series));
     return {};
   }

@@ -1,6 +1,6 @@
 #include "components/prometheus/remote_write/address_rotation.h"
 
-#include "net/dns.h"
+#include "net/socket/dns.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::remote_write {

@@ -1,5 +1,5 @@
 // Tests how prometheus.remote_write authenticates to AWS, Azure and Google.
-#include "net/authorization.h"
+#include "net/http/client/authorization.h"
 
 #include <cstdlib>
 #include <fstream>
@@ -7,13 +7,13 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/test_variable.h"
+#include "base/testing/test_variable.h"
 #include "base/text.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/azure_token.h"
-#include "components/shared/clouds/test_surroundings.h"
-#include "components/shared/outgoing/test_endpoint.h"
+#include "components/shared/testing/test_endpoint.h"
+#include "components/shared/testing/test_surroundings.h"
 #include "net/signing.h"
 #include "net/url.h"
 #include "text/json_document.h"

@@ -10,7 +10,7 @@
 
 #include "components/prometheus/remote_write/endpoint_observer.h"
 #include "components/shared/outgoing/sender.h"
-#include "components/shared/outgoing/test_endpoint.h"
+#include "components/shared/testing/test_endpoint.h"
 #include "queue/memory_file_system.h"
 
 namespace alloy::prometheus::remote_write {

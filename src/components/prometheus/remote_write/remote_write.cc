@@ -225,7 +225,7 @@ size_t RemoteWrite::next_shards(const std::shared_ptr<Outbox>& outbox) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_remote_write = {
+extern constexpr ComponentType prometheus_remote_write = {
     .name = "prometheus.remote_write",
     .doc = "Sends metrics to Prometheus remote write endpoints.",
     .stability = Stability::generally_available,

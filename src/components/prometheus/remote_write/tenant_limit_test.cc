@@ -5,10 +5,10 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/endpoint.h"
-#include "components/shared/outgoing/test_endpoint.h"
+#include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
 
 namespace alloy {

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view protobuf = "PrometheusProto";
 
-Result<void> check_protocols(const std::vector<std::string>& protocols) {
+Result<> check_protocols(const std::vector<std::string>& protocols) {
   for (size_t i = 0; i < protocols.size(); ++i) {
     const std::string& name = protocols[i];
     if (!is_known_protocol(name)) {
@@ -34,7 +34,7 @@ Result<void> check_protocols(const std::vector<std::string>& protocols) {
   return {};
 }
 
-Result<void> check_names(std::string_view validation, std::string_view escaping) {
+Result<> check_names(std::string_view validation, std::string_view escaping) {
   if (validation != "legacy" && validation != "utf8") {
     return fail(fmt::format(
         "invalid metric_name_validation_scheme {}: must be either \"utf8\" or \"legacy\"",
@@ -58,7 +58,7 @@ Result<void> check_names(std::string_view validation, std::string_view escaping)
 }  // namespace
 
 // Arguments that require certain protocols change `scrape_protocols`, as the API shows.
-Result<void> Arguments::settle_protocols() {
+Result<> Arguments::settle_protocols() {
   static const std::vector<std::string> defaults = Arguments{}.scrape_protocols;
   const bool is_default = scrape_protocols == defaults;
   if (enable_protobuf_negotiation && !is_default) {
@@ -78,7 +78,7 @@ Result<void> Arguments::settle_protocols() {
   return check_protocols(scrape_protocols);
 }
 
-Result<void> Arguments::validate() {
+Result<> Arguments::validate() {
   if (scrape_timeout > scrape_interval) {
     return fail(fmt::format(
         "scrape_timeout ({}) greater than scrape_interval ({}) for scrape config with job name "
@@ -99,7 +99,7 @@ Result<void> Arguments::validate() {
   return {};
 }
 
-Result<void> Arguments::check_stability(Stability allowed) const {
+Result<> Arguments::check_stability(Stability allowed) const {
   if (allowed == Stability::experimental) return {};
   const std::pair<bool, std::string_view> experimental[] = {
       {honor_metadata, "honor_metadata"},

@@ -123,13 +123,13 @@ struct Arguments {
         block<&T::clustering>("clustering", "How the nodes of a cluster share the targets."));
   }
   // Also fills in what depends on other arguments.
-  Result<void> validate();
+  Result<> validate();
 
   // Checks that the stability level allows the arguments.
-  Result<void> check_stability(Stability allowed) const;
+  Result<> check_stability(Stability allowed) const;
 
  private:
-  Result<void> settle_protocols();
+  Result<> settle_protocols();
 };
 
 }  // namespace alloy::prometheus::scrape

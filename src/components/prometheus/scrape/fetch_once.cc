@@ -27,8 +27,8 @@ Result<wire::TextFormat> make_readable(const LoopSettings& settings, std::string
 }
 
 // Processes the body as a scrape does.
-Result<void> take_in(const ScrapeTarget& target, const LoopSettings& settings, SeriesStore& store,
-                     int64_t time_ms, TargetAnswer& answer) {
+Result<> take_in(const ScrapeTarget& target, const LoopSettings& settings, SeriesStore& store,
+                 int64_t time_ms, TargetAnswer& answer) {
   if (answer.body.empty()) return {};
   IngestScratch scratch;
   scratch.clear();

@@ -26,7 +26,7 @@ constexpr uint32_t checked_every = 256;
 
 // Several labels with the same name are an error, unless one of them is empty; then all of them are
 // removed.
-Result<void> settle_repeated_names(std::vector<Label>& labels) {
+Result<> settle_repeated_names(std::vector<Label>& labels) {
   std::vector<Label> sorted = labels;
   std::ranges::sort(sorted, {}, &Label::name);
   for (size_t i = 0; i < sorted.size();) {
@@ -79,8 +79,8 @@ SeriesRef Ingest::report_series(std::string_view name) const {
   return store_.intern(labels.labels());
 }
 
-Result<void> Ingest::read(std::string_view body, wire::TextFormat format, int64_t time_ms,
-                          IngestScratch& scratch, IngestCounts& counts) {
+Result<> Ingest::read(std::string_view body, wire::TextFormat format, int64_t time_ms,
+                      IngestScratch& scratch, IngestCounts& counts) {
   wire::ExpositionParser parser(body, format);
   body_ = body;
   cache_.begin();
@@ -94,7 +94,7 @@ Result<void> Ingest::read(std::string_view body, wire::TextFormat format, int64_
   starts_.drop_family();
   skips_created_ = false;
   format_ = format;
-  Result<void> result = read_entries(parser, time_ms, scratch, counts);
+  Result<> result = read_entries(parser, time_ms, scratch, counts);
   if (result && counts.sample_limit_exceeded) result = fail("sample limit exceeded");
   if (result && counts.bucket_limit_exceeded) result = fail("histogram bucket limit exceeded");
   if (counts.lacks_memory) {
@@ -182,8 +182,8 @@ void Ingest::read_usual_lines(wire::ExpositionParser& parser, int64_t time_ms,
   counts.after_relabeling += scratch.samples.size() - samples_before;
 }
 
-Result<void> Ingest::read_entries(wire::ExpositionParser& parser, int64_t time_ms,
-                                  IngestScratch& scratch, IngestCounts& counts) {
+Result<> Ingest::read_entries(wire::ExpositionParser& parser, int64_t time_ms,
+                              IngestScratch& scratch, IngestCounts& counts) {
   bool reads_labels = false;
   for (;;) {
     const auto may_be_known = [&] { return !reads_labels && !parser.rest().starts_with('#'); };
@@ -280,7 +280,7 @@ Result<SeriesCache::Entry*> Ingest::read_new(const Line& line, IngestScratch& sc
   return &cache_.add(line.text, *series.detach());
 }
 
-Result<void> Ingest::collect_labels(const Line& line, IngestScratch& scratch) {
+Result<> Ingest::collect_labels(const Line& line, IngestScratch& scratch) {
   scratch.labels.clear();
   scratch.builder.reset();
   LabelBuilder& keeper = scratch.builder;

@@ -118,8 +118,8 @@ class Ingest {
   // `scratch` has for its lines, into `scratch`, the staleness
   // markers of series that ended included. After an error, `scratch` holds only those of all
   // series. Series in it stay valid until release().
-  Result<void> read(std::string_view body, wire::TextFormat format, int64_t time_ms,
-                    IngestScratch& scratch, IngestCounts& counts);
+  Result<> read(std::string_view body, wire::TextFormat format, int64_t time_ms,
+                IngestScratch& scratch, IngestCounts& counts);
   // Handles a scrape without a body: all series end.
   void read_nothing(int64_t time_ms, IngestScratch& scratch);
   // The batch has been passed on.
@@ -146,8 +146,8 @@ class Ingest {
     std::span<const wire::RawLabel> labels;
   };
 
-  Result<void> read_entries(wire::ExpositionParser& parser, int64_t time_ms, IngestScratch& scratch,
-                            IngestCounts& counts);
+  Result<> read_entries(wire::ExpositionParser& parser, int64_t time_ms, IngestScratch& scratch,
+                        IngestCounts& counts);
   void read_usual_lines(wire::ExpositionParser& parser, int64_t time_ms, IngestScratch& scratch,
                         IngestCounts& counts);
   Result<SeriesCache::Entry*> read_new(const Line& line, IngestScratch& scratch,
@@ -165,12 +165,12 @@ class Ingest {
                      IngestScratch& scratch);
   void take_exemplars(const Series& series, std::vector<RawExemplar>& exemplars,
                       IngestScratch& scratch);
-  Result<void> collect_labels(const Line& line, IngestScratch& scratch);
+  Result<> collect_labels(const Line& line, IngestScratch& scratch);
   bool is_overridden(std::string_view name) const;
   void add_target_labels(IngestScratch& scratch) const;
   bool relabel(LabelBuilder& labels) const;
   const Series& stand_in();
-  Result<void> check_labels(std::span<const Label> labels, IngestCounts& counts) const;
+  Result<> check_labels(std::span<const Label> labels, IngestCounts& counts) const;
   bool lacks_memory();
   void mark_ended(int64_t time_ms, IngestScratch& scratch);
   void end_all(int64_t time_ms, IngestScratch& scratch);
@@ -178,14 +178,14 @@ class Ingest {
   // check_labels() is in ingest_limits.cc; the following in ingest_families.cc.
   bool reads_labels() const;
   bool is_convertible() const;
-  Result<void> read_labelled(const wire::ExpositionParser& parser, int64_t time_ms,
-                             IngestScratch& scratch, IngestCounts& counts);
+  Result<> read_labelled(const wire::ExpositionParser& parser, int64_t time_ms,
+                         IngestScratch& scratch, IngestCounts& counts);
   bool is_native_line(const wire::ExpositionParser& parser, IngestScratch& scratch) const {
     return next_native(parser, scratch) != nullptr;
   }
   bool take_classic(const wire::ExpositionParser& parser, std::string_view suffix, uint64_t group);
-  Result<void> end_classic(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
-  Result<void> end_family(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
+  Result<> end_classic(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
+  Result<> end_family(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
   void add_zeros(IngestScratch& scratch);
 
   SeriesStore& store_;

@@ -50,8 +50,8 @@ bool Ingest::reads_labels() const {
           type_ == FamilyType::histogram);
 }
 
-Result<void> Ingest::read_labelled(const wire::ExpositionParser& parser, int64_t time_ms,
-                                   IngestScratch& scratch, IngestCounts& counts) {
+Result<> Ingest::read_labelled(const wire::ExpositionParser& parser, int64_t time_ms,
+                               IngestScratch& scratch, IngestCounts& counts) {
   const auto suffix = suffix_of(parser.metric_name(), family_);
   const uint64_t group =
       settings_.zero_samples ? StartTimes::group_of(parser.raw_labels()) : uint64_t{0};
@@ -124,7 +124,7 @@ bool Ingest::take_classic(const wire::ExpositionParser& parser, std::string_view
 }
 
 // Passes on the histogram that is complete.
-Result<void> Ingest::end_classic(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
+Result<> Ingest::end_classic(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
   ClassicHistogram classic = *std::exchange(finished_classic_, std::nullopt);
   auto histogram = classic.convert();
   if (!histogram) {
@@ -157,7 +157,7 @@ Result<void> Ingest::end_classic(int64_t time_ms, IngestScratch& scratch, Ingest
   return {};
 }
 
-Result<void> Ingest::end_family(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
+Result<> Ingest::end_family(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
   if (!classic_.empty()) {
     finished_classic_ = std::move(classic_);
     classic_ = {};

@@ -30,7 +30,7 @@ std::string_view shortened(std::string_view text) { return text.substr(0, 50); }
 
 }  // namespace
 
-Result<void> Ingest::check_labels(std::span<const Label> labels, IngestCounts& counts) const {
+Result<> Ingest::check_labels(std::span<const Label> labels, IngestCounts& counts) const {
   std::string_view metric;
   for (const Label& label : labels) {
     if (label.name == metric_name_label) metric = label.value;

@@ -4,7 +4,7 @@
 
 #include "base/shared_value.h"
 #include "components/prometheus/scrape/protocols.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 #include "services/identity.h"
 
 namespace alloy::prometheus::scrape {

@@ -9,7 +9,7 @@
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::prometheus::scrape {
 namespace {
@@ -174,8 +174,7 @@ std::optional<Described> Scrape::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType prometheus_scrape;
-const ComponentType prometheus_scrape = {
+extern constexpr ComponentType prometheus_scrape = {
     .name = "prometheus.scrape",
     .doc = "Collects metrics from targets over HTTP.",
     .supports_live_debugging = true,

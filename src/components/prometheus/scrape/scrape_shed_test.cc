@@ -4,9 +4,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/scrape/arguments.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 #include "services/scrape_gate.h"
 #include "signals/metrics_receiver.h"
 
@@ -35,7 +35,7 @@ struct LargeTarget final : ComponentHttp {
 };
 
 struct SizeCollector final : MetricsReceiver {
-  Result<void> receive(const MetricBatch& batch) override {
+  Result<> receive(const MetricBatch& batch) override {
     last_size = batch.samples.size();
     ++batches;
     return {};

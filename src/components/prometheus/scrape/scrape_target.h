@@ -9,7 +9,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 #include "signals/batch_target.h"
 #include "signals/relabel.h"
 #include "signals/targets.h"

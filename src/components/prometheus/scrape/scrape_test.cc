@@ -3,9 +3,9 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/scrape/arguments.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 #include "signals/batch_target.h"
 #include "signals/metrics_receiver.h"
 #include "signals/targets.h"
@@ -46,7 +46,7 @@ struct FakeHttp final : ComponentHttp {
 
 struct ValueCollector final : MetricsReceiver {
   explicit ValueCollector(SeriesStore& series_store) : store(series_store) {}
-  Result<void> receive(const MetricBatch& batch) override {
+  Result<> receive(const MetricBatch& batch) override {
     const std::lock_guard lock(mutex);
     ++batches;
     const BatchTarget* const target = current_batch_target();

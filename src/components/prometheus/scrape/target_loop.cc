@@ -63,7 +63,7 @@ Span trace(Tracer* tracer, net::Request& request) {
 
 // The response of the target.
 struct TargetLoop::Fetched {
-  Result<void> result;
+  Result<> result;
   bool lacks_memory = false;
   bool is_protobuf = false;
   wire::TextFormat format = wire::TextFormat::prometheus;
@@ -288,8 +288,7 @@ Task<> TargetLoop::scrape() {
   ingest_.configure(now.settings->ingest);
   const bool repeats_metadata = is_metadata_due(*now.settings);
   if (repeats_metadata) ingest_.families().mark_untold();
-  const Result<void> result =
-      ingest(*now.settings, *body, fetched, time_ms, *scratch, reports.counts);
+  const Result<> result = ingest(*now.settings, *body, fetched, time_ms, *scratch, reports.counts);
   if (reports.counts.lacks_memory) co_return shed(ShedReason::memory);
   reports.is_up = result.has_value();
   reports.duration = environment_.clock.steady() - start;
@@ -368,8 +367,8 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
   co_return fetched;
 }
 
-Result<void> TargetLoop::ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,
-                                int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
+Result<> TargetLoop::ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,
+                            int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
   scratch.clear();
   if (!fetched.result || body.empty()) {
     ingest_.read_nothing(time_ms, scratch);

@@ -13,7 +13,7 @@
 #include "components/prometheus/scrape/scrape_metrics.h"
 #include "components/prometheus/scrape/scrape_target.h"
 #include "components/prometheus/scrape/shed_scrapes.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "services/scrape_gate.h"
 #include "services/scraped_targets.h"
 #include "services/tracer.h"
@@ -124,8 +124,8 @@ class TargetLoop {
   Task<> scrape();
   void shed(ShedReason reason);
   Task<Fetched> fetch(std::shared_ptr<const Current> now, std::string* body);
-  Result<void> ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,
-                      int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
+  Result<> ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,
+                  int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
   void add_reports(const Current& now, int64_t time_ms, const Reports& reports,
                    IngestScratch& scratch);
   bool is_metadata_due(const LoopSettings& settings);

@@ -7,7 +7,7 @@
 #include "component/component.h"
 #include "components/pyroscope/ebpf/collector.h"
 #include "components/pyroscope/ebpf/sample_watch.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 #include "services/identity.h"
 
 namespace alloy::pyroscope::ebpf {

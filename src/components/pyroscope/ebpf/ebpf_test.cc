@@ -13,9 +13,9 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "component/component_harness.h"
-#include "components/pyroscope/shared/test_collector.h"
-#include "net/body_codec.h"
+#include "component/testing/component_harness.h"
+#include "components/pyroscope/shared/testing/test_collector.h"
+#include "net/http/body_codec.h"
 
 namespace alloy {
 

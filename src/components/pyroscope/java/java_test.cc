@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/pyroscope/java/attach.h"
 #include "components/pyroscope/java/process_files.h"
 

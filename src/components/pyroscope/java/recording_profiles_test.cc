@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/pyroscope/java/async_profiler.h"
 #include "components/pyroscope/java/flight_recording.h"
 #include "components/pyroscope/scrape/pprof_view.h"

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "net/body_codec.h"
 #include "net/grpc/compression.h"
 #include "net/grpc/message_reader.h"
 #include "net/grpc/status.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::pyroscope::receive_http {
 namespace {
@@ -26,10 +26,10 @@ Result<std::string> unframe(std::string_view body, std::string_view compression,
 }
 
 // gRPC says how a call ended behind the body.
-Task<Result<void>> write_frame(std::shared_ptr<net::BodyWriter> writer, std::string frame,
-                               net::Headers trailers) {
+Task<Result<>> write_frame(std::shared_ptr<net::BodyWriter> writer, std::string frame,
+                           net::Headers trailers) {
   writer->set_trailers(std::move(trailers));
-  if (frame.empty()) co_return Result<void>();
+  if (frame.empty()) co_return Result<>();
   co_return co_await writer->write(std::move(frame));
 }
 

@@ -2,9 +2,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/pyroscope/shared/test_collector.h"
-#include "net/http_client.h"
+#include "component/testing/component_harness.h"
+#include "components/pyroscope/shared/testing/test_collector.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy {
 

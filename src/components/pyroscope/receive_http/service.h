@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "components/pyroscope/receive_http/receipt.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "signals/profiles_receiver.h"
 
 namespace alloy::pyroscope::receive_http {

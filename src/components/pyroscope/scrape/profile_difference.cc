@@ -4,7 +4,7 @@
 
 #include "base/protobuf.h"
 #include "components/pyroscope/scrape/pprof_view.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::pyroscope::scrape {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/protobuf.h"
 #include "components/pyroscope/scrape/pprof_view.h"
 #include "components/pyroscope/shared/stack_profile.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::pyroscope::scrape {
 namespace {

@@ -7,8 +7,8 @@
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/pyroscope/shared/profiling_loops.h"
 #include "components/shared/share_of_targets.h"
-#include "services/cluster.h"
-#include "services/component_http.h"
+#include "services/cluster/cluster.h"
+#include "services/http/component_http.h"
 #include "services/identity.h"
 
 namespace alloy::pyroscope::scrape {

@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/pyroscope/shared/test_collector.h"
+#include "component/testing/component_harness.h"
+#include "components/pyroscope/shared/testing/test_collector.h"
 
 namespace alloy {
 

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "components/pyroscope/scrape/profile_difference.h"
 #include "components/pyroscope/scrape/profile_target.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::pyroscope::scrape {
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "signals/profiles_receiver.h"
 
 namespace alloy::pyroscope {

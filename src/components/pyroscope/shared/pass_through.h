@@ -6,9 +6,9 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/pyroscope/shared/profiles_relay.h"
-#include "components/pyroscope/shared/test_collector.h"
+#include "components/pyroscope/shared/testing/test_collector.h"
 
 namespace alloy::pyroscope {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "net/connect_error.h"
-#include "net/retry_after.h"
+#include "net/http/client/connect_error.h"
+#include "net/http/client/retry_after.h"
 #include "text/hex.h"
 
 namespace alloy::pyroscope::write {

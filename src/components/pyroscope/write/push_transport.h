@@ -10,7 +10,7 @@
 #include "components/pyroscope/write/outbox.h"
 #include "components/pyroscope/write/record.h"
 #include "components/shared/outgoing/transport.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::pyroscope::write {
 

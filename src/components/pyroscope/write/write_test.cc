@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "component/component_harness.h"
-#include "components/pyroscope/shared/test_collector.h"
+#include "component/testing/component_harness.h"
+#include "components/pyroscope/shared/testing/test_collector.h"
 #include "components/pyroscope/write/arguments.h"
 #include "queue/record.h"
 #include "services/identity.h"

@@ -3,8 +3,8 @@
 #include "component/component.h"
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/shown_url.h"
-#include "net/http1_head.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http1_head.h"
 #include "services/identity.h"
 #include "services/stop_either.h"
 
@@ -145,8 +145,7 @@ Task<> Http::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType remote_http;
-const ComponentType remote_http = {
+extern constexpr ComponentType remote_http = {
     .name = "remote.http",
     .doc = "Exports the response of a URL and updates it at an interval.",
     .arguments = &schema_of<remote::http::Arguments>,

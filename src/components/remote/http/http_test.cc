@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "components/remote/shared/test_server.h"
+#include "components/remote/shared/testing/test_server.h"
 
 namespace alloy {
 

@@ -6,7 +6,7 @@
 
 #include "base/executor.h"
 #include "components/shared/aws/credentials.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "schema/fields.h"
 #include "values/secret.h"
 

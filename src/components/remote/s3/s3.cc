@@ -105,8 +105,7 @@ Task<> S3::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType remote_s3;
-const ComponentType remote_s3 = {
+extern constexpr ComponentType remote_s3 = {
     .name = "remote.s3",
     .doc = "Exports an object from S3.",
     .arguments = &schema_of<remote::s3::Arguments>,

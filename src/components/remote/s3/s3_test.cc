@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "components/remote/s3/object_client.h"
-#include "components/remote/shared/test_server.h"
+#include "components/remote/shared/testing/test_server.h"
 
 namespace alloy {
 

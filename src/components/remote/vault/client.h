@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/executor.h"
 #include "components/remote/vault/arguments.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::remote::vault {
 

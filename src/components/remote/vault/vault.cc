@@ -233,8 +233,7 @@ std::optional<Described> Vault::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType remote_vault;
-const ComponentType remote_vault = {
+extern constexpr ComponentType remote_vault = {
     .name = "remote.vault",
     .doc = "Exports a secret from HashiCorp Vault.",
     .arguments = &schema_of<remote::vault::Arguments>,

@@ -2,10 +2,10 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/remote/vault/client.h"
 #include "components/remote/vault/lease.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 #include "values/secret.h"
 
 namespace alloy {

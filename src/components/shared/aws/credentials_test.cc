@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "components/shared/aws/endpoints.h"
-#include "components/shared/clouds/test_surroundings.h"
+#include "components/shared/testing/test_surroundings.h"
 #include "net/signing.h"
 
 namespace alloy::aws {

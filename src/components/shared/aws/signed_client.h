@@ -8,7 +8,7 @@
 #include "base/executor.h"
 #include "components/shared/aws/credentials.h"
 #include "components/shared/clouds/retries.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::aws {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/clock.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "net/url.h"
 
 namespace alloy::aws {

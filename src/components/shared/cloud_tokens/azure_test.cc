@@ -3,8 +3,8 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/clouds/test_surroundings.h"
-#include "net/test_key_pair.h"
+#include "components/shared/testing/test_surroundings.h"
+#include "net/testing/test_key_pair.h"
 #include "net/url.h"
 #include "text/base64.h"
 

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "base/time_text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
-#include "net/authorization.h"
+#include "net/http/client/authorization.h"
 #include "net/url.h"
 #include "text/json_document.h"
 

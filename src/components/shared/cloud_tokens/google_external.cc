@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "components/shared/aws/sigv4.h"
 #include "components/shared/cloud_tokens/google.h"
-#include "net/authorization.h"
+#include "net/http/client/authorization.h"
 #include "net/url.h"
 #include "text/json_document.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
-#include "components/shared/clouds/test_surroundings.h"
-#include "net/test_key_pair.h"
+#include "components/shared/testing/test_surroundings.h"
+#include "net/testing/test_key_pair.h"
 #include "net/url.h"
 
 namespace alloy::cloud_tokens {

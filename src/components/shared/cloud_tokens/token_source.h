@@ -7,7 +7,7 @@
 #include <string>
 
 #include "components/shared/clouds/surroundings.h"
-#include "net/oauth2.h"
+#include "net/http/client/oauth2.h"
 
 namespace alloy::cloud_tokens {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/retry_after.h"
+#include "net/http/client/retry_after.h"
 
 namespace alloy::clouds {
 namespace {

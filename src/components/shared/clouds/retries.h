@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/clock.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::clouds {
 

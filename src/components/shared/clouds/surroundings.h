@@ -10,7 +10,7 @@
 #include "base/command.h"
 #include "base/executor.h"
 #include "components/shared/clouds/retries.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::clouds {
 

@@ -8,7 +8,7 @@
 
 #include "base/executor.h"
 #include "components/shared/exporter/formats.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 #include "services/self_metrics.h"
 #include "text/number_text.h"
 

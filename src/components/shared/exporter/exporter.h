@@ -16,7 +16,7 @@
 
 #include "component/component.h"
 #include "components/shared/exporter/metrics.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 #include "signals/targets.h"
 
 namespace alloy {

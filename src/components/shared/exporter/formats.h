@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "net/http_message.h"
-#include "services/metrics_endpoint.h"
+#include "net/http/http_message.h"
+#include "services/http/metrics_endpoint.h"
 
 namespace alloy {
 

@@ -1,7 +1,7 @@
 // Rotated files that are compressed at once, by the programs that rotation uses.
 #include <doctest/doctest.h>
 
-#include "components/shared/file_tail/tail_fixture.h"
+#include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -13,7 +13,7 @@ void run_program(const std::string& command) { REQUIRE(std::system(command.c_str
 // Takes nothing.
 class Refuser final : public LogsReceiver {
  public:
-  Result<void> receive(const LogBatch&) override { return fail("not now"); }
+  Result<> receive(const LogBatch&) override { return fail("not now"); }
 };
 
 void rename_aside(const TestFolder& folder) {

@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
-#include "components/shared/file_tail/tail_fixture.h"
+#include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -69,7 +69,7 @@ TEST_CASE("a copy without the last lines is not read again if these were truncat
   class Truncater final : public LogsReceiver {
    public:
     explicit Truncater(const TestFolder& folder) : folder_(folder) {}
-    Result<void> receive(const LogBatch&) override {
+    Result<> receive(const LogBatch&) override {
       folder_.write("", std::ios::trunc);
       return {};
     }

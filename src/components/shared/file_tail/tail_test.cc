@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/file_tail/tail_fixture.h"
+#include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
 

@@ -8,7 +8,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/file_tail/tail_fixture.h"
+#include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 // Keeps the lines, from any thread.
 class SharedCollector final : public LogsReceiver {
  public:
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     {
       const std::lock_guard lock(mutex_);
       for (const LogEntry& entry : batch.entries) lines_.emplace_back(entry.line);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "text/json_document.h"
 
 namespace alloy::kafka {

@@ -14,7 +14,7 @@
 #include "component/component.h"
 #include "components/shared/kafka/consumer.h"
 #include "components/shared/kafka/settings.h"
-#include "net/oauth2.h"
+#include "net/http/client/oauth2.h"
 
 namespace alloy::kafka {
 

@@ -92,7 +92,7 @@ void Library::bind_group_functions(const DynamicLibrary& file) {
   file.bind(result_groups, "rd_kafka_ListConsumerGroupOffsets_result_groups");
 }
 
-Result<void> load_library() { return library_file().load(); }
+Result<> load_library() { return library_file().load(); }
 
 const Library& library() {
   static const Library bound(library_file());

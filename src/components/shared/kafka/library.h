@@ -94,7 +94,7 @@ struct Library {
 };
 
 // Loads the library unless it is loaded.
-Result<void> load_library();
+Result<> load_library();
 
 // The same for everybody. Only once load_library() has succeeded.
 const Library& library();

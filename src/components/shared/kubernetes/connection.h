@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "net/http_client_options.h"
+#include "net/http/client/http_client_options.h"
 
 namespace alloy::kubernetes {
 

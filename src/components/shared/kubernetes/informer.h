@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "components/shared/kubernetes/objects.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::kubernetes {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "net/dial.h"
+#include "net/socket/dial.h"
 #include "net/url.h"
 #include "text/go_strings.h"
 

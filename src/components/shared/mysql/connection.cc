@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/dynamic_library.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 
 namespace alloy::mysql {
 namespace {

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
-#include "net/stream_server.h"
+#include "net/socket/stream_server.h"
 
 namespace alloy::mysql {
 namespace {

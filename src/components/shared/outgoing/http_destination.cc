@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "net/retry_after.h"
+#include "net/http/client/retry_after.h"
 
 namespace alloy::outgoing {
 namespace {

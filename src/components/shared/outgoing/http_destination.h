@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "components/shared/outgoing/transport.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::outgoing {
 

@@ -7,7 +7,7 @@
 
 #include "component/component.h"
 #include "components/shared/http_client_arguments.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::rules {
 

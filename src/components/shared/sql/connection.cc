@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <poll.h>
 
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "text/number_text.h"
 
 namespace alloy::sql {

@@ -235,7 +235,7 @@ class SplitJsonStage final : public Stage {
 
 }  // namespace
 
-Result<void> CriArguments::validate() const {
+Result<> CriArguments::validate() const {
   if (max_partial_lines <= 0) return fail("max_partial_lines must be greater than 0");
   return {};
 }

@@ -23,7 +23,7 @@ struct CriArguments {
         optional<&CriArguments::max_partial_line_size_truncate>(
             "max_partial_line_size_truncate", "Whether to shorten such lines to that size."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct DockerArguments {
@@ -46,7 +46,7 @@ struct MultilineArguments {
                   optional<&MultilineArguments::trim_newlines>(
                       "trim_newlines", "Whether to remove line breaks from the ends of lines."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   std::vector<FieldMistake> check_strictly() const;
 };
 

@@ -116,7 +116,7 @@ class SamplingStage final : public Stage {
 
 }  // namespace
 
-Result<void> SamplingArguments::validate() const {
+Result<> SamplingArguments::validate() const {
   if (rate >= 0 && rate <= 1) return {};
   return fail(
       fmt::format("sampling stage failed to parse rate,Sampling Rate must be between 0.0 and 1.0, "

@@ -65,7 +65,7 @@ struct SamplingArguments {
             "drop_counter_reason", "Reason to report in the counter of dropped lines."),
         required<&SamplingArguments::rate>("rate", "Share of the lines to keep, from 0 to 1."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 Result<StagePointer> make_stage(const DropArguments& arguments, StageContext& context);

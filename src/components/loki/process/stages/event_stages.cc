@@ -130,12 +130,12 @@ class WindowsEventStage final : public Stage {
 
 }  // namespace
 
-Result<void> EventLogMessageArguments::validate() const {
+Result<> EventLogMessageArguments::validate() const {
   if (!is_legacy_label_name(source)) return fail("invalid label name: " + source);
   return {};
 }
 
-Result<void> WindowsEventArguments::validate() const {
+Result<> WindowsEventArguments::validate() const {
   if (!is_label_name(source)) return fail("invalid label name: " + source);
   return {};
 }

@@ -224,13 +224,13 @@ MetricPlan plan_of(const CommonMetricArguments& common, MetricType type,
 
 }  // namespace
 
-Result<void> CommonMetricArguments::check() {
+Result<> CommonMetricArguments::check() {
   if (source.empty()) source = name;
   if (max_idle_duration >= std::chrono::seconds(1)) return {};
   return fail("max_idle_duration must be greater or equal than 1s");
 }
 
-Result<void> CounterArguments::validate() {
+Result<> CounterArguments::validate() {
   TRY(common.check());
   if (action != "inc" && action != "add") {
     return fail("the 'action' counter field must be either 'inc' or 'add'");
@@ -246,7 +246,7 @@ Result<void> CounterArguments::validate() {
   return {};
 }
 
-Result<void> GaugeArguments::validate() {
+Result<> GaugeArguments::validate() {
   TRY(common.check());
   constexpr std::string_view actions[] = {"set", "inc", "dec", "add", "sub"};
   if (std::ranges::find(actions, action) != std::end(actions)) return {};
@@ -254,7 +254,7 @@ Result<void> GaugeArguments::validate() {
       "the 'action' gauge field must be one of the following values: [set, inc, dec, add, sub]");
 }
 
-Result<void> HistogramArguments::validate() {
+Result<> HistogramArguments::validate() {
   TRY(common.check());
   return {};
 }

@@ -36,7 +36,7 @@ struct CommonMetricArguments {
                                                 "Only counts lines with this extracted value."));
   }
   // The source is shown as the name where it isn't given.
-  Result<void> check();
+  Result<> check();
 };
 
 struct CounterArguments {
@@ -53,7 +53,7 @@ struct CounterArguments {
         optional<&CounterArguments::count_entry_bytes>(
             "count_entry_bytes", "Whether to add the size of the line in bytes."));
   }
-  Result<void> validate();
+  Result<> validate();
 };
 
 struct GaugeArguments {
@@ -65,7 +65,7 @@ struct GaugeArguments {
                   required<&GaugeArguments::action>(
                       "action", "What to do with the value: set, inc, dec, add or sub."));
   }
-  Result<void> validate();
+  Result<> validate();
 };
 
 struct HistogramArguments {
@@ -77,7 +77,7 @@ struct HistogramArguments {
                   required<&HistogramArguments::buckets>(
                       "buckets", "Upper boundaries of the buckets, in ascending order."));
   }
-  Result<void> validate();
+  Result<> validate();
 };
 
 struct MetricArguments {

@@ -95,7 +95,7 @@ class MultilineStage final : public Stage {
 
 }  // namespace
 
-Result<void> MultilineArguments::validate() const {
+Result<> MultilineArguments::validate() const {
   if (max_wait_time <= Duration::zero()) return fail("max_wait_time must be greater than 0");
   return {};
 }

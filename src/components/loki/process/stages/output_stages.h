@@ -73,7 +73,7 @@ struct TruncateRule {
         optional<&TruncateRule::source_type>(
             "source_type", "What to shorten: line, label, structured_metadata or extracted."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct TruncateArguments {

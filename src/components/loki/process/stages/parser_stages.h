@@ -96,7 +96,7 @@ struct EventLogMessageArguments {
             "overwrite_existing",
             "Whether to replace existing values instead of appending _extracted to the name."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct WindowsEventArguments {
@@ -114,7 +114,7 @@ struct WindowsEventArguments {
             "overwrite_existing",
             "Whether to replace existing values instead of appending _extracted to the name."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 Result<StagePointer> make_stage(const JsonArguments& arguments, StageContext& context);

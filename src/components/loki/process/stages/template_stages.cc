@@ -156,7 +156,7 @@ class ReplaceStage final : public Stage {
 
 }  // namespace
 
-Result<void> TemplateArguments::validate() const {
+Result<> TemplateArguments::validate() const {
   if (source.empty()) return fail("template source value is required");
   return {};
 }

@@ -19,7 +19,7 @@ struct TemplateArguments {
         required<&TemplateArguments::template_>(
             "template", "Go template. Extracted values are its fields, and .Entry is the line."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 struct ReplaceArguments {

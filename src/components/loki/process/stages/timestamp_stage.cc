@@ -198,8 +198,8 @@ class TimestampStage final : public Stage {
   LastTime* last_used_ = nullptr;
 };
 
-Result<void> check_action(std::string_view action, std::string_view name,
-                          std::string_view alternative) {
+Result<> check_action(std::string_view action, std::string_view name,
+                      std::string_view alternative) {
   if (action.empty() || action == alternative || action == "fudge") return {};
   const std::string values = alternative == "skip" ? "[skip fudge]" : "[keep fudge]";
   return fail("invalid " + std::string(name) + " (supported values are " + values + ")");

@@ -106,7 +106,7 @@ class TruncateStage final : public Stage {
 
 }  // namespace
 
-Result<void> TruncateRule::validate() const {
+Result<> TruncateRule::validate() const {
   if (limit.bytes <= 0) return fail("limit must be greater than zero");
   if (source_type == SourceType::line && !sources.empty()) {
     return fail("sources cannot be set when source_type is 'line'");

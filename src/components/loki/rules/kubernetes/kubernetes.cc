@@ -90,8 +90,7 @@ Result<> Rules::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType loki_rules_kubernetes;
-const ComponentType loki_rules_kubernetes = {
+extern constexpr ComponentType loki_rules_kubernetes = {
     .name = "loki.rules.kubernetes",
     .doc = "Synchronises the rules of a Loki tenant with PrometheusRule resources.",
     .arguments = &schema_of<loki::rules_kubernetes::Arguments>,

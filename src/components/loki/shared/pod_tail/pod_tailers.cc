@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "components/loki/shared/saved_positions.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 #include "text/json_document.h"
 
 namespace alloy::loki {

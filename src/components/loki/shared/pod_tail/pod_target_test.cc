@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::loki {
 

@@ -222,7 +222,7 @@ Task<> Api::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_api = {
+extern constexpr ComponentType loki_source_api = {
     .name = "loki.source.api",
     .doc = "Receives log entries over HTTP.",
     .stability = Stability::generally_available,

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
-#include "net/http_client.h"
-#include "net/http_server.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "net/http/client/http_client.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy {
 

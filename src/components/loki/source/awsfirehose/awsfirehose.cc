@@ -5,7 +5,7 @@
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
 #include "components/loki/source/awsfirehose/records.h"
-#include "services/basic_auth.h"
+#include "services/http/basic_auth.h"
 
 namespace alloy::loki::source_awsfirehose {
 namespace {
@@ -246,7 +246,7 @@ Task<> AwsFirehose::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_awsfirehose = {
+extern constexpr ComponentType loki_source_awsfirehose = {
     .name = "loki.source.awsfirehose",
     .doc = "Receives logs from Amazon Data Firehose.",
     .stability = Stability::generally_available,

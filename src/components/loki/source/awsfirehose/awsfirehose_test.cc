@@ -1,5 +1,5 @@
 // loki.source.awsfirehose as its users see it.
-#include "components/loki/shared/http_source_fixture.h"
+#include "components/loki/shared/testing/http_source_fixture.h"
 
 namespace alloy {
 

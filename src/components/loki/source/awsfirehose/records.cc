@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "components/loki/shared/snake_case.h"
-#include "net/content_decoder.h"
+#include "net/http/content_decoder.h"
 #include "signals/relabel.h"
 #include "text/base64.h"
 #include "text/first_json_value.h"

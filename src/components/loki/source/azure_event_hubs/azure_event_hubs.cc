@@ -206,7 +206,7 @@ Result<> AzureEventHubs::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_azure_event_hubs = {
+extern constexpr ComponentType loki_source_azure_event_hubs = {
     .name = "loki.source.azure_event_hubs",
     .doc = "Reads Azure's logs from event hubs.",
     .stability = Stability::generally_available,

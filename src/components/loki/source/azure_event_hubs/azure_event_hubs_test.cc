@@ -1,7 +1,7 @@
 // Tests the arguments that loki.source.azure_event_hubs refuses before it connects.
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "signals/series.h"
 
 namespace alloy {

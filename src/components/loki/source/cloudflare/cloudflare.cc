@@ -13,7 +13,7 @@
 #include "components/loki/source/cloudflare/fields.h"
 #include "components/loki/source/cloudflare/passed_lines.h"
 #include "components/shared/positions.h"
-#include "net/answer_stream.h"
+#include "net/http/client/answer_stream.h"
 #include "net/url.h"
 #include "services/identity.h"
 #include "signals/log_batch_builder.h"
@@ -385,7 +385,7 @@ std::optional<Described> Cloudflare::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_cloudflare = {
+extern constexpr ComponentType loki_source_cloudflare = {
     .name = "loki.source.cloudflare",
     .doc = "Pulls the logs of a zone from Cloudflare.",
     .stability = Stability::generally_available,

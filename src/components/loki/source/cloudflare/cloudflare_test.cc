@@ -1,7 +1,7 @@
 // loki.source.cloudflare as its users see it, with a fake of Cloudflare's API.
 #include <cstdlib>
 
-#include "components/loki/shared/http_source_fixture.h"
+#include "components/loki/shared/testing/http_source_fixture.h"
 #include "components/loki/source/cloudflare/fields.h"
 
 namespace alloy {

@@ -12,7 +12,7 @@
 #include "components/loki/source/docker/log_stream.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/positions.h"
-#include "net/answer_stream.h"
+#include "net/http/client/answer_stream.h"
 #include "signals/relabel.h"
 #include "signals/series.h"
 

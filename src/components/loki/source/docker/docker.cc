@@ -308,7 +308,7 @@ std::optional<Described> Docker::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_docker = {
+extern constexpr ComponentType loki_source_docker = {
     .name = "loki.source.docker",
     .doc = "Follows the logs of Docker containers.",
     .stability = Stability::generally_available,

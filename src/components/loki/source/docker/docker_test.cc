@@ -4,9 +4,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
-#include "net/http_server.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "net/http/server/http_server.h"
 #include "signals/relabel.h"
 
 namespace alloy {

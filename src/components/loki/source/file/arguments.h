@@ -83,7 +83,7 @@ struct FileMatch {
             "ignore_older_than",
             "Ignores new files that have not changed for this long; 0 means none."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (sync_period <= Duration::zero()) return fail("sync period must be greater than 0");
     return {};
   }

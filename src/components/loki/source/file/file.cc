@@ -195,8 +195,7 @@ std::optional<Described> SourceFile::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_file;
-const ComponentType loki_source_file = {
+extern constexpr ComponentType loki_source_file = {
     .name = "loki.source.file",
     .doc = "Follows log files.",
     .arguments = &schema_of<loki::source_file::Arguments>,

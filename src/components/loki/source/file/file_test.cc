@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/shared/positions.h"
 #include "signals/logs_receiver.h"
 #include "signals/series.h"
@@ -20,7 +20,7 @@ class Collector final : public LogsReceiver {
  public:
   explicit Collector(const SeriesStore& store) : store_(store) {}
 
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     const std::lock_guard lock(mutex_);
     if (refuses_ > 0) {
       --refuses_;

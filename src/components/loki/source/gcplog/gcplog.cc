@@ -265,7 +265,7 @@ Task<> GcpLog::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_gcplog = {
+extern constexpr ComponentType loki_source_gcplog = {
     .name = "loki.source.gcplog",
     .doc = "Receives Google Cloud's logs from Pub/Sub.",
     .stability = Stability::generally_available,

@@ -1,7 +1,7 @@
 // loki.source.gcplog as its users see it: pushed to, and pulling from a fake of Pub/Sub.
 #include <cstdlib>
 
-#include "components/loki/shared/http_source_fixture.h"
+#include "components/loki/shared/testing/http_source_fixture.h"
 #include "signals/relabel.h"
 #include "text/base64.h"
 

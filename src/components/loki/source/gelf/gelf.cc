@@ -3,7 +3,7 @@
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/gelf/message.h"
 #include "components/shared/listener.h"
-#include "net/udp_socket.h"
+#include "net/socket/udp_socket.h"
 #include "signals/log_batch_builder.h"
 #include "signals/relabel.h"
 
@@ -180,7 +180,7 @@ void Gelf::add(const Message& message, LogBatchBuilder& batch) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_gelf = {
+extern constexpr ComponentType loki_source_gelf = {
     .name = "loki.source.gelf",
     .doc = "Receives messages in the Graylog Extended Log Format over UDP.",
     .stability = Stability::generally_available,

@@ -6,9 +6,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
-#include "net/udp_socket.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy {
 

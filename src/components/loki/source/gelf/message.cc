@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "net/content_decoder.h"
+#include "net/http/content_decoder.h"
 #include "text/json/json_parser.h"
 #include "text/number_text.h"
 

@@ -280,7 +280,7 @@ std::optional<Described> Heroku::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_heroku = {
+extern constexpr ComponentType loki_source_heroku = {
     .name = "loki.source.heroku",
     .doc = "Receives the logs of Heroku applications.",
     .stability = Stability::generally_available,

@@ -1,5 +1,5 @@
 // loki.source.heroku as its users see it.
-#include "components/loki/shared/http_source_fixture.h"
+#include "components/loki/shared/testing/http_source_fixture.h"
 #include "signals/relabel.h"
 
 namespace alloy {

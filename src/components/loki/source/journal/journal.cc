@@ -284,8 +284,7 @@ Task<> SourceJournal::save_positions(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_journal;
-const ComponentType loki_source_journal = {
+extern constexpr ComponentType loki_source_journal = {
     .name = "loki.source.journal",
     .doc = "Reads the systemd journal.",
     .arguments = &schema_of<loki::source_journal::Arguments>,

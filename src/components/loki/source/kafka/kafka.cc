@@ -167,7 +167,7 @@ Result<> Kafka::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_kafka = {
+extern constexpr ComponentType loki_source_kafka = {
     .name = "loki.source.kafka",
     .doc = "Reads log entries from Kafka topics.",
     .stability = Stability::generally_available,

@@ -4,7 +4,7 @@
 #include "components/loki/shared/saved_positions.h"
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/share_of_targets.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::loki::source_kubernetes {
 namespace {
@@ -117,8 +117,7 @@ Task<> SourceKubernetes::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType loki_source_kubernetes;
-const ComponentType loki_source_kubernetes = {
+extern constexpr ComponentType loki_source_kubernetes = {
     .name = "loki.source.kubernetes",
     .doc = "Reads the logs of pods through the Kubernetes API.",
     .arguments = &schema_of<loki::source_kubernetes::Arguments>,

@@ -1,10 +1,10 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
-#include "components/loki/shared/test_collector.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "components/loki/shared/testing/test_collector.h"
 #include "components/shared/positions.h"
+#include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {
 

@@ -4,8 +4,8 @@
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/kubernetes_events/follower.h"
 #include "components/shared/clustering_arguments.h"
-#include "services/cluster.h"
-#include "services/component_json.h"
+#include "services/cluster/cluster.h"
+#include "services/http/component_json.h"
 
 namespace alloy::loki::source_kubernetes_events {
 
@@ -217,8 +217,7 @@ std::optional<Described> Events::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_kubernetes_events;
-const ComponentType loki_source_kubernetes_events = {
+extern constexpr ComponentType loki_source_kubernetes_events = {
     .name = "loki.source.kubernetes_events",
     .doc = "Turns the events of a Kubernetes cluster into log entries.",
     .arguments = &schema_of<loki::source_kubernetes_events::Arguments>,

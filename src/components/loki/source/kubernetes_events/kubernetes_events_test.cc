@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
 #include "components/loki/source/kubernetes_events/cluster_event.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {
 

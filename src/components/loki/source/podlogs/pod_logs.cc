@@ -2,7 +2,7 @@
 
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/shared/target_groups.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 
 namespace alloy::loki::source_podlogs {
 namespace {

@@ -6,7 +6,7 @@
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/podlogs/pod_logs.h"
 #include "components/shared/clustering_arguments.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::loki::source_podlogs {
 namespace {
@@ -255,8 +255,7 @@ std::optional<Described> SourcePodLogs::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_podlogs;
-const ComponentType loki_source_podlogs = {
+extern constexpr ComponentType loki_source_podlogs = {
     .name = "loki.source.podlogs",
     .doc = "Reads the logs of the containers that PodLogs resources select.",
     .arguments = &schema_of<loki::source_podlogs::Arguments>,

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
+#include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {
 

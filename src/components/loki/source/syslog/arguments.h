@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "components/shared/http_client_arguments.h"
-#include "net/tls_server_options.h"
+#include "net/tls/tls_server_options.h"
 #include "schema/fields.h"
 #include "signals/logs_receiver.h"
 #include "signals/relabel.h"

@@ -5,9 +5,9 @@
 #include <fmt/ranges.h>
 
 #include "components/loki/source/syslog/splitter.h"
-#include "net/host_names.h"
-#include "net/stream_server.h"
-#include "net/udp_socket.h"
+#include "net/socket/host_names.h"
+#include "net/socket/stream_server.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::loki::source_syslog {
 namespace {

@@ -213,7 +213,7 @@ std::optional<Described> Syslog::debug_info() const {
 
 namespace alloy {
 
-extern const ComponentType loki_source_syslog = {
+extern constexpr ComponentType loki_source_syslog = {
     .name = "loki.source.syslog",
     .doc = "Receives syslog messages over TCP, TLS and UDP.",
     .stability = Stability::generally_available,

@@ -6,8 +6,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/loki/shared/test_collector.h"
+#include "component/testing/component_harness.h"
+#include "components/loki/shared/testing/test_collector.h"
 #include "signals/relabel.h"
 
 namespace alloy {

@@ -56,7 +56,7 @@ class WindowsEvent final : public ComponentWith<Arguments> {
 
 namespace alloy {
 
-extern const ComponentType loki_source_windowsevent = {
+extern constexpr ComponentType loki_source_windowsevent = {
     .name = "loki.source.windowsevent",
     .doc = "Reads Windows event logs; has no effect on other systems.",
     .stability = Stability::generally_available,

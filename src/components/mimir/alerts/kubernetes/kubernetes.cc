@@ -224,8 +224,7 @@ void Alerts::read_resources(const Setup& setup, State& state,
 
 namespace alloy {
 
-extern const ComponentType mimir_alerts_kubernetes;
-const ComponentType mimir_alerts_kubernetes = {
+extern constexpr ComponentType mimir_alerts_kubernetes = {
     .name = "mimir.alerts.kubernetes",
     .doc = "Synchronises a Mimir Alertmanager with AlertmanagerConfig resources.",
     .stability = Stability::experimental,

@@ -1,5 +1,5 @@
-#include "component/component_harness.h"
-#include "components/mimir/shared/test_peers.h"
+#include "component/testing/component_harness.h"
+#include "components/mimir/shared/testing/test_peers.h"
 #include "values/stdlib/yaml_decode.h"
 
 namespace alloy {

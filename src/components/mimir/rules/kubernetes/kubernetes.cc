@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "components/shared/rules/query_matchers.h"
 #include "components/shared/rules/rules_sync.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::mimir::rules_kubernetes {
 namespace {
@@ -206,8 +206,7 @@ Task<> Rules::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType mimir_rules_kubernetes;
-const ComponentType mimir_rules_kubernetes = {
+extern constexpr ComponentType mimir_rules_kubernetes = {
     .name = "mimir.rules.kubernetes",
     .doc = "Synchronises the rules of a Mimir tenant with PrometheusRule resources.",
     .arguments = &schema_of<mimir::rules_kubernetes::Arguments>,

@@ -57,7 +57,7 @@ struct Arguments {
         block<&T::htpasswd>("htpasswd", "Users that servers accept."),
         block<&T::debug_metrics>("debug_metrics", "Has no effect."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     const bool has_pair = !username.empty() && !password.value.empty();
     const bool has_users = htpasswd && (!htpasswd->file.empty() || !htpasswd->inline_text.empty());
     if (has_pair || client_auth || has_users) return {};

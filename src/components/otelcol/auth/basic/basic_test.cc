@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "components/otelcol/shared/auth.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "net/signing.h"
-#include "services/basic_auth.h"
+#include "services/http/basic_auth.h"
 #include "text/base64.h"
 #include "text/digest.h"
 #include "text/hex.h"

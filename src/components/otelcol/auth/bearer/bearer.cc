@@ -1,7 +1,7 @@
 // otelcol.auth.bearer gives clients a token, and asks it of the clients of servers.
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
-#include "services/basic_auth.h"
+#include "services/http/basic_auth.h"
 
 namespace alloy::otelcol::auth_bearer {
 namespace {

@@ -28,7 +28,7 @@ struct Arguments {
         optional<&T::scopes>("scopes", "Scopes of an access_token."),
         block<&T::debug_metrics>("debug_metrics", "Has no effect."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     constexpr std::string_view problem = "googlecloud exporter settings are invalid :";
     if (token_type != "access_token" && token_type != "id_token") {
       return fail(std::string(problem) + "invalid token_type", ErrorKind::invalid);

@@ -1,10 +1,10 @@
 #include <doctest/doctest.h>
 
 #include "base/text.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/auth/google/handler.h"
-#include "components/shared/clouds/test_surroundings.h"
-#include "net/test_key_pair.h"
+#include "components/shared/testing/test_surroundings.h"
+#include "net/testing/test_key_pair.h"
 
 namespace alloy {
 

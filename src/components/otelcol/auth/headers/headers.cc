@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::otelcol::auth_headers {
 namespace {
@@ -70,7 +70,7 @@ struct HeaderRule {
         optional<&T::action>("action",
                              "What to do with the header: insert, update, upsert or delete."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (key.empty()) return fail("key must be set to a non-empty string", ErrorKind::invalid);
     const int sources = value.has_value() + from_context.has_value() + from_attribute.has_value();
     if (sources == 0 && action.action != Action::erase) {

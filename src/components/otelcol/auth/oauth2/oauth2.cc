@@ -3,11 +3,11 @@
 
 #include "base/text.h"
 #include "components/otelcol/auth/oauth2/statement.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/otelcol/shared/client_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/tls_arguments.h"
-#include "net/tls_client_context.h"
+#include "net/tls/tls_client_context.h"
 
 namespace alloy::otelcol::auth_oauth2 {
 namespace {

@@ -1,12 +1,12 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/auth/oauth2/statement.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/shared/clouds/test_surroundings.h"
-#include "net/http_server.h"
-#include "net/test_key_pair.h"
+#include "components/shared/testing/test_surroundings.h"
+#include "net/http/server/http_server.h"
+#include "net/testing/test_key_pair.h"
 #include "net/url.h"
 #include "text/base64.h"
 

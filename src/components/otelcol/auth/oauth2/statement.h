@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
-#include "net/oauth2.h"
+#include "net/http/client/oauth2.h"
 #include "values/value.h"
 
 namespace alloy::otelcol::auth_oauth2 {

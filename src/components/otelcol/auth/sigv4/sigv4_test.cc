@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
-#include "base/test_variable.h"
-#include "component/component_harness.h"
+#include "base/testing/test_variable.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/shared/clouds/test_surroundings.h"
+#include "components/shared/testing/test_surroundings.h"
 
 namespace alloy {
 

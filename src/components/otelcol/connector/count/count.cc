@@ -5,12 +5,12 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "components/otelcol/shared/connector_output.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/item_matcher.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/regroup.h"
-#include "signals/ottl/program.h"
+#include "components/otelcol/shared/processing/connector_output.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/item_matcher.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/regroup.h"
+#include "ottl/program.h"
 
 namespace alloy::otelcol::count {
 namespace {
@@ -85,7 +85,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
-  Result<void> validate() {
+  Result<> validate() {
     Program compiled;
     const auto add = [&](Signal signal, Level level, const std::vector<MetricArguments>& own,
                          std::string_view name, std::string_view what) -> Result<> {

@@ -2,9 +2,9 @@
 #include <mutex>
 #include <set>
 
-#include "components/otelcol/shared/connector_output.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/flushing_processor.h"
+#include "components/otelcol/shared/processing/connector_output.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/flushing_processor.h"
 
 namespace alloy::otelcol::host_info {
 namespace {
@@ -29,7 +29,7 @@ struct Arguments {
                   required_block<&T::output>("output", "Components that receive the metric."),
                   block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (host_identifiers.empty()) return fail("host_identifiers must not be empty");
     if (metrics_flush_interval <= 0s) return fail("metrics_flush_interval must be greater than 0");
     return {};

@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/connector_output.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/flushing_processor.h"
-#include "components/otelcol/shared/recorded_histogram.h"
-#include "components/otelcol/shared/regroup.h"
+#include "components/otelcol/shared/processing/connector_output.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/flushing_processor.h"
+#include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/processing/regroup.h"
 
 namespace alloy::otelcol::servicegraph {
 namespace {
@@ -79,7 +79,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the metrics."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (cache_loop <= 0s) return fail("cache_loop must be greater than 0");
     if (store_expiration_loop <= 0s) return fail("store_expiration_loop must be greater than 0");
     if (store.max_items <= 0) return fail("store.max_items must be greater than 0");

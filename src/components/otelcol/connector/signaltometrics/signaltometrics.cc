@@ -5,15 +5,15 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/connector_output.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/item_matcher.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/recorded_histogram.h"
-#include "components/otelcol/shared/regroup.h"
-#include "signals/ottl/program.h"
-#include "signals/ottl/uuid.h"
-#include "text/ottl/syntax.h"
+#include "components/otelcol/shared/processing/connector_output.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/item_matcher.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/recorded_histogram.h"
+#include "components/otelcol/shared/processing/regroup.h"
+#include "ottl/program.h"
+#include "ottl/text/syntax.h"
+#include "ottl/uuid.h"
 
 namespace alloy::otelcol::signaltometrics {
 namespace {
@@ -239,7 +239,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
-  Result<void> validate() {
+  Result<> validate() {
     if (spans.empty() && datapoints.empty() && logs.empty()) {
       return fail("no configuration provided, at least one should be specified");
     }

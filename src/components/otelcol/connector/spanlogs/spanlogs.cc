@@ -4,8 +4,8 @@
 
 #include "base/current.h"
 #include "base/float_text.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
 #include "text/logfmt.h"
 
 namespace alloy::otelcol::spanlogs {

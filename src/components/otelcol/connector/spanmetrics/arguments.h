@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/connector/spanmetrics/dimensions.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/recorded_histogram.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/recorded_histogram.h"
 
 namespace alloy::otelcol::spanmetrics {
 
@@ -21,7 +21,7 @@ struct ExponentialArguments {
     return fields(
         optional<&ExponentialArguments::max_size>("max_size", "Maximum number of buckets."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (max_size > 0) return {};
     return fail("max_size must be greater than 0");
   }
@@ -155,7 +155,7 @@ struct Arguments {
             "Whether to add a dimension that identifies this collector."));
   }
 
-  Result<void> validate() {
+  Result<> validate() {
     if (metrics_flush_interval <= 0s) return fail("metrics_flush_interval must be greater than 0");
     if (aggregation_temporality != "CUMULATIVE" && aggregation_temporality != "DELTA") {
       return fail(fmt::format("invalid aggregation_temporality: {}", aggregation_temporality));

@@ -4,7 +4,7 @@
 #include <cstring>
 #include <utility>
 
-#include "components/otelcol/shared/trace_state.h"
+#include "components/otelcol/shared/processing/trace_state.h"
 #include "signals/otlp/first_field.h"
 
 namespace alloy::otelcol::spanmetrics {

@@ -6,10 +6,10 @@
 #include "components/otelcol/connector/spanmetrics/report.h"
 #include "components/otelcol/connector/spanmetrics/series.h"
 #include "components/otelcol/connector/spanmetrics/span_reader.h"
-#include "components/otelcol/shared/connector_output.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/flushing_processor.h"
-#include "signals/ottl/uuid.h"
+#include "components/otelcol/shared/processing/connector_output.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/flushing_processor.h"
+#include "ottl/uuid.h"
 
 namespace alloy::otelcol::spanmetrics {
 namespace {

@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 2> unique_keys = {"", "uuidv7"};
 
 }  // namespace
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   const UploaderArguments& uploader = s3_uploader;
   std::string problems;
   const auto check = [&](bool is_right, const char* problem) {

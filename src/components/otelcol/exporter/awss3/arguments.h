@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 
@@ -102,7 +102,7 @@ struct Arguments {
                                         "Resource attributes that determine the destination."),
         block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -7,11 +7,11 @@
 #include "components/otelcol/exporter/awss3/arguments.h"
 #include "components/otelcol/exporter/awss3/marshaler.h"
 #include "components/otelcol/exporter/awss3/object_name.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/vendor_client.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
 #include "components/shared/aws/bucket_url.h"
 #include "components/shared/aws/signed_client.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol::exporter_awss3 {

@@ -1,13 +1,13 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/test_variable.h"
+#include "base/testing/test_variable.h"
 #include "components/otelcol/exporter/awss3/arguments.h"
 #include "components/otelcol/exporter/awss3/marshaler.h"
 #include "components/otelcol/exporter/awss3/object_name.h"
-#include "components/otelcol/shared/partition_name.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "components/otelcol/shared/exporting/partition_name.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

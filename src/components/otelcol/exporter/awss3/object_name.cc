@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/partition_name.h"
+#include "components/otelcol/shared/exporting/partition_name.h"
 #include "components/otelcol/shared/uuid.h"
 
 namespace alloy::otelcol::exporter_awss3 {

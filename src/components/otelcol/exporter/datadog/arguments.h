@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
-#include "components/otelcol/shared/vendor_client.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
 #include "values/secret.h"
 
 namespace alloy::otelcol::exporter_datadog {
@@ -102,7 +102,7 @@ struct HistogramArguments {
         optional<&T::send_aggregation_metrics>("send_aggregation_metrics",
                                                "Whether to send the sum and count as metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (mode != HistogramMode::nobuckets || send_aggregation_metrics) return {};
     return fail("no buckets mode and no send count sum are incompatible", ErrorKind::invalid);
   }
@@ -171,7 +171,7 @@ struct MetricArguments {
         block<&T::sums>("sums", "Settings for counters."),
         block<&T::summaries>("summaries", "Settings for summaries."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (delta_ttl > 0) return {};
     return fail("delta_ttl must be positive", ErrorKind::invalid);
   }
@@ -210,7 +210,7 @@ struct HostMetadataArguments {
                                       "first_resource for the host of the first telemetry."),
         optional<&T::tags>("tags", "Tags of the host."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (hostname_source == "config_or_system" || hostname_source == "first_resource") return {};
     return fail("invalid hostname_source", ErrorKind::invalid);
   }

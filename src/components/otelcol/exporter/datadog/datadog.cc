@@ -13,9 +13,9 @@
 #include "components/otelcol/exporter/datadog/metric_payloads.h"
 #include "components/otelcol/exporter/datadog/tags.h"
 #include "components/otelcol/exporter/datadog/trace_payloads.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/piecewise_sender.h"
-#include "net/body_codec.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol::exporter_datadog {

@@ -7,9 +7,9 @@
 #include "components/otelcol/exporter/datadog/span_names.h"
 #include "components/otelcol/exporter/datadog/statistics.h"
 #include "components/otelcol/exporter/datadog/trace_payloads.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_large_resource.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_large_resource.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "component/component.h"
-#include "components/otelcol/shared/series_table.h"
+#include "components/otelcol/shared/processing/series_table.h"
 
 namespace alloy::otelcol::exporter_datadog {
 

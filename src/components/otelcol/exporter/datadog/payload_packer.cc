@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::otelcol::exporter_datadog {
 

@@ -9,8 +9,8 @@
 #include "components/otelcol/exporter/debug/sampler.h"
 #include "components/otelcol/exporter/debug/telemetry_text.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/exporter_metrics.h"
-#include "net/http_message.h"
+#include "components/otelcol/shared/exporting/exporter_metrics.h"
+#include "net/http/http_message.h"
 #include "signals/otlp/points.h"
 
 namespace alloy::otelcol::exporter_debug {

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/otelcol/exporter/debug/telemetry_text.h"
-#include "components/otelcol/shared/test_consumer.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
 
 namespace alloy {
 

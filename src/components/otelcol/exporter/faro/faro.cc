@@ -1,10 +1,10 @@
 // otelcol.exporter.faro sends log records and spans to a collector of Grafana Faro.
 #include "components/otelcol/exporter/faro/payloads.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/http_poster.h"
-#include "components/otelcol/shared/otlp_answer.h"
-#include "components/otelcol/shared/piecewise_sender.h"
-#include "components/otelcol/shared/vendor_client.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::exporter_faro {
@@ -23,7 +23,7 @@ struct Arguments {
                   block<&T::retry_on_failure>("retry_on_failure", "Retries of failed requests."),
                   block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (!client.endpoint.empty()) return {};
     return fail("endpoint is required", ErrorKind::invalid);
   }

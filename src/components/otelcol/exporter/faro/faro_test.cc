@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/exporter/faro/payloads.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_large_resource.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_large_resource.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

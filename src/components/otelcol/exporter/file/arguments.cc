@@ -4,7 +4,7 @@
 
 namespace alloy::otelcol::exporter_file {
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   const auto refuse = [](const char* problem) { return fail(problem, ErrorKind::invalid); };
   if (!encoding.empty()) return refuse("encoding parameter is not yet supported");
   if (path.empty()) return refuse("path must be non-empty");

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "components/otelcol/shared/client_arguments.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 
 namespace alloy::otelcol::exporter_file {
@@ -76,7 +76,7 @@ struct Arguments {
         block<&T::group_by>("group_by", "Writes a separate file for each value of an attribute."),
         block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 
   bool has_groups() const { return group_by && group_by->enabled; }

@@ -1,6 +1,6 @@
 // otelcol.exporter.file writes telemetry to files.
 #include "components/otelcol/exporter/file/telemetry_files.h"
-#include "components/otelcol/shared/exporter_metrics.h"
+#include "components/otelcol/shared/exporting/exporter_metrics.h"
 
 namespace alloy::otelcol::exporter_file {
 namespace {

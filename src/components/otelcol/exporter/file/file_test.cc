@@ -6,9 +6,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/otelcol/shared/test_consumer.h"
-#include "net/body_codec.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
+#include "net/http/body_codec.h"
 
 namespace alloy {
 

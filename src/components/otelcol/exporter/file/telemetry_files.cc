@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 #include "wire/otlp_json.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 

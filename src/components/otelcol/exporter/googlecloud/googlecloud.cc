@@ -6,10 +6,10 @@
 
 #include "components/otelcol/exporter/googlecloud/partial_refusal.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/google_client.h"
-#include "components/otelcol/shared/otlp_answer.h"
-#include "components/otelcol/shared/piecewise_sender.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/google_client.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 namespace {

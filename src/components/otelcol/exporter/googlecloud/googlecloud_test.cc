@@ -4,9 +4,9 @@
 #include "base/protobuf.h"
 #include "components/otelcol/exporter/googlecloud/partial_refusal.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_grpc_service.h"
-#include "components/otelcol/shared/test_large_resource.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_grpc_service.h"
+#include "components/otelcol/shared/testing/test_large_resource.h"
 
 namespace alloy {
 

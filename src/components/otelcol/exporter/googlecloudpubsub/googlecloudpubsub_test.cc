@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_grpc_service.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_grpc_service.h"
 
 namespace alloy {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/kafka_arguments.h"
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/kafka_arguments.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::exporter_kafka {
 
@@ -171,7 +171,7 @@ struct Arguments {
         block<&T::tls>("tls", "TLS settings for the brokers."),
         block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -1,9 +1,9 @@
 // otelcol.exporter.kafka writes telemetry to topics of Kafka.
 #include "components/otelcol/exporter/kafka/message_sender.h"
 #include "components/otelcol/exporter/kafka/settings.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/kafka_client.h"
-#include "components/otelcol/shared/piecewise_sender.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
 
 namespace alloy::otelcol::exporter_kafka {
 namespace {

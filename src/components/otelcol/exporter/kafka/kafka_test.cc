@@ -5,7 +5,7 @@
 #include "components/otelcol/exporter/kafka/partition_chooser.h"
 #include "components/otelcol/exporter/kafka/settings.h"
 #include "components/otelcol/exporter/kafka/zipkin_spans.h"
-#include "components/otelcol/shared/test_exporter.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
 
 namespace alloy {
 

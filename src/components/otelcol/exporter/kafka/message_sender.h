@@ -7,7 +7,7 @@
 
 #include "components/otelcol/exporter/kafka/messages.h"
 #include "components/otelcol/exporter/kafka/producer.h"
-#include "components/otelcol/shared/request_sender.h"
+#include "components/otelcol/shared/exporting/request_sender.h"
 
 namespace alloy::otelcol::exporter_kafka {
 

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "components/otelcol/exporter/kafka/jaeger_spans.h"
 #include "components/otelcol/exporter/kafka/zipkin_spans.h"
-#include "components/otelcol/shared/identity_hash.h"
+#include "components/otelcol/shared/processing/identity_hash.h"
 #include "components/otelcol/shared/telemetry_parts.h"
 #include "signals/otlp/any_value_json.h"
 #include "wire/otlp_json.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "components/otelcol/exporter/kafka/arguments.h"
-#include "components/otelcol/shared/request_sender.h"
+#include "components/otelcol/shared/exporting/request_sender.h"
 
 namespace alloy::otelcol::exporter_kafka {
 

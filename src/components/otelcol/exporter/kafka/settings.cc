@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/kafka_client.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
 
 namespace alloy::otelcol::exporter_kafka {
 namespace {
@@ -73,7 +73,7 @@ Result<> add_partitioner(const PartitionerArguments& partitioner, ProducerSettin
 
 }  // namespace
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (partition_logs_by_resource_attributes && partition_logs_by_trace_id) {
     return fail(
         "partition_logs_by_resource_attributes and partition_logs_by_trace_id cannot both "

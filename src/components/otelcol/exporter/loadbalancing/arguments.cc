@@ -8,14 +8,14 @@
 
 namespace alloy::otelcol::loadbalancing {
 
-Result<void> CloudMapArguments::validate() const {
+Result<> CloudMapArguments::validate() const {
   constexpr std::array<std::string_view, 4> known = {"HEALTHY", "UNHEALTHY", "ALL",
                                                      "HEALTHY_OR_ELSE_ALL"};
   if (std::ranges::find(known, health_status) != known.end()) return {};
   return fail(fmt::format("invalid health status {}", quote(health_status)), ErrorKind::invalid);
 }
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (routing_key_by_name(routing_key)) return {};
   return fail("invalid routing key " + quote(routing_key), ErrorKind::invalid);
 }

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "components/otelcol/exporter/loadbalancing/routing.h"
-#include "components/otelcol/shared/client_arguments.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::loadbalancing {
 
@@ -109,7 +109,7 @@ struct CloudMapArguments {
             "owner_account",
             "Account that owns the namespace, if it is shared with this account."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const CloudMapArguments&) const = default;
 };
 
@@ -159,7 +159,7 @@ struct Arguments {
                                  "while no backend is known."),
         block<&T::debug_metrics>("debug_metrics", "The exporter's own metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/grpc_sender.h"
+#include "components/otelcol/shared/exporting/grpc_sender.h"
 
 namespace alloy::otelcol::loadbalancing {
 namespace {

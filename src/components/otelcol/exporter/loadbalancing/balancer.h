@@ -12,7 +12,7 @@
 
 #include "components/otelcol/exporter/loadbalancing/arguments.h"
 #include "components/otelcol/exporter/loadbalancing/taken_parts.h"
-#include "components/otelcol/shared/exporter.h"
+#include "components/otelcol/shared/exporting/exporter.h"
 
 namespace alloy::otelcol::loadbalancing {
 

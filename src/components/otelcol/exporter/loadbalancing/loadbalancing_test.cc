@@ -1,10 +1,10 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/test_variable.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "components/otelcol/shared/test_grpc_service.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "base/testing/test_variable.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_grpc_service.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "net/dns.h"
+#include "net/socket/dns.h"
 
 namespace alloy::otelcol::loadbalancing {
 namespace {

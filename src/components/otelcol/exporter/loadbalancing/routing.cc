@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/identity_hash.h"
+#include "components/otelcol/shared/processing/identity_hash.h"
 #include "components/otelcol/shared/telemetry_parts.h"
 #include "text/hex.h"
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/otelcol/shared/test_processor.h"
+#include "components/otelcol/shared/testing/test_processor.h"
 
 namespace alloy::otelcol::loadbalancing {
 namespace {

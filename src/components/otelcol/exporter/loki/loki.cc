@@ -2,7 +2,7 @@
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/converter_component.h"
+#include "components/otelcol/shared/processing/converter_component.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
 

@@ -2,7 +2,7 @@
 
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
-#include "components/otelcol/shared/test_exporter.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
 
 namespace alloy {
 extern const ComponentType otelcol_exporter_loki;
@@ -80,7 +80,7 @@ TEST_CASE("hints name the attributes that become labels, also members of maps") 
 // Keeps how many entries each batch had.
 class BatchSizes final : public LogsReceiver {
  public:
-  Result<void> receive(const LogBatch& batch) override {
+  Result<> receive(const LogBatch& batch) override {
     sizes.push_back(batch.entries.size());
     return {};
   }

@@ -1,6 +1,6 @@
 // otelcol.exporter.otlp sends telemetry as OTLP by gRPC.
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/grpc_sender.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/grpc_sender.h"
 
 namespace alloy::otelcol::exporter_otlp {
 namespace {

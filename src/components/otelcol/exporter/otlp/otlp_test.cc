@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/otelcol/shared/test_consumer.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
 #include "net/grpc/server.h"
 #include "services/identity.h"
 

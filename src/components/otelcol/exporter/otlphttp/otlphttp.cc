@@ -2,10 +2,10 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/batches/resource_order.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/http_poster.h"
-#include "components/otelcol/shared/otlp_answer.h"
-#include "components/otelcol/shared/vendor_client.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
 #include "wire/otlp_json.h"
 
@@ -37,7 +37,7 @@ struct Arguments {
                                     "URL for logs; by default, the endpoint with /v1/logs."),
         optional<&T::encoding>("encoding", "proto or json."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (client.endpoint.empty() && traces_endpoint.empty() && metrics_endpoint.empty() &&
         logs_endpoint.empty()) {
       return fail("at least one endpoint must be specified", ErrorKind::invalid);

@@ -4,10 +4,10 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "component/component_harness.h"
-#include "components/otelcol/shared/sending_arguments.h"
-#include "components/otelcol/shared/test_consumer.h"
-#include "components/shared/outgoing/test_endpoint.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/arguments/sending_arguments.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
+#include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
 
 namespace alloy {

@@ -51,7 +51,7 @@ struct Arguments {
             "start_timestamp_zero_ingestion",
             "Whether to mark the start of counters, histograms and summaries with a sample of 0."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (gc_frequency != 0s) return {};
     return fail("gc_frequency must be greater than 0", ErrorKind::invalid);
   }

@@ -5,7 +5,7 @@
 #include "base/current.h"
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/converter_component.h"
+#include "components/otelcol/shared/processing/converter_component.h"
 
 namespace alloy::otelcol::exporter_prometheus {
 namespace {

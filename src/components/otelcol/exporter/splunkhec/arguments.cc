@@ -4,7 +4,7 @@
 
 namespace alloy::otelcol::exporter_splunkhec {
 
-Result<void> SplunkArguments::validate() const {
+Result<> SplunkArguments::validate() const {
   constexpr uint64_t content_length_limit = 838'860'800;  // Splunk takes no more.
   if (token.value.empty()) return fail("missing splunk token", ErrorKind::invalid);
   if (!log_data_enabled && !profiling_data_enabled) {

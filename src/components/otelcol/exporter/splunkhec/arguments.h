@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
-#include "components/otelcol/shared/vendor_client.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
 #include "values/secret.h"
 
 namespace alloy::otelcol::exporter_splunkhec {
@@ -133,7 +133,7 @@ struct SplunkArguments {
         block<&T::heartbeat>("heartbeat", "Events that show that the exporter is running."),
         block<&T::telemetry>("telemetry", "Metrics of heartbeats."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const SplunkArguments&) const = default;
 };
 

@@ -6,10 +6,10 @@
 #include "components/otelcol/exporter/splunkhec/arguments.h"
 #include "components/otelcol/exporter/splunkhec/events.h"
 #include "components/otelcol/exporter/splunkhec/fields.h"
-#include "components/otelcol/shared/client_arguments.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/piecewise_sender.h"
-#include "net/body_codec.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "net/http/body_codec.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::exporter_splunkhec {

@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/exporter/syslog/message.h"
-#include "components/otelcol/shared/exporter.h"
-#include "components/otelcol/shared/tls_arguments.h"
-#include "net/dial.h"
-#include "net/tls_client_context.h"
-#include "net/udp_client.h"
+#include "components/otelcol/shared/arguments/tls_arguments.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "net/socket/dial.h"
+#include "net/socket/udp_client.h"
+#include "net/tls/tls_client_context.h"
 
 namespace alloy::otelcol::exporter_syslog {
 namespace {

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/exporter/syslog/message.h"
-#include "components/otelcol/shared/test_exporter.h"
-#include "net/udp_socket.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy {
 

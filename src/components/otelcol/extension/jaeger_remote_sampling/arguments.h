@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "components/otelcol/shared/client_arguments.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/arguments/server_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/server_arguments.h"
 
 namespace alloy::otelcol::extension_jaeger_remote_sampling {
 

@@ -1,8 +1,8 @@
 // otelcol.extension.jaeger_remote_sampling tells Jaeger's clients how to sample.
 #include "base/protobuf.h"
 #include "components/otelcol/extension/jaeger_remote_sampling/source.h"
-#include "components/otelcol/shared/grpc_gate.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/grpc_gate.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::extension_jaeger_remote_sampling {

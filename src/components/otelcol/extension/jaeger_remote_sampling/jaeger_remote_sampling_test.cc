@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/extension/jaeger_remote_sampling/strategies.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

@@ -8,9 +8,9 @@
 
 #include "base/current.h"
 #include "base/sha256.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/item_matcher.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/item_matcher.h"
+#include "components/otelcol/shared/processing/processor.h"
 #include "text/go_strings.h"
 #include "text/number_text.h"
 
@@ -63,7 +63,7 @@ struct Arguments {
                   required_block<&T::output>("output", "Components that receive the telemetry."),
                   block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     std::string mistakes;
     for (size_t i = 0; i < actions.size(); ++i) {
       const std::string name = to_lower(actions[i].action);

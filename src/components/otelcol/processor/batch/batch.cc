@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/joining_consumer.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/signal_queue.h"
+#include "components/otelcol/shared/exporting/signal_queue.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/receiving/joining_consumer.h"
 
 namespace alloy::otelcol::processor_batch {
 namespace {
@@ -37,7 +37,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the batches."),
         block<&T::debug_metrics>("debug_metrics", "The processor's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (send_batch_max_size > 0 && send_batch_max_size < send_batch_size) {
       return fail("send_batch_max_size must be greater or equal to send_batch_size when not 0",
                   ErrorKind::invalid);

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/series_steps.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 #include "text/search_expression.h"
 
@@ -55,7 +55,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the metrics."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (max_staleness < 0s) {
       return fail(fmt::format("max_staleness must be a non-negative duration (got {})",
                               format_duration(max_staleness)));

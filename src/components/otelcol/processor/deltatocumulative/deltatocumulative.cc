@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/series_steps.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_steps.h"
 #include "signals/otlp/merge_points.h"
 
 namespace alloy::otelcol::deltatocumulative {
@@ -29,7 +29,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the metrics."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (max_stale <= 0s)
       return fail("max_stale must be a positive duration (got " + format_duration(max_stale) + ")");
     if (max_streams < 0) {

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/peer_address.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/receiving/peer_address.h"
 #include "signals/targets.h"
 
 namespace alloy::otelcol::target_labels {
@@ -39,7 +39,7 @@ struct Arguments {
             "k8s.pod.ip, hostname or connection."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (operation_type != "upsert" && operation_type != "insert" && operation_type != "update") {
       return fail(fmt::format("unknown operation type {}", operation_type));
     }

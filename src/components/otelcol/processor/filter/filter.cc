@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/statement_mistakes.h"
-#include "components/otelcol/shared/statement_processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "components/otelcol/shared/processing/statement_processor.h"
 
 namespace alloy::otelcol::filter {
 namespace {
@@ -136,7 +136,7 @@ struct Arguments {
     return {};
   }
 
-  Result<void> validate() {
+  Result<> validate() {
     TRY(check_styles());
     auto compiled = std::make_shared<StatementProgram>();
     const auto add = [&](Signal signal, std::optional<Level> context,

@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/test_processor.h"
+#include "components/otelcol/shared/testing/test_processor.h"
 
 namespace alloy {
 

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/regroup.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/regroup.h"
 
 namespace alloy::otelcol::groupbyattrs {
 namespace {

@@ -1,10 +1,10 @@
 // otelcol.processor.interval passes on only the last point of each series in an interval.
 #include <mutex>
 
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/flushing_processor.h"
-#include "components/otelcol/shared/regroup.h"
-#include "components/otelcol/shared/series_table.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/flushing_processor.h"
+#include "components/otelcol/shared/processing/regroup.h"
+#include "components/otelcol/shared/processing/series_table.h"
 
 namespace alloy::otelcol::interval {
 namespace {
@@ -36,7 +36,7 @@ struct Arguments {
                   required_block<&T::output>("output", "Components that receive the metrics."),
                   block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (interval > 0s) return {};
     return fail("interval must be greater than 0");
   }

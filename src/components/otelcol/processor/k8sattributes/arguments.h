@@ -29,7 +29,7 @@ struct ExtractArguments {
                                      "Object that has it: pod, namespace, node, deployment, "
                                      "statefulset, daemonset or job."));
   }
-  Result<void> check() const {
+  Result<> check() const {
     if (!key.empty() && !key_regex.empty()) {
       return fail(
           fmt::format("Out of Key or KeyRegex only one option is expected to be configured at a "
@@ -80,7 +80,7 @@ struct ExtractBlock {
             "Whether to derive the name of a deployment from its replica set, which needs no "
             "permission to read replica sets."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     for (const auto* rules : {&labels, &annotations}) {
       for (const ExtractArguments& rule : *rules) TRY(rule.check());
     }
@@ -106,7 +106,7 @@ struct FilterArguments {
         required<&T::value>("value", "Value to compare with."),
         optional<&T::op>("op", "How to compare: equals, not-equals, exists or does-not-exist."));
   }
-  Result<void> check(std::initializer_list<std::string_view> operations) const {
+  Result<> check(std::initializer_list<std::string_view> operations) const {
     if (op.empty() || std::ranges::find(operations, op) != operations.end()) return {};
     return fail(fmt::format("'{}' is not a valid label filter operation for key={}, value={}", op,
                             key, value));
@@ -133,7 +133,7 @@ struct FilterBlock {
                   blocks<&T::fields_>("field", "Selects pods by a field."),
                   blocks<&T::labels>("label", "Selects pods by a label."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     for (const FilterArguments& each : labels) {
       TRY(each.check({"equals", "not-equals", "exists", "does-not-exist"}));
     }
@@ -152,7 +152,7 @@ struct SourceArguments {
     return fields(required<&T::from>("from", "resource_attribute or connection."),
                   optional<&T::name>("name", "Name of the attribute."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (from == "connection" || (from == "resource_attribute" && !name.empty())) return {};
     return fail(fmt::format("wrong pod association source \"{}\"", from));
   }
@@ -223,7 +223,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() {
+  Result<> validate() {
     constexpr std::string_view known[] = {"none", "serviceAccount", "kubeConfig", "tls"};
     if (std::ranges::find(known, auth_type) == std::end(known)) {
       return fail(fmt::format("invalid authType for kubernetes: {}", auth_type));

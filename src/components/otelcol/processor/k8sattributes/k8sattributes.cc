@@ -10,10 +10,10 @@
 
 #include "components/otelcol/processor/k8sattributes/arguments.h"
 #include "components/otelcol/processor/k8sattributes/pod_directory.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/held_batches.h"
-#include "components/otelcol/shared/peer_address.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/held_batches.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/receiving/peer_address.h"
 #include "components/shared/kubernetes/object_watch.h"
 
 namespace alloy::otelcol::k8sattributes {

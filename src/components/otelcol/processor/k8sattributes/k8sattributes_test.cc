@@ -1,9 +1,9 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "base/test_variable.h"
-#include "components/otelcol/shared/test_processor.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "base/testing/test_variable.h"
+#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {
 

@@ -7,7 +7,7 @@
 
 #include "base/memory_budget.h"
 #include "base/memory_limit.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/processor.h"
 
 namespace alloy::otelcol::processor_memory_limiter {
 namespace {
@@ -36,7 +36,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The processor's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (check_interval <= 0s) {
       return fail("check_interval must be greater than zero", ErrorKind::invalid);
     }

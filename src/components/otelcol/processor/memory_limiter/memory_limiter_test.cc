@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
-#include "components/otelcol/shared/test_consumer.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
 
 namespace alloy {
 

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/series_table.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/series_table.h"
 #include "signals/otlp/merge_points.h"
 #include "text/search_expression.h"
 
@@ -37,7 +37,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the metrics."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (strategy != "true_reset_point" && strategy != "subtract_initial_point" &&
         strategy != "start_time_metric") {
       return fail(

@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/policy_totals.h"
-#include "components/otelcol/shared/processor.h"
-#include "components/otelcol/shared/trace_state.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/policy_totals.h"
+#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/trace_state.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::probabilistic_sampler {
@@ -58,7 +58,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
-  Result<void> validate() const {
+  Result<> validate() const {
     const auto percentage = static_cast<float>(sampling_percentage);
     if (!std::isfinite(percentage)) {
       return fail(fmt::format("sampling rate is invalid: {:f}%", percentage));

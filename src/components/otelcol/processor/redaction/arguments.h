@@ -118,7 +118,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
-  Result<void> validate() const {
+  Result<> validate() const {
     constexpr std::string_view functions[] = {"",     "md5",         "sha1",
                                               "sha3", "hmac-sha256", "hmac-sha512"};
     if (std::ranges::find(functions, hash_function) == std::end(functions)) {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "components/otelcol/processor/resourcedetection/toggles.h"
+#include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/tls_arguments.h"
 #include "values/secret.h"
 
 namespace alloy::otelcol::resourcedetection {
@@ -119,7 +119,7 @@ struct SystemArguments {
             "hostname_sources", "Sources of the host name, in order: dns, os, cname or lookup."),
         block<&T::resource_attributes>("resource_attributes", "Attributes to add."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     for (const std::string& source : hostname_sources) {
       if (source != "dns" && source != "os" && source != "cname" && source != "lookup") {
         return fail("invalid hostname source: " + source);
@@ -279,7 +279,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
 };
 
 }  // namespace alloy::otelcol::resourcedetection

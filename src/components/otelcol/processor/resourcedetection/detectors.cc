@@ -86,7 +86,7 @@ Result<std::shared_ptr<clouds::Surroundings>> surroundings_of(const Options& opt
 
 }  // namespace
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (detectors.empty()) return fail("at least one detector must be specified");
   for (const std::string& detector : detectors) {
     if (find_platform(detector) == nullptr && find_detector(detector) == nullptr)

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "components/otelcol/processor/resourcedetection/findings.h"
-#include "net/dns.h"
+#include "net/socket/dns.h"
 #include "net/url.h"
 #include "text/json_document.h"
 

@@ -4,10 +4,10 @@
 #include <fstream>
 #include <unistd.h>
 
-#include "base/test_variable.h"
-#include "components/otelcol/shared/test_processor.h"
-#include "components/otelcol/shared/test_vendor.h"
-#include "components/shared/clouds/test_surroundings.h"
+#include "base/testing/test_variable.h"
+#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
+#include "components/shared/testing/test_surroundings.h"
 #include "text/json_document.h"
 
 namespace alloy {

@@ -4,9 +4,9 @@
 #include <stop_token>
 
 #include "components/otelcol/processor/resourcedetection/detectors.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/held_batches.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/held_batches.h"
+#include "components/otelcol/shared/processing/processor.h"
 #include "text/number_text.h"
 #include "text/search_expression.h"
 

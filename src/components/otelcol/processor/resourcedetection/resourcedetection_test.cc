@@ -1,6 +1,6 @@
-#include "base/test_variable.h"
+#include "base/testing/test_variable.h"
 #include "components/otelcol/processor/resourcedetection/detectors.h"
-#include "components/otelcol/shared/test_processor.h"
+#include "components/otelcol/shared/testing/test_processor.h"
 
 namespace alloy {
 

@@ -9,7 +9,7 @@
 #include "components/otelcol/processor/resourcedetection/findings.h"
 #include "components/shared/docker_engine.h"
 #include "components/shared/kubernetes/api_client.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "text/json_document.h"
 

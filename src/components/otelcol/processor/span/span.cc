@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/item_matcher.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/item_matcher.h"
+#include "components/otelcol/shared/processing/processor.h"
 
 namespace alloy::otelcol::span {
 namespace {
@@ -56,7 +56,7 @@ struct StatusArguments {
         required<&T::code>("code", "Ok, Error or Unset."),
         optional<&T::description>("description", "Description of the error, for the code Error."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (code != "Ok" && code != "Error" && code != "Unset") {
       return fail(fmt::format("status code is set to an invalid value of \"{}\"", code));
     }

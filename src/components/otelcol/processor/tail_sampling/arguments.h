@@ -37,7 +37,7 @@ struct WaitingTracesArguments {
                                  "How much they take there; the trace that has waited longest is "
                                  "dropped beyond."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (memory_limit.bytes > 0 && disk_limit.bytes >= 0) return {};
     return fail("memory_limit must be greater than zero, disk_limit not less", ErrorKind::invalid);
   }
@@ -101,7 +101,7 @@ struct Arguments {
         required_block<&T::output>("output", "Components that receive the traces."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (decision_wait < 1ms) return fail("decision_wait must be greater than zero");
     if (num_traces == 0) return fail("num_traces must be greater than zero");
     return {};

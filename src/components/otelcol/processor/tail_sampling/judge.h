@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "components/otelcol/processor/tail_sampling/policies.h"
-#include "components/otelcol/shared/policy_totals.h"
+#include "components/otelcol/shared/processing/policy_totals.h"
 
 namespace alloy::otelcol::tail_sampling {
 

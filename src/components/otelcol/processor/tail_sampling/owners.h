@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "components/otelcol/processor/tail_sampling/trace_key.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::otelcol::tail_sampling {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "components/otelcol/processor/tail_sampling/trace.h"
-#include "components/otelcol/shared/statement_mistakes.h"
+#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "ottl/program.h"
 #include "schema/fields.h"
-#include "signals/ottl/program.h"
 
 namespace alloy::otelcol::tail_sampling {
 

@@ -15,7 +15,7 @@
 #include "component/component.h"
 #include "components/otelcol/processor/tail_sampling/owners.h"
 #include "components/otelcol/processor/tail_sampling/waiting_traces.h"
-#include "services/cluster_calls.h"
+#include "services/cluster/cluster_calls.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::tail_sampling {

@@ -5,8 +5,8 @@
 
 #include <doctest/doctest.h>
 
-#include "components/otelcol/shared/test_processor.h"
-#include "services/cluster_calls.h"
+#include "components/otelcol/shared/testing/test_processor.h"
+#include "services/cluster/cluster_calls.h"
 
 namespace alloy {
 

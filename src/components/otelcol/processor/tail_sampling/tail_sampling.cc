@@ -12,7 +12,7 @@
 #include "components/otelcol/processor/tail_sampling/judge.h"
 #include "components/otelcol/processor/tail_sampling/sharing.h"
 #include "components/otelcol/processor/tail_sampling/spans_by_trace.h"
-#include "components/otelcol/shared/processor.h"
+#include "components/otelcol/shared/processing/processor.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {

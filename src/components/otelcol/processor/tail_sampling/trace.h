@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "components/otelcol/processor/tail_sampling/waiting_traces.h"
-#include "components/otelcol/shared/edited_batch.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
 
 namespace alloy::otelcol::tail_sampling {
 

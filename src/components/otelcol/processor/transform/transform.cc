@@ -1,7 +1,7 @@
 // otelcol.processor.transform changes telemetry with statements of OTTL.
-#include "components/otelcol/shared/edited_batch.h"
-#include "components/otelcol/shared/statement_mistakes.h"
-#include "components/otelcol/shared/statement_processor.h"
+#include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "components/otelcol/shared/processing/statement_processor.h"
 
 namespace alloy::otelcol::transform {
 namespace {
@@ -79,7 +79,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
 
-  Result<void> validate() {
+  Result<> validate() {
     auto compiled = std::make_shared<StatementProgram>();
     const auto add = [&](const ottl::Source& source, ErrorMode mode) {
       if (!source.statements.empty()) compiled->add(source, mode);

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::receiver_awscloudwatch {
 
@@ -106,7 +106,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the logs."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

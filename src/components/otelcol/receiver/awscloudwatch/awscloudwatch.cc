@@ -8,13 +8,13 @@
 #include "components/otelcol/receiver/awscloudwatch/log_service.h"
 #include "components/otelcol/receiver/awscloudwatch/progress.h"
 #include "components/otelcol/receiver/awscloudwatch/recent_events.h"
-#include "components/otelcol/shared/fetching_receiver.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::receiver_awscloudwatch {
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   const auto refuse = [](std::string problem) { return fail(problem, ErrorKind::invalid); };
   if (region.empty()) return refuse("no region was specified");
   if (!imds_endpoint.empty() && !net::parse_url(imds_endpoint)) {

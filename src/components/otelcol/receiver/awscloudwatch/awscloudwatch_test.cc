@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "base/test_variable.h"
-#include "components/otelcol/shared/test_fetcher.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "base/testing/test_variable.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 #include "text/json_document.h"
 
 namespace alloy {

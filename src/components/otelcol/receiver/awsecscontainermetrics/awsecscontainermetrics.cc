@@ -2,8 +2,8 @@
 // in.
 #include "base/environment.h"
 #include "components/otelcol/receiver/awsecscontainermetrics/task_stats.h"
-#include "components/otelcol/shared/fetching_receiver.h"
-#include "net/http_client.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::otelcol::receiver_awsecs {
 namespace {

@@ -15,7 +15,7 @@ std::optional<WallTime> parse_limit(const std::string& text) {
   return std::nullopt;
 }
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   std::string problems;
   const auto complain = [&](std::string problem) {
     problems += (problems.empty() ? "" : "; ") + std::move(problem);

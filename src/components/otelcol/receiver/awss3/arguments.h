@@ -79,7 +79,7 @@ struct Arguments {
         block<&T::sqs>("sqs", "Queue with notifications about new objects; replaces the period."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "components/otelcol/receiver/awss3/bucket.h"
 #include "components/otelcol/receiver/awss3/notices.h"
-#include "components/otelcol/shared/fetching_receiver.h"
-#include "components/otelcol/shared/partition_name.h"
-#include "net/body_codec.h"
+#include "components/otelcol/shared/exporting/partition_name.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
+#include "net/http/body_codec.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::receiver_awss3 {

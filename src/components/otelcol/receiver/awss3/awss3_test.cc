@@ -1,10 +1,10 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/test_variable.h"
+#include "base/testing/test_variable.h"
 #include "components/otelcol/receiver/awss3/notices.h"
-#include "components/otelcol/shared/test_fetcher.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

@@ -6,9 +6,9 @@
 
 #include "base/text.h"
 #include "base/time_text.h"
-#include "components/otelcol/shared/http_receiver.h"
 #include "components/otelcol/shared/json_value.h"
-#include "components/otelcol/shared/repeated_texts.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/number_text.h"
 
@@ -66,7 +66,7 @@ struct Arguments {
             "Fields that become attributes, with the names of the attributes; all by default."),
         required_block<&T::output>("output", "Components that receive the logs."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 
@@ -78,7 +78,7 @@ Result<TimeFormat> time_format(const std::string& text) {
               ErrorKind::invalid);
 }
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (server.endpoint.empty()) return fail("an endpoint must be specified", ErrorKind::invalid);
   TRY(time_format(timestamp_format));
   if (const auto& tls = server.tls) {

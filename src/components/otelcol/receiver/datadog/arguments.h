@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "components/otelcol/shared/arguments/server_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/server_arguments.h"
 
 namespace alloy::otelcol::receiver_datadog {
 
@@ -47,7 +47,7 @@ struct IntakeArguments {
                                "`disable` refuses the data, and `proxy` forwards it to Datadog."),
         block<&T::proxy>("proxy", "Settings for forwarding to Datadog."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (behavior == "proxy" && !proxy) {
       return fail("a proxy block with an api block is required when intake behavior is \"proxy\"",
                   ErrorKind::invalid);

@@ -6,8 +6,8 @@
 #include "components/otelcol/receiver/datadog/metrics.h"
 #include "components/otelcol/receiver/datadog/span.h"
 #include "components/otelcol/receiver/datadog/stats.h"
-#include "components/otelcol/shared/http_receiver.h"
-#include "net/http_client.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
+#include "net/http/client/http_client.h"
 #include "services/identity.h"
 
 namespace alloy::otelcol::receiver_datadog {

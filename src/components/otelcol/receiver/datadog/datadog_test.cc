@@ -1,6 +1,6 @@
 #include "base/protobuf.h"
-#include "components/otelcol/receiver/datadog/test_payloads.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/receiver/datadog/testing/test_payloads.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 #include "text/base64.h"
 
 namespace alloy {

@@ -9,7 +9,7 @@
 #include "base/time_text.h"
 #include "components/otelcol/receiver/datadog/tags.h"
 #include "components/otelcol/shared/json_value.h"
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/number_text.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "components/otelcol/receiver/datadog/tags.h"
-#include "components/otelcol/shared/repeated_texts.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_datadog {

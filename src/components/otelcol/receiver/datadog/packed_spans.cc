@@ -1,7 +1,7 @@
 // Spans in MessagePack, as tracers send them.
 #include "components/otelcol/receiver/datadog/span.h"
-#include "components/otelcol/shared/message_pack.h"
-#include "components/otelcol/shared/repeated_texts.h"
+#include "components/otelcol/shared/receiving/message_pack.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
 
 namespace alloy::otelcol::receiver_datadog {
 namespace {

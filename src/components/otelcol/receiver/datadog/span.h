@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "components/otelcol/shared/repeated_texts.h"
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_datadog {

@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "components/otelcol/receiver/faro/record_fields.h"
-#include "components/otelcol/shared/http_receiver.h"
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_faro {

@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

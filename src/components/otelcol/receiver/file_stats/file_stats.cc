@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/metric_sheet.h"
-#include "components/otelcol/shared/scraping_receiver.h"
+#include "components/otelcol/shared/receiving/metric_sheet.h"
+#include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "services/identity.h"
 #include "text/glob.h"
 #include "text/search_expression.h"
@@ -53,7 +53,7 @@ struct TextFilter {
     return fields(optional<&T::strict>("strict", "The exact value."),
                   optional<&T::regexp>("regexp", "Regular expression for a part of the value."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (strict.empty() && regexp.empty())
       return fail("must specify either strict or regexp", ErrorKind::invalid);
     if (!strict.empty() && !regexp.empty())

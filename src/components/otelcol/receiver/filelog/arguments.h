@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/operators/chain.h"
 #include "components/otelcol/shared/operators/line_splitter.h"
 #include "components/otelcol/shared/operators/log_server.h"
-#include "components/otelcol/shared/sending_arguments.h"
 
 namespace alloy::otelcol::receiver_filelog {
 

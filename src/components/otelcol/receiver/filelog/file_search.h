@@ -8,8 +8,8 @@
 #include "base/time_layout.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/shared/file_tail/mount_watch.h"
+#include "ottl/text/time_format.h"
 #include "text/glob.h"
-#include "text/ottl/time_format.h"
 #include "text/search_expression.h"
 
 namespace alloy::otelcol::receiver_filelog {

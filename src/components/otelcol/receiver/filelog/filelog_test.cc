@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/receiver/filelog/file_search.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

@@ -1,5 +1,5 @@
 // Tests the operators through the receiver that accepts any of them.
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

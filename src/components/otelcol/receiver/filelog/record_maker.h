@@ -14,7 +14,7 @@
 
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/receiver/filelog/file_facts.h"
-#include "components/otelcol/shared/intake.h"
+#include "components/otelcol/shared/receiving/intake.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::otelcol::receiver_filelog {

@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "components/otelcol/shared/message_pack.h"
+#include "components/otelcol/shared/receiving/message_pack.h"
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "net/body_codec.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::otelcol::receiver_fluentforward {
 namespace {

@@ -1,10 +1,10 @@
 // otelcol.receiver.fluentforward takes logs of Fluentd and Fluent Bit.
 #include "components/otelcol/receiver/fluentforward/events.h"
-#include "components/otelcol/shared/listening_receiver.h"
-#include "components/otelcol/shared/message_pack.h"
+#include "components/otelcol/shared/receiving/listening_receiver.h"
+#include "components/otelcol/shared/receiving/message_pack.h"
 #include "components/shared/listener.h"
-#include "net/stream_server.h"
-#include "net/udp_socket.h"
+#include "net/socket/stream_server.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::otelcol::receiver_fluentforward {
 namespace {
@@ -32,7 +32,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the records."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (endpoint.empty()) return fail("endpoint must not be empty", ErrorKind::invalid);
     return {};
   }

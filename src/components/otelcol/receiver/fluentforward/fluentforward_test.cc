@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/receiver/fluentforward/events.h"
-#include "components/otelcol/receiver/fluentforward/test_payloads.h"
-#include "components/otelcol/shared/message_pack.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/receiver/fluentforward/testing/test_payloads.h"
+#include "components/otelcol/shared/receiving/message_pack.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 #include "text/base64.h"
 
 namespace alloy {

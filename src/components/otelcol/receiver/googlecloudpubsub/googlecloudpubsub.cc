@@ -6,9 +6,9 @@
 
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "components/otelcol/shared/fetching_receiver.h"
-#include "components/otelcol/shared/google_client.h"
-#include "net/body_codec.h"
+#include "components/otelcol/shared/exporting/google_client.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
+#include "net/http/body_codec.h"
 
 namespace alloy::otelcol::receiver_googlecloudpubsub {
 namespace {
@@ -87,7 +87,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     const std::vector<std::string_view> parts = split(subscription, '/');
     if (parts.size() < 4 || parts[0] != "projects" || parts[1].empty() ||
         parts[2] != "subscriptions") {

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "components/otelcol/shared/test_fetcher.h"
-#include "net/body_codec.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
 #include "net/grpc/server.h"
+#include "net/http/body_codec.h"
 
 namespace alloy {
 

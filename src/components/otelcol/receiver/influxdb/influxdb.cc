@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/receiver/influxdb/metric_writer.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::receiver_influxdb {
@@ -21,7 +21,7 @@ struct Arguments {
                   block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
                   required_block<&T::output>("output", "Components that receive the metrics."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     if (server.endpoint.empty())
       return fail("HTTP server endpoint cannot be empty", ErrorKind::invalid);
     return {};

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/receiver/influxdb/metric_writer.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

@@ -9,7 +9,7 @@
 
 #include "base/number_order.h"
 #include "base/time_text.h"
-#include "components/otelcol/shared/resource_names.h"
+#include "components/otelcol/shared/receiving/resource_names.h"
 
 namespace alloy::otelcol::receiver_influxdb {
 namespace {

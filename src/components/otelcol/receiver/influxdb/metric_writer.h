@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/influxdb/line_protocol.h"
-#include "components/otelcol/shared/repeated_texts.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_influxdb {

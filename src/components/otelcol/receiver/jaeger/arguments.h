@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/server_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/server_arguments.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "components/otelcol/receiver/jaeger/thrift_batch.h"
-#include "net/udp_socket.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 namespace {

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/task.h"
-#include "components/otelcol/shared/intake.h"
-#include "components/otelcol/shared/thrift.h"
+#include "components/otelcol/shared/receiving/intake.h"
+#include "wire/thrift.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 

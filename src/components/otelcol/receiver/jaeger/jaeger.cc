@@ -6,8 +6,8 @@
 #include "components/otelcol/receiver/jaeger/protobuf_batch.h"
 #include "components/otelcol/receiver/jaeger/thrift_batch.h"
 #include "components/otelcol/shared/call_metrics.h"
-#include "components/otelcol/shared/grpc_gate.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/grpc_gate.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 namespace {

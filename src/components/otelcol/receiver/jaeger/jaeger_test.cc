@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/receiver/jaeger/protobuf_batch.h"
-#include "components/otelcol/receiver/jaeger/test_payloads.h"
+#include "components/otelcol/receiver/jaeger/testing/test_payloads.h"
 #include "components/otelcol/receiver/jaeger/thrift_batch.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 #include "text/base64.h"
 
 namespace alloy {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 namespace {

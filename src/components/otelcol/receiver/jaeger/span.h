@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol::receiver_jaeger {

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "components/otelcol/shared/thrift.h"
 #include "signals/otlp/batch.h"
+#include "wire/thrift.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 

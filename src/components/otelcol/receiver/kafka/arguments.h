@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/kafka_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/kafka_arguments.h"
 
 namespace alloy::otelcol::receiver_kafka {
 
@@ -185,7 +185,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 
   const SignalArguments& of(otlp::Signal signal) const {

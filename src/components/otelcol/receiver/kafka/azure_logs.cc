@@ -12,8 +12,8 @@
 #include "base/time_layout.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/kafka/azure_records.h"
-#include "net/http_message.h"
-#include "signals/ottl/json_text.h"
+#include "net/http/http_message.h"
+#include "ottl/json_text.h"
 
 namespace alloy::otelcol::receiver_kafka {
 namespace {

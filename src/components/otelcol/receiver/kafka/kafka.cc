@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/receiver/kafka/settings.h"
-#include "components/otelcol/shared/fetching_receiver.h"
-#include "components/otelcol/shared/joining_consumer.h"
-#include "components/otelcol/shared/kafka_client.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
+#include "components/otelcol/shared/receiving/joining_consumer.h"
 #include "components/shared/kafka/topic_filter.h"
 #include "services/identity.h"
 

@@ -10,8 +10,8 @@
 #include "components/otelcol/receiver/kafka/jaeger_json.h"
 #include "components/otelcol/receiver/kafka/messages.h"
 #include "components/otelcol/receiver/kafka/settings.h"
-#include "components/otelcol/receiver/zipkin/test_payloads.h"
-#include "components/otelcol/shared/test_fetcher.h"
+#include "components/otelcol/receiver/zipkin/testing/test_payloads.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
 
 namespace alloy {
 

@@ -13,7 +13,7 @@
 #include "components/otelcol/receiver/zipkin/formats.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/file_tail/text_encoding.h"
-#include "signals/ottl/json_text.h"
+#include "ottl/json_text.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::receiver_kafka {

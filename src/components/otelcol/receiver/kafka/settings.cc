@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/kafka_client.h"
+#include "components/otelcol/shared/arguments/kafka_client.h"
 
 namespace alloy::otelcol::receiver_kafka {
 namespace {
@@ -81,7 +81,7 @@ outgoing::RetryPolicy retries_of(const BackoffArguments& backoff) {
 
 }  // namespace
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   TRY(check_strategies(*this));
   if (error_backoff.enabled && error_backoff.multiplier <= 1) {
     return fail("multiplier must be greater than 1.0", ErrorKind::invalid);

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/kafka/messages.h"
-#include "components/otelcol/shared/intake.h"
+#include "components/otelcol/shared/receiving/intake.h"
 #include "components/shared/kafka/group.h"
 #include "components/shared/outgoing/transport.h"
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/converter_component.h"
+#include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "signals/logs_receiver.h"
 #include "signals/otlp/messages.h"

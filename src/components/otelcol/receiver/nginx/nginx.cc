@@ -1,9 +1,9 @@
 // otelcol.receiver.nginx reads metrics off NGINX's status page.
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/metric_sheet.h"
-#include "components/otelcol/shared/scraping_receiver.h"
-#include "net/http_client.h"
+#include "components/otelcol/shared/receiving/metric_sheet.h"
+#include "components/otelcol/shared/receiving/scraping_receiver.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "services/identity.h"
 #include "text/number_text.h"

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/server_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/server_arguments.h"
 
 namespace alloy::otelcol::receiver_otlp {
 
@@ -38,7 +38,7 @@ struct Arguments {
                   block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
                   required_block<&T::output>("output", "Components that receive the telemetry."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -5,8 +5,8 @@
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "components/otelcol/shared/call_metrics.h"
-#include "components/otelcol/shared/grpc_gate.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/grpc_gate.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::receiver_otlp {

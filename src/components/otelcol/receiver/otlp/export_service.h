@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "components/otelcol/receiver/otlp/arguments.h"
-#include "components/otelcol/shared/intake.h"
+#include "components/otelcol/shared/receiving/intake.h"
 #include "net/grpc/server.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy::otelcol::receiver_otlp {
 

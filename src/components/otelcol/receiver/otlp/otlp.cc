@@ -1,13 +1,13 @@
 // otelcol.receiver.otlp takes OTLP by gRPC and HTTP and passes it on.
 #include "components/otelcol/receiver/otlp/arguments.h"
 #include "components/otelcol/receiver/otlp/export_service.h"
-#include "components/otelcol/shared/listening_receiver.h"
+#include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/listener.h"
 #include "net/url_escape.h"
 
 namespace alloy::otelcol::receiver_otlp {
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   if (!http) return {};
   for (const auto& [path, name] : {std::pair(&http->traces_url_path, "traces_url_path"),
                                    {&http->logs_url_path, "logs_url_path"},

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
 

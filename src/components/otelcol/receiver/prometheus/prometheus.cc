@@ -1,7 +1,7 @@
 // otelcol.receiver.prometheus turns samples of prometheus components into metrics of OpenTelemetry.
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/converter_component.h"
+#include "components/otelcol/shared/processing/converter_component.h"
 #include "services/identity.h"
 #include "signals/metrics_receiver.h"
 

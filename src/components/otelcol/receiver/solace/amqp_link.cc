@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/uuid.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 
 namespace alloy::otelcol::receiver_solace {
 namespace {

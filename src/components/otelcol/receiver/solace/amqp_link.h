@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "components/otelcol/receiver/solace/amqp_value.h"
-#include "net/client_connection.h"
+#include "net/socket/client_connection.h"
 
 namespace alloy::otelcol::receiver_solace {
 

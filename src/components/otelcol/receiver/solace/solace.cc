@@ -5,8 +5,8 @@
 #include "base/text.h"
 #include "components/otelcol/receiver/solace/amqp_link.h"
 #include "components/otelcol/receiver/solace/spans.h"
-#include "components/otelcol/shared/fetching_receiver.h"
-#include "components/otelcol/shared/tls_arguments.h"
+#include "components/otelcol/shared/arguments/tls_arguments.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
 
 namespace alloy::otelcol::receiver_solace {
 namespace {
@@ -100,7 +100,7 @@ struct Arguments {
         required_block<&T::auth>("auth", "How to authenticate; one of the blocks."),
         required_block<&T::output>("output", "Components that receive the spans."));
   }
-  Result<void> validate() const {
+  Result<> validate() const {
     const int logins =
         (auth.sasl_plain ? 1 : 0) + (auth.sasl_xauth2 ? 1 : 0) + (auth.sasl_external ? 1 : 0);
     if (logins != 1) {

@@ -6,8 +6,8 @@
 #include "base/protobuf.h"
 #include "components/otelcol/receiver/solace/amqp_value.h"
 #include "components/otelcol/receiver/solace/spans.h"
-#include "components/otelcol/shared/test_fetcher.h"
-#include "net/stream_server.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
+#include "net/socket/stream_server.h"
 
 namespace alloy {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "components/otelcol/shared/arguments/server_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/server_arguments.h"
 
 namespace alloy::otelcol::receiver_splunkhec {
 

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/float_text.h"
-#include "components/otelcol/shared/repeated_texts.h"
-#include "signals/ottl/json_text.h"
+#include "components/otelcol/shared/receiving/repeated_texts.h"
+#include "ottl/json_text.h"
 #include "text/go_strings.h"
 
 namespace alloy::otelcol::receiver_splunkhec {

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "components/otelcol/receiver/splunkhec/events.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::receiver_splunkhec {

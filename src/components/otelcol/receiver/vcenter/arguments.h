@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/tls_arguments.h"
 #include "values/secret.h"
 
 namespace alloy::otelcol::receiver_vcenter {
@@ -106,7 +106,7 @@ struct Arguments {
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the metrics."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 

@@ -1,12 +1,12 @@
 // otelcol.receiver.vcenter reads metrics of the hosts and virtual machines of a VMware vCenter
 // server.
 #include "components/otelcol/receiver/vcenter/readings.h"
-#include "components/otelcol/shared/fetching_receiver.h"
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::receiver_vcenter {
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   const auto refuse = [](std::string problem) { return fail(problem, ErrorKind::invalid); };
   if (endpoint.empty()) return refuse("no endpoint was provided");
   const bool is_url = endpoint.starts_with("http://") || endpoint.starts_with("https://");

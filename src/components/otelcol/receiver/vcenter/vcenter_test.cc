@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/test_fetcher.h"
-#include "components/otelcol/shared/test_vendor.h"
+#include "components/otelcol/shared/testing/test_fetcher.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 
 namespace alloy {
 

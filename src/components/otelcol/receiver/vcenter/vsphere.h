@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/vcenter/arguments.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/xml.h"
 
 namespace alloy::otelcol::receiver_vcenter {

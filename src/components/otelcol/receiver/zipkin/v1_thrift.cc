@@ -4,8 +4,8 @@
 
 #include "components/otelcol/receiver/zipkin/internet_address.h"
 #include "components/otelcol/receiver/zipkin/v1_span.h"
-#include "components/otelcol/shared/thrift.h"
 #include "text/base64.h"
+#include "wire/thrift.h"
 
 namespace alloy::otelcol::receiver_zipkin {
 namespace {

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/resource_names.h"
+#include "components/otelcol/shared/receiving/resource_names.h"
 #include "text/json/json_parser.h"
 
 namespace alloy::otelcol::receiver_zipkin {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "components/otelcol/receiver/zipkin/formats.h"
-#include "components/otelcol/shared/span_ids.h"
+#include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_zipkin {

@@ -1,6 +1,6 @@
 // otelcol.receiver.zipkin takes spans of Zipkin's clients.
 #include "components/otelcol/receiver/zipkin/formats.h"
-#include "components/otelcol/shared/http_receiver.h"
+#include "components/otelcol/shared/receiving/http_receiver.h"
 
 namespace alloy::otelcol::receiver_zipkin {
 namespace {

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/receiver/zipkin/formats.h"
-#include "components/otelcol/receiver/zipkin/test_payloads.h"
-#include "components/otelcol/shared/test_receiver.h"
+#include "components/otelcol/receiver/zipkin/testing/test_payloads.h"
+#include "components/otelcol/shared/testing/test_receiver.h"
 #include "text/base64.h"
 
 namespace alloy {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/queue_record.h"
+#include "components/otelcol/shared/exporting/queue_record.h"
 
 namespace alloy::otelcol {
 namespace {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "signals/ottl/json_text.h"
+#include "ottl/json_text.h"
 
 namespace alloy::otelcol::operators {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/text.h"
 #include "components/otelcol/shared/operators/expression_times.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "ottl/json_text.h"
 #include "signals/otlp/any_value_json.h"
-#include "signals/ottl/json_text.h"
 #include "text/base64.h"
 #include "text/go_strings.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "components/otelcol/shared/operators/expression_functions.h"
-#include "signals/ottl/value.h"
+#include "ottl/value.h"
 
 namespace alloy::otelcol::operators {
 

@@ -9,7 +9,7 @@
 #include "base/civil_time.h"
 #include "base/text.h"
 #include "components/otelcol/shared/operators/expression_values.h"
-#include "signals/ottl/value.h"
+#include "ottl/value.h"
 #include "text/go_strings.h"
 #include "text/named_time_zone.h"
 #include "text/number_text.h"

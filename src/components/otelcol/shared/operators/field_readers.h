@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/time_layout.h"
 #include "components/otelcol/shared/operators/settings.h"
-#include "text/ottl/time_format.h"
+#include "ottl/text/time_format.h"
 
 namespace alloy::otelcol::operators {
 

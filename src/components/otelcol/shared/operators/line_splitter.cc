@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol::operators {
 
-Result<void> MultilineArguments::validate() const {
+Result<> MultilineArguments::validate() const {
   if (line_start_pattern.empty() && line_end_pattern.empty())
     return fail("either line_start_pattern or line_end_pattern must be set", ErrorKind::invalid);
   if (line_start_pattern.empty() || line_end_pattern.empty()) return {};

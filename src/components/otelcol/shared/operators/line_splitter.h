@@ -26,7 +26,7 @@ struct MultilineArguments {
                   optional<&T::omit_pattern>(
                       "omit_pattern", "Whether to remove the matching text from the record."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const MultilineArguments&) const = default;
 };
 

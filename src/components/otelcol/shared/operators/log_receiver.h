@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "components/otelcol/shared/listening_receiver.h"
 #include "components/otelcol/shared/operators/log_server.h"
+#include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/listener.h"
 
 namespace alloy::otelcol::operators {

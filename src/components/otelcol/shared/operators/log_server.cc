@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "net/stream_server.h"
-#include "net/udp_socket.h"
+#include "net/socket/stream_server.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::otelcol::operators {
 namespace {

@@ -5,11 +5,11 @@
 #include <optional>
 #include <string>
 
-#include "components/otelcol/shared/intake.h"
+#include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/operators/chain.h"
 #include "components/otelcol/shared/operators/line_splitter.h"
-#include "components/otelcol/shared/tls_arguments.h"
-#include "net/host_names.h"
+#include "components/otelcol/shared/receiving/intake.h"
+#include "net/socket/host_names.h"
 
 namespace alloy::otelcol::operators {
 

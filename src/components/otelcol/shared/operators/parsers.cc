@@ -11,10 +11,10 @@
 #include "components/otelcol/shared/operators/syslog_parser.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "net/url.h"
-#include "signals/ottl/json_text.h"
+#include "ottl/json_text.h"
+#include "ottl/text/csv_row.h"
+#include "ottl/text/key_values.h"
 #include "text/go_strings.h"
-#include "text/ottl/csv_row.h"
-#include "text/ottl/key_values.h"
 #include "text/search_expression.h"
 
 namespace alloy::otelcol::operators {

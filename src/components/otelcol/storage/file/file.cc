@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/sending_arguments.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::storage_file {
@@ -62,7 +62,7 @@ struct Arguments {
                                             "Permissions of a new folder."),
         block<&T::debug_metrics>("debug_metrics", "Has no effect."));
   }
-  Result<void> validate() const;
+  Result<> validate() const;
   bool operator==(const Arguments&) const = default;
 };
 
@@ -84,7 +84,7 @@ std::string problem_of(const std::string& folder, bool is_created) {
       folder);
 }
 
-Result<void> Arguments::validate() const {
+Result<> Arguments::validate() const {
   std::string problems;
   const auto add = [&](std::string_view problem) {
     if (!problems.empty()) problems += '\n';

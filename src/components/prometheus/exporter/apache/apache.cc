@@ -5,7 +5,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_apache {
@@ -90,8 +90,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_apache;
-const ComponentType prometheus_exporter_apache =
+extern constexpr ComponentType prometheus_exporter_apache =
     exporter_type<prometheus::exporter_apache::Arguments, prometheus::exporter_apache::make>(
         "prometheus.exporter.apache",
         "Exports metrics from the status page of an Apache web server.");

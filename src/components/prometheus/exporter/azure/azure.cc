@@ -15,7 +15,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "text/go_strings.h"
 
@@ -247,8 +247,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_azure;
-const ComponentType prometheus_exporter_azure =
+extern constexpr ComponentType prometheus_exporter_azure =
     exporter_type<prometheus::exporter_azure::Arguments, prometheus::exporter_azure::make>(
         "prometheus.exporter.azure", "Exports metrics from Azure Monitor.");
 

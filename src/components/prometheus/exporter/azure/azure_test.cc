@@ -2,7 +2,7 @@
 
 #include "components/prometheus/exporter/azure/answers.h"
 #include "components/prometheus/exporter/azure/questions.h"
-#include "components/shared/exporter/exporter_harness.h"
+#include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
 

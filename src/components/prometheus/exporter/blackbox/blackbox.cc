@@ -5,7 +5,7 @@
 
 #include "components/prometheus/exporter/blackbox/handler.h"
 #include "components/shared/exporter/exporter.h"
-#include "net/tls_material.h"
+#include "net/tls/tls_material.h"
 #include "services/identity.h"
 
 namespace alloy::prometheus::exporter_blackbox {
@@ -151,8 +151,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_blackbox;
-const ComponentType prometheus_exporter_blackbox =
+extern constexpr ComponentType prometheus_exporter_blackbox =
     exporter_type<prometheus::exporter_blackbox::Arguments, prometheus::exporter_blackbox::make>(
         "prometheus.exporter.blackbox",
         "Probes endpoints from outside, over HTTP, TCP, DNS, ICMP and gRPC.");

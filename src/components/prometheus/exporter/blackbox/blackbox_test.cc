@@ -5,7 +5,7 @@
 #include "components/prometheus/exporter/blackbox/dns_message.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
 #include "components/prometheus/exporter/blackbox/handler.h"
-#include "net/http_server.h"
+#include "net/http/server/http_server.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_blackbox {
@@ -144,7 +144,7 @@ Task<net::ServerResponse> health(net::ServerRequest request) {
     co_return response;
   }
   const char status = is_here ? 1 : 2;
-  response.stream = [status](std::shared_ptr<net::BodyWriter> writer) -> Task<Result<void>> {
+  response.stream = [status](std::shared_ptr<net::BodyWriter> writer) -> Task<Result<>> {
     writer->set_trailers({{"grpc-status", "0"}});
     return writer->write(std::string("\0\0\0\0\2\x08", 6) + status);
   };

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_blackbox {

@@ -10,8 +10,8 @@
 #include "components/prometheus/exporter/blackbox/dns_message.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
-#include "net/client_connection.h"
-#include "net/system_error.h"
+#include "net/socket/client_connection.h"
+#include "net/socket/system_error.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {

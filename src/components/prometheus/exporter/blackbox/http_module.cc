@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "components/prometheus/exporter/blackbox/module.h"
-#include "net/http_message.h"
+#include "net/http/http_message.h"
 #include "net/url.h"
 #include "text/number_text.h"
 

@@ -7,9 +7,9 @@
 #include "base/time_layout.h"
 #include "components/prometheus/exporter/blackbox/cookie_jar.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
-#include "net/content_decoder.h"
-#include "net/exchange_trace.h"
-#include "net/tls_material.h"
+#include "net/http/client/exchange_trace.h"
+#include "net/http/content_decoder.h"
+#include "net/tls/tls_material.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_blackbox {

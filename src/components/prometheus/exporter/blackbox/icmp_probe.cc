@@ -18,7 +18,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "components/prometheus/exporter/blackbox/probe.h"
-#include "net/system_error.h"
+#include "net/socket/system_error.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {

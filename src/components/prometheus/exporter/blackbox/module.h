@@ -10,7 +10,7 @@
 #include "base/duration.h"
 #include "base/error.h"
 #include "components/shared/yaml_document.h"
-#include "net/http_client_options.h"
+#include "net/http/client/http_client_options.h"
 
 namespace re2 {
 class RE2;

@@ -7,7 +7,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <fmt/format.h>
 
-#include "net/lookup_until.h"
+#include "net/socket/lookup_until.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {

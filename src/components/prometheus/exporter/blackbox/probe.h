@@ -11,8 +11,8 @@
 #include "base/metrics.h"
 #include "base/task.h"
 #include "components/prometheus/exporter/blackbox/module.h"
-#include "net/http_client.h"
-#include "net/tls_state.h"
+#include "net/http/client/http_client.h"
+#include "net/tls/tls_state.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 

@@ -7,7 +7,7 @@
 #include "base/matchable_text.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
-#include "net/client_connection.h"
+#include "net/socket/client_connection.h"
 #include "text/regular_expression.h"
 
 namespace alloy::prometheus::exporter_blackbox {

@@ -228,8 +228,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_cadvisor;
-const ComponentType prometheus_exporter_cadvisor =
+extern constexpr ComponentType prometheus_exporter_cadvisor =
     exporter_type<prometheus::exporter_cadvisor::Arguments, prometheus::exporter_cadvisor::make>(
         "prometheus.exporter.cadvisor",
         "Exports the resource usage of containers and control groups.");

@@ -10,7 +10,7 @@
 #include "components/prometheus/exporter/cadvisor/engines.h"
 #include "components/prometheus/exporter/cadvisor/metric_set.h"
 #include "components/prometheus/exporter/cadvisor/readers.h"
-#include "components/shared/exporter/fake_service.h"
+#include "components/shared/testing/fake_service.h"
 #include "wire/protobuf_writer.h"
 
 namespace alloy::prometheus::exporter_cadvisor {

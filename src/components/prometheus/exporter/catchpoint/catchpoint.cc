@@ -132,8 +132,7 @@ Task<Result<>> Catchpoint::update(Arguments arguments) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_catchpoint;
-const ComponentType prometheus_exporter_catchpoint = {
+extern constexpr ComponentType prometheus_exporter_catchpoint = {
     .name = "prometheus.exporter.catchpoint",
     .doc = "Exports test results from Catchpoint's webhook.",
     .stability = Stability::experimental,

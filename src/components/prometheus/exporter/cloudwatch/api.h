@@ -10,7 +10,7 @@
 #include "components/prometheus/exporter/cloudwatch/cbor.h"
 #include "components/prometheus/exporter/cloudwatch/services.h"
 #include "components/shared/aws/credentials.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 
 namespace alloy::prometheus::exporter_cloudwatch {
 

@@ -80,8 +80,7 @@ Task<> CloudWatch::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_cloudwatch;
-const ComponentType prometheus_exporter_cloudwatch = {
+extern constexpr ComponentType prometheus_exporter_cloudwatch = {
     .name = "prometheus.exporter.cloudwatch",
     .doc = "Exports metrics from AWS CloudWatch.",
     .arguments = &schema_of<prometheus::exporter_cloudwatch::Arguments>,

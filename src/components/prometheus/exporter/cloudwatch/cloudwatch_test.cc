@@ -7,8 +7,8 @@
 #include "components/prometheus/exporter/cloudwatch/places.h"
 #include "components/prometheus/exporter/cloudwatch/series.h"
 #include "components/prometheus/exporter/cloudwatch/services.h"
-#include "components/shared/exporter/exporter_harness.h"
-#include "components/shared/exporter/fake_service.h"
+#include "components/shared/testing/exporter_harness.h"
+#include "components/shared/testing/fake_service.h"
 
 namespace alloy {
 extern const ComponentType prometheus_exporter_cloudwatch;

@@ -9,7 +9,7 @@
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
 #include "components/shared/exporter/side_by_side.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "net/url_escape.h"
 
@@ -264,8 +264,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_consul;
-const ComponentType prometheus_exporter_consul =
+extern constexpr ComponentType prometheus_exporter_consul =
     exporter_type<prometheus::exporter_consul::Arguments, prometheus::exporter_consul::make>(
         "prometheus.exporter.consul",
         "Exports metrics from a Consul agent about its cluster and services.");

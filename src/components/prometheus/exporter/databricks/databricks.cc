@@ -145,8 +145,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_databricks;
-const ComponentType prometheus_exporter_databricks =
+extern constexpr ComponentType prometheus_exporter_databricks =
     exporter_type<prometheus::exporter_databricks::Arguments,
                   prometheus::exporter_databricks::make>(
         "prometheus.exporter.databricks",

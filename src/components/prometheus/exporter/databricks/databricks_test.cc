@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "components/shared/exporter/exporter_harness.h"
+#include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
 

@@ -9,7 +9,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
-#include "net/udp_client.h"
+#include "net/socket/udp_client.h"
 #include "text/number_text.h"
 
 namespace alloy::prometheus::exporter_dnsmasq {
@@ -167,8 +167,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_dnsmasq;
-const ComponentType prometheus_exporter_dnsmasq =
+extern constexpr ComponentType prometheus_exporter_dnsmasq =
     exporter_type<prometheus::exporter_dnsmasq::Arguments, prometheus::exporter_dnsmasq::make>(
         "prometheus.exporter.dnsmasq", "Exports the counters and leases of a dnsmasq server.");
 

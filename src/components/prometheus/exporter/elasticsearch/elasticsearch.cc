@@ -11,7 +11,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_elasticsearch {
@@ -386,8 +386,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_elasticsearch;
-const ComponentType prometheus_exporter_elasticsearch =
+extern constexpr ComponentType prometheus_exporter_elasticsearch =
     exporter_type<prometheus::exporter_elasticsearch::Arguments,
                   prometheus::exporter_elasticsearch::make>(
         "prometheus.exporter.elasticsearch",

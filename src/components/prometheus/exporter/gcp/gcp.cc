@@ -11,7 +11,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 
 namespace alloy::prometheus::exporter_gcp {
@@ -243,8 +243,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_gcp;
-const ComponentType prometheus_exporter_gcp =
+extern constexpr ComponentType prometheus_exporter_gcp =
     exporter_type<prometheus::exporter_gcp::Arguments, prometheus::exporter_gcp::make>(
         "prometheus.exporter.gcp", "Exports metrics from Google Cloud Monitoring.");
 

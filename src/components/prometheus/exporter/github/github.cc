@@ -11,7 +11,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "services/identity.h"
 #include "text/number_text.h"
@@ -286,8 +286,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_github;
-const ComponentType prometheus_exporter_github =
+extern constexpr ComponentType prometheus_exporter_github =
     exporter_type<prometheus::exporter_github::Arguments, prometheus::exporter_github::make>(
         "prometheus.exporter.github",
         "Exports the stars, forks, issues and downloads of GitHub repositories.");

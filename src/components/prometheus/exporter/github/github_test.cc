@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/exporter/github/answers.h"
-#include "components/shared/exporter/exporter_harness.h"
-#include "net/http_server.h"
+#include "components/shared/testing/exporter_harness.h"
+#include "net/http/server/http_server.h"
 
 namespace alloy {
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "components/shared/kafka/library.h"
-#include "net/certificate_names.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
+#include "net/tls/certificate_names.h"
 
 namespace alloy::prometheus::exporter_kafka {
 namespace {

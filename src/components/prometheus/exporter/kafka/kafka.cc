@@ -9,7 +9,7 @@
 #include "components/prometheus/exporter/kafka/lag.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 #include "text/search_expression.h"
 
 namespace alloy::prometheus::exporter_kafka {
@@ -430,8 +430,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_kafka;
-const ComponentType prometheus_exporter_kafka =
+extern constexpr ComponentType prometheus_exporter_kafka =
     exporter_type<prometheus::exporter_kafka::Arguments, prometheus::exporter_kafka::make>(
         "prometheus.exporter.kafka",
         "Exports the topics of a Kafka cluster and the lag of its consumer groups.");

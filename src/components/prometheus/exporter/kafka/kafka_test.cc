@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "components/prometheus/exporter/kafka/cluster.h"
-#include "components/shared/exporter/exporter_harness.h"
+#include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
 

@@ -4,7 +4,7 @@
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
 #include "components/shared/http_client_arguments.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 
 namespace alloy::prometheus::exporter_memcached {
 namespace {
@@ -93,8 +93,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_memcached;
-const ComponentType prometheus_exporter_memcached =
+extern constexpr ComponentType prometheus_exporter_memcached =
     exporter_type<prometheus::exporter_memcached::Arguments, prometheus::exporter_memcached::make>(
         "prometheus.exporter.memcached", "Exports the statistics of a memcached server.");
 

@@ -185,8 +185,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_mongodb;
-const ComponentType prometheus_exporter_mongodb =
+extern constexpr ComponentType prometheus_exporter_mongodb =
     exporter_type<prometheus::exporter_mongodb::Arguments, prometheus::exporter_mongodb::make>(
         "prometheus.exporter.mongodb", "Exports the statistics of a MongoDB server.");
 

@@ -146,8 +146,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_mssql;
-const ComponentType prometheus_exporter_mssql =
+extern constexpr ComponentType prometheus_exporter_mssql =
     exporter_type<prometheus::exporter_mssql::Arguments, prometheus::exporter_mssql::make>(
         "prometheus.exporter.mssql", "Exports the statistics of a Microsoft SQL Server.");
 

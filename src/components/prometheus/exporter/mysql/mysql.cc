@@ -17,8 +17,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_mysql;
-const ComponentType prometheus_exporter_mysql =
+extern constexpr ComponentType prometheus_exporter_mysql =
     exporter_type<prometheus::exporter_mysql::Arguments, prometheus::exporter_mysql::make>(
         "prometheus.exporter.mysql", "Exports the statistics of a MySQL or MariaDB server.");
 

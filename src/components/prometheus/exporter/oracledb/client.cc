@@ -7,7 +7,7 @@
 
 #include "base/dynamic_library.h"
 #include "base/text.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 #include "text/go_strings.h"
 
 namespace alloy::prometheus::exporter_oracledb {

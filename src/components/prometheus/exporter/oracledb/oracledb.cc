@@ -233,8 +233,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_oracledb;
-const ComponentType prometheus_exporter_oracledb =
+extern constexpr ComponentType prometheus_exporter_oracledb =
     exporter_type<prometheus::exporter_oracledb::Arguments, prometheus::exporter_oracledb::make>(
         "prometheus.exporter.oracledb", "Exports the statistics of Oracle databases.");
 

@@ -20,8 +20,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_postgres;
-const ComponentType prometheus_exporter_postgres =
+extern constexpr ComponentType prometheus_exporter_postgres =
     exporter_type<prometheus::exporter_postgres::Arguments, prometheus::exporter_postgres::make>(
         "prometheus.exporter.postgres", "Exports the statistics of PostgreSQL servers.");
 

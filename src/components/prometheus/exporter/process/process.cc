@@ -79,8 +79,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_process;
-const ComponentType prometheus_exporter_process =
+extern constexpr ComponentType prometheus_exporter_process =
     exporter_type<prometheus::exporter_process::Arguments, prometheus::exporter_process::make>(
         "prometheus.exporter.process", "Exports the resource usage of groups of processes.");
 

@@ -7,7 +7,7 @@
 
 #include "components/prometheus/exporter/redis/reply.h"
 #include "components/shared/exporter/exporter.h"
-#include "net/dial.h"
+#include "net/socket/dial.h"
 
 namespace alloy::prometheus::exporter_redis {
 

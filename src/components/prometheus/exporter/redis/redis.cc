@@ -413,8 +413,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_redis;
-const ComponentType prometheus_exporter_redis =
+extern constexpr ComponentType prometheus_exporter_redis =
     exporter_type<prometheus::exporter_redis::Arguments, prometheus::exporter_redis::make>(
         "prometheus.exporter.redis", "Exports the statistics of a Redis server.");
 

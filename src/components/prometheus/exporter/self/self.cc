@@ -33,8 +33,7 @@ Result<Exporter> make(Arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_self;
-const ComponentType prometheus_exporter_self =
+extern constexpr ComponentType prometheus_exporter_self =
     exporter_type<prometheus::exporter_self::Arguments, prometheus::exporter_self::make>(
         "prometheus.exporter.self", "Exports this program's own metrics.");
 

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "components/prometheus/exporter/snmp/modules.h"
-#include "net/snmp_client.h"
+#include "components/prometheus/exporter/snmp/protocol/snmp_client.h"
 
 namespace alloy::prometheus::exporter_snmp {
 

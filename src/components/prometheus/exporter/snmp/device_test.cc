@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/snmp/built_in.h"
 #include "components/prometheus/exporter/snmp/samples.h"
-#include "net/udp_socket.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::prometheus::exporter_snmp {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
-#include "net/ber.h"
+#include "components/prometheus/exporter/snmp/protocol/ber.h"
 #include "text/search_expression.h"
 
 namespace alloy::prometheus::exporter_snmp {

@@ -387,8 +387,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_snmp;
-const ComponentType prometheus_exporter_snmp =
+extern constexpr ComponentType prometheus_exporter_snmp =
     exporter_type<prometheus::exporter_snmp::Arguments, prometheus::exporter_snmp::make>(
         "prometheus.exporter.snmp", "Exports metrics of devices that support SNMP.");
 

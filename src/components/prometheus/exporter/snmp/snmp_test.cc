@@ -3,7 +3,7 @@
 #include "components/prometheus/exporter/snmp/built_in.h"
 #include "components/prometheus/exporter/snmp/samples.h"
 #include "components/prometheus/exporter/snmp/value_text.h"
-#include "components/shared/exporter/exporter_harness.h"
+#include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
 

@@ -4,7 +4,7 @@
 #include <span>
 
 #include "components/prometheus/exporter/snmp/modules.h"
-#include "net/snmp_message.h"
+#include "components/prometheus/exporter/snmp/protocol/snmp_message.h"
 
 namespace alloy::prometheus::exporter_snmp {
 

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
-#include "net/authorization.h"
-#include "net/private_key.h"
+#include "net/http/client/authorization.h"
+#include "net/tls/private_key.h"
 #include "net/url.h"
 #include "text/go_strings.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "components/shared/sql/connection.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/json_document.h"
 
 namespace alloy::prometheus::exporter_snowflake {

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/exporter/fake_service.h"
+#include "components/shared/testing/fake_service.h"
 
 namespace alloy::prometheus::exporter_snowflake {
 namespace {

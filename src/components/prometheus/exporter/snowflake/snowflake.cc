@@ -123,8 +123,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_snowflake;
-const ComponentType prometheus_exporter_snowflake =
+extern constexpr ComponentType prometheus_exporter_snowflake =
     exporter_type<prometheus::exporter_snowflake::Arguments, prometheus::exporter_snowflake::make>(
         "prometheus.exporter.snowflake", "Exports the usage of a Snowflake account.");
 

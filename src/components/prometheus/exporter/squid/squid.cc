@@ -3,8 +3,8 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/scrape_thread.h"
-#include "net/dial.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
+#include "net/socket/dial.h"
 
 namespace alloy::prometheus::exporter_squid {
 namespace {
@@ -93,8 +93,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_squid;
-const ComponentType prometheus_exporter_squid =
+extern constexpr ComponentType prometheus_exporter_squid =
     exporter_type<prometheus::exporter_squid::Arguments, prometheus::exporter_squid::make>(
         "prometheus.exporter.squid", "Exports metrics from the cache manager of a Squid proxy.");
 

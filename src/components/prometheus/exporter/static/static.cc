@@ -43,8 +43,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_static;
-const ComponentType prometheus_exporter_static =
+extern constexpr ComponentType prometheus_exporter_static =
     exporter_type<prometheus::exporter_static::Arguments, prometheus::exporter_static::make>(
         "prometheus.exporter.static", "Exports metrics from a text in the configuration.",
         Stability::experimental);

@@ -12,9 +12,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "net/stream_server.h"
-#include "net/system_error.h"
-#include "net/udp_socket.h"
+#include "net/socket/stream_server.h"
+#include "net/socket/system_error.h"
+#include "net/socket/udp_socket.h"
 
 namespace alloy::prometheus::exporter_statsd {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <boost/asio/ip/udp.hpp>
 
-#include "net/dns.h"
-#include "net/system_error.h"
+#include "net/socket/dns.h"
+#include "net/socket/system_error.h"
 
 namespace alloy::prometheus::exporter_statsd {
 namespace {

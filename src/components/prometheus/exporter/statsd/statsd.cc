@@ -1,7 +1,7 @@
 // prometheus.exporter.statsd takes StatsD lines and exposes what they add up to as metrics.
 #include "components/prometheus/exporter/statsd/listeners.h"
 #include "components/shared/exporter/exporter.h"
-#include "net/tls_material.h"
+#include "net/tls/tls_material.h"
 
 namespace alloy::prometheus::exporter_statsd {
 namespace {
@@ -201,8 +201,7 @@ Task<> Statsd::run(StopToken stop) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_statsd;
-const ComponentType prometheus_exporter_statsd = {
+extern constexpr ComponentType prometheus_exporter_statsd = {
     .name = "prometheus.exporter.statsd",
     .doc = "Receives StatsD lines and exports them as metrics.",
     .arguments = &schema_of<prometheus::exporter_statsd::Arguments>,

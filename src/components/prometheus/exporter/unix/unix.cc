@@ -36,8 +36,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_unix;
-const ComponentType prometheus_exporter_unix =
+extern constexpr ComponentType prometheus_exporter_unix =
     exporter_type<prometheus::exporter_unix::Arguments, prometheus::exporter_unix::make>(
         "prometheus.exporter.unix",
         "Exports the kernel's statistics of the machine: CPUs, memory, disks, network and more.");

@@ -1,7 +1,7 @@
 #include "base/log.h"
-#include "component/component_harness.h"
+#include "component/testing/component_harness.h"
 #include "components/prometheus/exporter/unix/collectors.h"
-#include "components/prometheus/exporter/unix/fake_machine.h"
+#include "components/prometheus/exporter/unix/testing/fake_machine.h"
 #include "components/shared/exporter/exporter.h"
 
 namespace alloy {

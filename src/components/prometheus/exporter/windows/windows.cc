@@ -258,8 +258,7 @@ Result<Exporter> make(Arguments, const Options& options) {
 
 namespace alloy {
 
-extern const ComponentType prometheus_exporter_windows;
-const ComponentType prometheus_exporter_windows =
+extern constexpr ComponentType prometheus_exporter_windows =
     exporter_type<prometheus::exporter_windows::Arguments, prometheus::exporter_windows::make>(
         "prometheus.exporter.windows",
         "Exports metrics of a Windows machine; has no effect on other systems.");

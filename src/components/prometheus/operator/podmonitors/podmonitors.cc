@@ -16,8 +16,7 @@ class PodMonitors final : public operators::OperatorComponent {
 
 namespace alloy {
 
-extern const ComponentType prometheus_operator_podmonitors;
-const ComponentType prometheus_operator_podmonitors = {
+extern constexpr ComponentType prometheus_operator_podmonitors = {
     .name = "prometheus.operator.podmonitors",
     .doc = "Scrapes the pods that PodMonitor resources select.",
     .supports_live_debugging = true,

@@ -14,8 +14,7 @@ class Probes final : public operators::OperatorComponent {
 
 namespace alloy {
 
-extern const ComponentType prometheus_operator_probes;
-const ComponentType prometheus_operator_probes = {
+extern constexpr ComponentType prometheus_operator_probes = {
     .name = "prometheus.operator.probes",
     .doc = "Runs the probes in Probe resources.",
     .supports_live_debugging = true,

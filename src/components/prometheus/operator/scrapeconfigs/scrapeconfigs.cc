@@ -16,8 +16,7 @@ class ScrapeConfigs final : public operators::OperatorComponent {
 
 namespace alloy {
 
-extern const ComponentType prometheus_operator_scrapeconfigs;
-const ComponentType prometheus_operator_scrapeconfigs = {
+extern constexpr ComponentType prometheus_operator_scrapeconfigs = {
     .name = "prometheus.operator.scrapeconfigs",
     .doc = "Scrapes the targets in ScrapeConfig resources.",
     .stability = Stability::experimental,

@@ -40,8 +40,7 @@ class ServiceMonitors final : public ComponentWith<Arguments> {
 
 namespace alloy {
 
-extern const ComponentType prometheus_operator_servicemonitors;
-const ComponentType prometheus_operator_servicemonitors = {
+extern constexpr ComponentType prometheus_operator_servicemonitors = {
     .name = "prometheus.operator.servicemonitors",
     .doc = "Scrapes the services that ServiceMonitor resources select.",
     .supports_live_debugging = true,

@@ -1,4 +1,4 @@
-#include "components/prometheus/shared/operator/operator_fixture.h"
+#include "components/prometheus/shared/testing/operator_fixture.h"
 
 namespace alloy {
 

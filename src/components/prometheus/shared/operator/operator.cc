@@ -3,7 +3,7 @@
 #include <set>
 
 #include "base/text.h"
-#include "services/component_json.h"
+#include "services/http/component_json.h"
 
 namespace alloy::prometheus::operators {
 namespace {

@@ -13,7 +13,7 @@
 #include "components/prometheus/shared/operator/scrape_pools.h"
 #include "components/prometheus/shared/operator/target_sources.h"
 #include "components/shared/kubernetes/object_watch.h"
-#include "services/component_http.h"
+#include "services/http/component_http.h"
 
 namespace alloy::prometheus::operators {
 

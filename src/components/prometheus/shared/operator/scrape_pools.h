@@ -12,7 +12,7 @@
 #include "components/prometheus/scrape/target_set.h"
 #include "components/prometheus/shared/operator/arguments.h"
 #include "components/prometheus/shared/operator/scrape_job.h"
-#include "services/cluster.h"
+#include "services/cluster/cluster.h"
 
 namespace alloy::prometheus::operators {
 

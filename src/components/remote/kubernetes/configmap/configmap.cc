@@ -18,8 +18,7 @@ class KubernetesConfigMap final : public KubernetesObject {
 
 namespace alloy {
 
-extern const ComponentType remote_kubernetes_configmap;
-const ComponentType remote_kubernetes_configmap = {
+extern constexpr ComponentType remote_kubernetes_configmap = {
     .name = "remote.kubernetes.configmap",
     .doc = "Exports the data of a Kubernetes ConfigMap.",
     .arguments = &schema_of<remote::KubernetesObjectArguments>,

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "component/component_harness.h"
-#include "components/shared/kubernetes/fake_api_server.h"
+#include "component/testing/component_harness.h"
+#include "components/shared/testing/fake_api_server.h"
 #include "values/secret.h"
 
 namespace alloy {

@@ -17,8 +17,7 @@ class KubernetesSecret final : public KubernetesObject {
 
 namespace alloy {
 
-extern const ComponentType remote_kubernetes_secret;
-const ComponentType remote_kubernetes_secret = {
+extern constexpr ComponentType remote_kubernetes_secret = {
     .name = "remote.kubernetes.secret",
     .doc = "Exports the data of a Kubernetes Secret.",
     .arguments = &schema_of<remote::KubernetesObjectArguments>,

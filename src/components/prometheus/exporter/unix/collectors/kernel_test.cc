@@ -1,5 +1,5 @@
 // Tests the metrics of the kernel, its CPUs and its memory.
-#include "components/prometheus/exporter/unix/fake_machine.h"
+#include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

@@ -1,5 +1,5 @@
 // Network devices, protocols and what balances them; sensors and other hardware.
-#include "components/prometheus/exporter/unix/fake_machine.h"
+#include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/thread_shortage.h"
 #include "components/prometheus/exporter/unix/collectors/mounts.h"
-#include "components/prometheus/exporter/unix/fake_machine.h"
+#include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

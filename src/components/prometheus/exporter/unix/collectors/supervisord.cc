@@ -3,7 +3,7 @@
 
 #include "base/executor.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
-#include "net/http_client.h"
+#include "net/http/client/http_client.h"
 #include "text/xml.h"
 
 namespace alloy::prometheus::exporter_unix {

@@ -1,6 +1,6 @@
 #include "base/log.h"
 #include "components/prometheus/exporter/unix/collectors/textfile_families.h"
-#include "components/prometheus/exporter/unix/fake_machine.h"
+#include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

@@ -1,0 +1,112 @@
+#include "components/otelcol/shared/arguments/client_arguments.h"
+
+#include <algorithm>
+#include <array>
+#include <sys/utsname.h>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "net/tls/tls_client_context.h"
+
+namespace alloy::otelcol {
+
+std::string go_architecture() {
+  utsname machine = {};
+  uname(&machine);
+  const std::string_view name = machine.machine;
+  return name == "x86_64" ? "amd64" : name == "aarch64" ? "arm64" : std::string(name);
+}
+
+std::string otlp_user_agent(const Identity& identity) {
+  return fmt::format("Alloy/{} (linux/{})", identity.version, go_architecture());
+}
+
+Result<net::grpc::ClientOptions> GrpcClientSettings::options(std::string_view endpoint,
+                                                             const Identity& identity) const {
+  net::grpc::ClientOptions options;
+  std::string_view target = trim(endpoint);
+  if (target.empty()) return fail("endpoint must be non-empty", ErrorKind::invalid);
+  bool is_plain = tls && tls->insecure;
+  if (target.starts_with("http://")) {
+    target.remove_prefix(7);
+    is_plain = true;
+  } else if (target.starts_with("https://")) {
+    target.remove_prefix(8);
+    is_plain = false;
+  }
+  options.target = target;
+  net::TlsClientOptions tls_options;
+  // As in Grafana Alloy, `insecure` without an authority makes the other settings irrelevant.
+  const bool ignores_tls = is_plain && tls && tls->insecure && tls->settings.ca_pem.empty() &&
+                           tls->settings.ca_file.empty();
+  if (tls && !ignores_tls) {
+    TRY(tls_options, tls->options());
+    TRY(net::check_client_tls(tls_options));
+  }
+  if (!is_plain) options.tls = std::move(tls_options);
+  if (auth) {
+    if (!auth->serves_clients()) return fail("auth: not a client authenticator");
+    if (!auth->serves_grpc()) return fail("auth: its credentials are for HTTP clients only");
+    if (is_plain && auth->needs_transport_security()) {
+      return fail("the credentials require transport level security (use TLS)");
+    }
+  }
+  options.user_agent = otlp_user_agent(identity);
+  for (const auto& [name, value] : headers) {
+    // gRPC's metadata has no capitals.
+    std::string lowered = name;
+    for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    options.metadata.add(std::move(lowered), value);
+  }
+  if (!compression.text.empty() && compression.text != "none") {
+    const auto known = net::grpc::compression_by_name(compression.text);
+    if (!known) {
+      return fail(fmt::format("unsupported compression type {}", quote(compression.text)),
+                  ErrorKind::invalid);
+    }
+    options.compression = *known;
+  }
+  options.authority = authority;
+  options.balancer = balancer_name == "pick_first" ? net::grpc::Balancer::pick_first
+                                                   : net::grpc::Balancer::round_robin;
+  if (keepalive) {
+    options.keepalive.ping_wait = keepalive->ping_wait;
+    if (keepalive->ping_response_timeout > 0s) {
+      options.keepalive.ping_response_timeout = keepalive->ping_response_timeout;
+    }
+    options.keepalive.ping_without_stream = keepalive->ping_without_stream;
+  }
+  options.read_buffer_bytes = static_cast<size_t>(read_buffer_size.bytes);
+  options.write_buffer_bytes = static_cast<size_t>(write_buffer_size.bytes);
+  return options;
+}
+
+Result<CompressionName> parse_compression_name(std::string_view text) {
+  constexpr std::array<std::string_view, 7> known = {"",        "none",   "gzip", "zlib",
+                                                     "deflate", "snappy", "zstd"};
+  if (std::ranges::find(known, text) != known.end()) return CompressionName{std::string(text)};
+  return fail(fmt::format("unrecognized compression type {}", quote(text)), ErrorKind::invalid);
+}
+
+Result<std::string> HttpClientArguments::content_encoding() const {
+  if (compression.text.empty() || compression.text == "none") return std::string();
+  return compression.text;
+}
+
+Result<net::HttpClientOptions> HttpClientArguments::options(const Identity& identity) const {
+  if (auth && !auth->serves_clients()) return fail("auth: not a client authenticator");
+  net::HttpClientOptions options;
+  if (tls) {
+    TRY(options.tls, tls->options());
+    options.checks_tls_at_once = true;
+  }
+  options.proxy.url = proxy_url;
+  options.proxy.from_environment = proxy_url.empty();
+  options.enable_http2 = force_attempt_http2;
+  options.user_agent = otlp_user_agent(identity);
+  if (disable_keep_alives) options.headers.add("Connection", "close");
+  return options;
+}
+
+}  // namespace alloy::otelcol

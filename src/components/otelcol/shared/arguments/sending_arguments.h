@@ -1,0 +1,129 @@
+// The queue of otelcol exporters and how often they try again.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "components/shared/outgoing/transport.h"
+#include "schema/fields.h"
+#include "values/capsule.h"
+
+namespace alloy::otelcol {
+
+// The handler that otelcol.storage.* components export. It determines where queues are stored.
+class StorageHandler {
+ public:
+  explicit StorageHandler(std::string folder, bool is_synced = false)
+      : folder_(std::move(folder)), is_synced_(is_synced) {}
+  const std::string& folder() const { return folder_; }
+  // Tells whether each write waits for the disk.
+  bool is_synced() const { return is_synced_; }
+
+ private:
+  std::string folder_;
+  bool is_synced_;
+};
+using StorageHandlerPointer = std::shared_ptr<StorageHandler>;
+
+}  // namespace alloy::otelcol
+
+namespace alloy {
+
+template <>
+struct CapsuleTraits<otelcol::StorageHandler> {
+  static constexpr std::string_view name = "extension.ExtensionHandler";
+};
+
+}  // namespace alloy
+
+namespace alloy::otelcol {
+
+// The unit of sizes.
+enum class Sizer : uint8_t { requests, items, bytes };
+// Nothing for an unknown name.
+std::optional<Sizer> sizer_by_name(std::string_view name);
+
+struct QueueBatchArguments {
+  Duration flush_timeout = 200ms;
+  int64_t min_size = 2000;
+  int64_t max_size = 3000;
+  std::string sizer = "items";
+
+  static constexpr auto schema() {
+    using T = QueueBatchArguments;
+    return fields(
+        optional<&T::flush_timeout>("flush_timeout", "How long a batch waits for more telemetry."),
+        optional<&T::min_size>("min_size", "Size at which a batch is sent at once."),
+        optional<&T::max_size>("max_size", "Size above which a batch is split; 0 means never."),
+        optional<&T::sizer>("sizer", "Unit of the sizes: items or bytes."));
+  }
+  Result<> validate() const;
+  bool operator==(const QueueBatchArguments&) const = default;
+};
+
+struct SendingQueueArguments {
+  bool enabled = true;
+  int64_t num_consumers = 10;
+  int64_t queue_size = 1000;
+  bool block_on_overflow = false;
+  std::string sizer = "requests";
+  bool wait_for_result = false;
+  std::optional<QueueBatchArguments> batch;
+  StorageHandlerPointer storage;
+
+  static constexpr auto schema() {
+    using T = SendingQueueArguments;
+    return fields(
+        optional<&T::enabled>("enabled",
+                              "Whether to use a queue on disk. Without it, the sender waits for "
+                              "the backend's response."),
+        optional<&T::num_consumers>("num_consumers",
+                                    "Number of requests that are sent in parallel."),
+        optional<&T::queue_size>("queue_size", "Capacity of the queue."),
+        optional<&T::block_on_overflow>(
+            "block_on_overflow",
+            "Whether senders wait while the queue is full. Otherwise, they are refused."),
+        optional<&T::sizer>("sizer", "Unit of queue_size: requests, items or bytes."),
+        optional<&T::wait_for_result>("wait_for_result",
+                                      "Whether senders wait until their telemetry has been sent."),
+        block<&T::batch>("batch", "Combines and splits the requests in the queue."),
+        optional<&T::storage>("storage",
+                              "Where to store the queue: the handler of an otelcol.storage "
+                              "component. By default, in the component's data folder."));
+  }
+  Result<> validate() const;
+  bool operator==(const SendingQueueArguments&) const = default;
+};
+
+struct RetryArguments {
+  static constexpr Duration max_elapsed_time_default = 5min;
+
+  bool enabled = true;
+  Duration initial_interval = 5s;
+  double randomization_factor = 0.5;
+  double multiplier = 1.5;
+  Duration max_interval = 30s;
+  Duration max_elapsed_time = max_elapsed_time_default;
+
+  static constexpr auto schema() {
+    using T = RetryArguments;
+    return fields(
+        optional<&T::enabled>("enabled", "Whether to retry failed requests."),
+        optional<&T::initial_interval>("initial_interval", "Delay before the first retry."),
+        optional<&T::randomization_factor>(
+            "randomization_factor", "Maximum random deviation of a delay; 0.5 means a half."),
+        optional<&T::multiplier>("multiplier", "Factor by which the delay grows."),
+        optional<&T::max_interval>("max_interval", "Maximum delay."),
+        optional<&T::max_elapsed_time>(
+            "max_elapsed_time",
+            "Time after which a request is dropped; 0 means never. The default only counts while "
+            "the backend accepts other requests, so an outage loses nothing."));
+  }
+  Result<> validate() const;
+  bool operator==(const RetryArguments&) const = default;
+
+  outgoing::RetryPolicy policy() const;
+};
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,67 @@
+#include "components/otelcol/shared/exporting/exporter.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace alloy::otelcol {
+
+ExporterInput::ExporterInput(const Options& options, std::string_view type)
+    : ExportedReceiver(options.global_id() + ".input"),
+      executor_(options.executor.any()),
+      channel_(options.services.find<LiveDebugging>(), options.global_id()),
+      metrics_(options.metrics, fmt::format("{}/{}", type, options.id)) {
+  for (size_t i = 0; i < queues_.size(); ++i) {
+    const auto signal = static_cast<otlp::Signal>(i);
+    queues_[i] = std::make_unique<SignalQueue>(SignalQueue::Options{
+        .signal = signal,
+        .folder = fmt::format("{}/queue/{}", options.data_path, otlp::name_of(signal)),
+        .storage_name = fmt::format("exporter_{}_{}_{}", type, options.id, otlp::name_of(signal)),
+        .clock = options.clock,
+        .logger = options.logger,
+        .executor = executor_,
+        .observer = metrics_});
+  }
+}
+
+void ExporterInput::configure(const SignalQueue::Settings& settings) {
+  for (const auto& queue : queues_) queue->configure(settings);
+  is_configured_ = true;
+}
+
+void ExporterInput::take_only(std::initializer_list<otlp::Signal> signals) {
+  for (size_t i = 0; i < is_refused_.size(); ++i) {
+    const auto signal = static_cast<otlp::Signal>(i);
+    const bool is_refused = std::ranges::find(signals, signal) == signals.end();
+    if (is_refused_[i].exchange(is_refused) == is_refused) continue;
+    is_refused ? metrics_.forget_queue(signal) : queues_[i]->show_size();
+  }
+}
+
+bool ExporterInput::is_empty() const {
+  return std::ranges::all_of(queues_, [](const auto& queue) { return queue->is_empty(); });
+}
+
+void ExporterInput::discard() {
+  metrics_.forget_queues();
+  for (const auto& queue : queues_) queue->discard();
+}
+
+Result<> ExporterInput::take(const otlp::Batch& batch) {
+  if (!is_configured_) return fail(name() + " has exited", ErrorKind::stopped);
+  if (batch.empty()) return {};
+  if (is_refused_[static_cast<size_t>(batch.signal)]) {
+    return fail("telemetry type is not supported");
+  }
+  if (channel_.is_watched()) publish(channel_, batch);
+  return queues_[static_cast<size_t>(batch.signal)]->take(batch);
+}
+
+Task<> ExporterInput::run(StopToken stop) {
+  TaskGroup queues(executor_);
+  for (const auto& queue : queues_) queues.spawn(queue->run(stop));
+  co_await queues.join();
+  close();
+}
+
+}  // namespace alloy::otelcol

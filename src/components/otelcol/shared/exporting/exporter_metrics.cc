@@ -1,0 +1,117 @@
+#include "components/otelcol/shared/exporting/exporter_metrics.h"
+
+#include <fmt/format.h>
+
+#include "net/grpc/status.h"
+
+namespace alloy::otelcol {
+namespace {
+
+constexpr const char* queue_size_name = "otelcol_exporter_queue_size";
+constexpr const char* queue_capacity_name = "otelcol_exporter_queue_capacity";
+constexpr const char* in_flight_name = "otelcol_exporter_in_flight_requests";
+constexpr const char* in_flight_help = "Requests that are being sent.";
+
+// The bounds of Grafana Alloy's histograms of request sizes.
+std::vector<double> batch_size_bounds() {
+  return {10,   25,   50,   75,   100,  250,  500,   750,   1000,  2000,  3000,
+          4000, 5000, 6000, 7000, 8000, 9000, 10000, 20000, 30000, 50000, 100000};
+}
+std::vector<double> batch_bytes_bounds() {
+  return {10,      25,      50,      75,      100,     250,     500,     750,     1000,   2000,
+          3000,    4000,    5000,    6000,    7000,    8000,    9000,    10000,   20000,  30000,
+          50000,   100000,  200000,  300000,  400000,  500000,  600000,  700000,  800000, 900000,
+          1000000, 2000000, 3000000, 4000000, 5000000, 6000000, 7000000, 8000000, 9000000};
+}
+
+}  // namespace
+
+ExporterMetrics::ExporterMetrics(MetricRegistry& registry, std::string exporter)
+    : registry_(registry), exporter_(std::move(exporter)) {}
+
+void ExporterMetrics::set_server(otlp::Signal signal, MetricLabels labels) {
+  const std::lock_guard lock(mutex_);
+  servers_[static_cast<size_t>(signal)] = std::move(labels);
+}
+
+MetricLabels ExporterMetrics::labels_of(otlp::Signal signal) const {
+  const std::lock_guard lock(mutex_);
+  MetricLabels labels = servers_[static_cast<size_t>(signal)];
+  labels.emplace_back("exporter", exporter_);
+  return labels;
+}
+
+void ExporterMetrics::sent(otlp::Signal signal, size_t items) {
+  MetricLabels labels = labels_of(signal);
+  std::ranges::sort(labels);
+  registry_
+      .counter(fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
+               "Items that the destination took.", std::move(labels))
+      .add(static_cast<double>(items));
+}
+
+void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& refusal) {
+  sent(signal, 0);
+  MetricLabels labels = labels_of(signal);
+  labels.emplace_back("error_type", net::grpc::name_of(refusal.code));
+  labels.emplace_back("error_permanent", refusal.is_permanent ? "true" : "false");
+  std::ranges::sort(labels);
+  registry_
+      .counter(fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal)),
+               "Items that could not be sent and were given up.", std::move(labels))
+      .add(static_cast<double>(items));
+}
+
+void ExporterMetrics::not_queued(otlp::Signal signal, size_t items) {
+  registry_
+      .counter(fmt::format("otelcol_exporter_enqueue_failed_{}_total", otlp::items_name_of(signal)),
+               "Items that were refused because the queue was full.", {{"exporter", exporter_}})
+      .add(static_cast<double>(items));
+}
+
+void ExporterMetrics::sending(otlp::Signal, size_t items, size_t bytes) {
+  registry_
+      .histogram("otelcol_exporter_queue_batch_send_size", "Items in a request.",
+                 batch_size_bounds(), {{"exporter", exporter_}})
+      .observe(static_cast<double>(items));
+  registry_
+      .histogram("otelcol_exporter_queue_batch_send_size_bytes", "Bytes in a request.",
+                 batch_bytes_bounds(), {{"exporter", exporter_}})
+      .observe(static_cast<double>(bytes));
+}
+
+MetricLabels ExporterMetrics::queue_labels_of(otlp::Signal signal) const {
+  return {{"data_type", std::string(otlp::name_of(signal))}, {"exporter", exporter_}};
+}
+
+void ExporterMetrics::forget_queue(otlp::Signal signal) {
+  for (const char* name : {queue_size_name, queue_capacity_name, in_flight_name}) {
+    registry_.remove(name, queue_labels_of(signal));
+  }
+}
+
+void ExporterMetrics::forget_queues() {
+  for (int i = 0; i < otlp::signal_count; ++i) forget_queue(static_cast<otlp::Signal>(i));
+}
+
+void ExporterMetrics::watch_without_queue() {
+  for (int i = 0; i < otlp::signal_count; ++i) {
+    registry_.function(
+        in_flight_name, in_flight_help, MetricType::gauge, [] { return 0.0; },
+        queue_labels_of(static_cast<otlp::Signal>(i)));
+  }
+}
+
+void ExporterMetrics::watch_queue(otlp::Signal signal, std::function<double()> size,
+                                  std::function<double()> capacity,
+                                  std::function<double()> in_flight) {
+  const MetricLabels labels = queue_labels_of(signal);
+  registry_.function(queue_size_name, "What waits in the queue, by its sizer.", MetricType::gauge,
+                     std::move(size), labels);
+  registry_.function(queue_capacity_name, "What the queue holds at most.", MetricType::gauge,
+                     std::move(capacity), labels);
+  registry_.function(in_flight_name, in_flight_help, MetricType::gauge, std::move(in_flight),
+                     labels);
+}
+
+}  // namespace alloy::otelcol

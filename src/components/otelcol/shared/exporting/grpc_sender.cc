@@ -1,0 +1,100 @@
+#include "components/otelcol/shared/exporting/grpc_sender.h"
+
+#include <array>
+
+#include "components/otelcol/shared/batches/resource_order.h"
+#include "components/otelcol/shared/call_metrics.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
+
+namespace alloy::otelcol {
+namespace {
+
+constexpr std::array<std::string_view, otlp::signal_count> export_methods = {
+    "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+    "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
+    "/opentelemetry.proto.collector.logs.v1.LogsService/Export"};
+
+// gRPC's metadata has no capitals.
+net::Headers in_lower_case(const net::Headers& headers) {
+  net::Headers lowered;
+  for (const net::Header& header : headers) {
+    std::string name = header.name;
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    lowered.add(std::move(name), header.value);
+  }
+  return lowered;
+}
+
+class GrpcSender final : public RequestSender {
+ public:
+  GrpcSender(std::shared_ptr<net::grpc::Client> client, const GrpcSenderOptions& options,
+             const Options& component)
+      : client_(std::move(client)),
+        metrics_(component.metrics),
+        server_labels_(server_labels_of(options.endpoint)),
+        timeout_(options.timeout),
+        wait_for_ready_(options.client.wait_for_ready),
+        auth_(options.client.auth),
+        is_compressed_(!options.client.compression.text.empty() &&
+                       options.client.compression.text != "none"),
+        logger_(component.logger) {}
+
+  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
+    const std::string method(export_methods[static_cast<size_t>(request.signal)]);
+    net::grpc::CallOptions options{.timeout = timeout_, .wait_for_ready = wait_for_ready_};
+    if (auth_) {
+      const auto authorized = co_await auth_->authorize(
+          options.metadata, {.method = "POST", .url = method, .body = {}, .client = request.client},
+          stop);
+      options.metadata = in_lower_case(options.metadata);
+      if (!authorized) {
+        co_return Refusal{.code = StatusCode::unauthenticated,
+                          .message = authorized.error().message(),
+                          .retry_after = std::nullopt,
+                          .is_permanent = false};
+      }
+    }
+    net::Pieces message = request.encoded;
+    if (is_compressed_) message = with_resources_together(request.encoded);
+    const SteadyTime begun = real_clock().steady();
+    const auto response =
+        co_await client_->call(method, std::move(message), std::move(options), stop);
+    observe_call(metrics_, method, server_labels_, response.status, real_clock().steady() - begun);
+    if (!response.status.is_ok()) co_return refusal_of(response.status);
+    note_partial_success(request.signal, response.message, logger_);
+    co_return std::nullopt;
+  }
+
+ private:
+  const std::shared_ptr<net::grpc::Client> client_;
+  MetricRegistry& metrics_;
+  const MetricLabels server_labels_;
+  const Duration timeout_;
+  const bool wait_for_ready_;
+  const AuthHandlerPointer auth_;
+  const bool is_compressed_;
+  const Logger logger_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<RequestSender>> make_grpc_sender(const GrpcSenderOptions& options,
+                                                        const Options& component) {
+  TRY(auto client_options,
+      options.client.options(options.endpoint, component.services.get<Identity>()));
+  TRY(auto client,
+      net::grpc::Client::create(component.executor, std::move(client_options), component.clock));
+  return std::make_shared<GrpcSender>(std::move(client), options, component);
+}
+
+MetricLabels server_labels_of(std::string_view endpoint) {
+  const size_t scheme = endpoint.find("//");
+  if (scheme != std::string_view::npos) endpoint.remove_prefix(scheme + 2);
+  while (endpoint.starts_with('/')) endpoint.remove_prefix(1);
+  const size_t colon = endpoint.rfind(':');
+  if (colon == std::string_view::npos) return {{"server_address", std::string(endpoint)}};
+  return {{"server_address", std::string(endpoint.substr(0, colon))},
+          {"server_port", std::string(endpoint.substr(colon + 1))}};
+}
+
+}  // namespace alloy::otelcol

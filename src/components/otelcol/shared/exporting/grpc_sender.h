@@ -1,0 +1,25 @@
+// Sends telemetry as OTLP by gRPC.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/exporting/request_sender.h"
+
+namespace alloy::otelcol {
+
+struct GrpcSenderOptions {
+  std::string_view endpoint;
+  const GrpcClientSettings& client;
+  Duration timeout = 5s;
+};
+
+// `component` is whose client this is. Fails for settings that no client can have.
+Result<std::shared_ptr<RequestSender>> make_grpc_sender(const GrpcSenderOptions& options,
+                                                        const Options& component);
+
+// The address and port of an endpoint, for the labels of metrics.
+MetricLabels server_labels_of(std::string_view endpoint);
+
+}  // namespace alloy::otelcol

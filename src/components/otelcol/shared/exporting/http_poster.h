@@ -1,0 +1,76 @@
+// Posts bodies as a `client` block says: compressed, with its headers, credentials and cookies.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "component/component.h"
+#include "components/otelcol/shared/arguments/client_arguments.h"
+#include "net/http/client/http_client.h"
+#include "net/pieces.h"
+
+namespace alloy::otelcol {
+
+// The cookies of one server (RFC 6265), as far as load balancers use them.
+class CookieJar {
+ public:
+  void take(const net::Headers& headers) {
+    const std::lock_guard lock(mutex_);
+    for (const net::Header& header : headers) {
+      if (!net::equals_ignoring_case(header.name, "Set-Cookie")) continue;
+      const std::string_view pair =
+          std::string_view(header.value).substr(0, header.value.find(';'));
+      const size_t equals = pair.find('=');
+      if (equals == std::string_view::npos) continue;
+      const std::string name(pair.substr(0, equals));
+      if (header.value.find("Max-Age=0") != std::string::npos) {
+        cookies_.erase(name);
+      } else {
+        cookies_[name] = pair.substr(equals + 1);
+      }
+    }
+  }
+  std::string header() const {
+    const std::lock_guard lock(mutex_);
+    std::string text;
+    for (const auto& [name, value] : cookies_) {
+      if (!text.empty()) text += "; ";
+      text += name + "=" + value;
+    }
+    return text;
+  }
+
+ private:
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::map<std::string, std::string> cookies_;
+};
+
+class HttpPoster {
+ public:
+  static Result<std::unique_ptr<HttpPoster>> create(const HttpClientArguments& arguments,
+                                                    const Options& component);
+
+  struct Post {
+    std::string url;
+    net::Pieces body;
+    std::string content_type;
+    const otlp::ClientContext* client = nullptr;  // Whose data it is; null: unknown.
+  };
+  Task<Result<net::Response>> send(Post post, StopToken stop);
+
+ private:
+  HttpPoster(std::unique_ptr<net::HttpClient> client, const HttpClientArguments& arguments,
+             std::string content_encoding)
+      : client_(std::move(client)),
+        arguments_(arguments),
+        content_encoding_(std::move(content_encoding)) {}
+
+  const std::unique_ptr<net::HttpClient> client_;
+  const HttpClientArguments arguments_;
+  const std::string content_encoding_;
+  CookieJar cookies_;
+};
+
+}  // namespace alloy::otelcol

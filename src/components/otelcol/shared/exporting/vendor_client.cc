@@ -1,0 +1,43 @@
+#include "components/otelcol/shared/exporting/vendor_client.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "net/http/client/retry_after.h"
+
+namespace alloy::otelcol {
+
+net::HttpClientOptions VendorClientArguments::options(std::string user_agent) const {
+  net::HttpClientOptions options;
+  options.tls.insecure_skip_verify = insecure_skip_verify;
+  options.proxy.from_environment = true;
+  options.user_agent = std::move(user_agent);
+  if (disable_keep_alives) options.headers.add("Connection", "close");
+  return options;
+}
+
+Refusal refusal_of(const Error& error) {
+  return {.code = StatusCode::unavailable,
+          .message = error.message(),
+          .retry_after = std::nullopt,
+          .is_permanent = false};
+}
+
+Refusal refusal_of(const net::Response& response, std::span<const int> permanent, WallTime now) {
+  Refusal refusal{.code = StatusCode::unavailable,
+                  .message = fmt::format("the server answered {}: {}", response.status_line,
+                                         abridged(trim(response.body))),
+                  .retry_after = std::nullopt,
+                  .is_permanent = std::ranges::find(permanent, response.status) != permanent.end()};
+  if (refusal.is_permanent) {
+    refusal.code = StatusCode::invalid_argument;
+  } else if (const Duration wait = net::parse_retry_after(response.headers.get("Retry-After"), now);
+             wait > 0s) {
+    refusal.retry_after = wait;
+  }
+  return refusal;
+}
+
+}  // namespace alloy::otelcol

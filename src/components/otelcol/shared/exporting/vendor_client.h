@@ -1,0 +1,58 @@
+// The common part of exporters for vendors' HTTP APIs: their `client` block, and the interpretation
+// of responses.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "net/http/client/http_client.h"
+#include "schema/fields.h"
+#include "services/identity.h"
+#include "signals/delivery.h"
+
+namespace alloy::otelcol {
+
+struct VendorClientArguments {
+  int64_t read_buffer_size = 0;
+  int64_t write_buffer_size = 0;
+  Duration timeout = 15s;
+  int64_t max_idle_conns = 100;
+  int64_t max_idle_conns_per_host = 0;
+  int64_t max_conns_per_host = 0;
+  Duration idle_conn_timeout = 90s;
+  bool disable_keep_alives = false;
+  bool insecure_skip_verify = false;
+
+  static constexpr auto schema() {
+    using T = VendorClientArguments;
+    return fields(
+        optional<&T::read_buffer_size>("read_buffer_size",
+                                       "Has no effect: buffers grow as needed."),
+        optional<&T::write_buffer_size>("write_buffer_size",
+                                        "Has no effect: buffers grow as needed."),
+        optional<&T::timeout>("timeout", "Timeout for a request; 0 means none."),
+        optional<&T::max_idle_conns>("max_idle_conns",
+                                     "Has no effect: there are few idle connections."),
+        optional<&T::max_idle_conns_per_host>("max_idle_conns_per_host", "Has no effect."),
+        optional<&T::max_conns_per_host>(
+            "max_conns_per_host",
+            "Has no effect: num_consumers limits the number of parallel requests."),
+        optional<&T::idle_conn_timeout>(
+            "idle_conn_timeout", "Has no effect: idle connections are closed automatically."),
+        optional<&T::disable_keep_alives>("disable_keep_alives",
+                                          "Whether to open a new connection for each request."),
+        optional<&T::insecure_skip_verify>("insecure_skip_verify",
+                                           "Whether to accept any certificate of the server."));
+  }
+  bool operator==(const VendorClientArguments&) const = default;
+
+  net::HttpClientOptions options(std::string user_agent) const;
+};
+
+// Returns the reason for a request without a response. It is temporary.
+Refusal refusal_of(const Error& error);
+// The same for an answer that is no success: permanent for these statuses only. A pause that the
+// server asks for is kept.
+Refusal refusal_of(const net::Response& response, std::span<const int> permanent, WallTime now);
+
+}  // namespace alloy::otelcol

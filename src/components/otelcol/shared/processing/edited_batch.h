@@ -1,0 +1,45 @@
+// A batch whose telemetry a component looks into and changes item by item.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/clock.h"
+#include "ottl/walk.h"
+#include "signals/otlp/batch.h"
+
+namespace alloy::otelcol {
+
+class EditedBatch {
+ public:
+  // Borrows the batch.
+  EditedBatch(const otlp::Batch& batch, Clock& clock);
+  ~EditedBatch();
+  EditedBatch(const EditedBatch&) = delete;
+  EditedBatch& operator=(const EditedBatch&) = delete;
+
+  // Calls `visit(context)` for each item of the level. `used` as in Telemetry::visit().
+  Result<> visit(ottl::Level level, const ottl::Telemetry::Visit& visit,
+                 ottl::Hollow hollow = ottl::Hollow::keep, const otlp::UsedFields* used = nullptr);
+  // The batch as it is now; it lives as long as this.
+  const otlp::Batch& result();
+  Scratch& scratch() { return room_->scratch; }
+
+ private:
+  struct Room {
+    Scratch scratch;
+    std::string encoded;
+  };
+  // What earlier batches of this thread have left. Taking fresh memory from the system for each
+  // batch would take longer than filling it.
+  static std::vector<std::unique_ptr<Room>>& idle_rooms();
+  static std::unique_ptr<Room> take_room();
+
+  const otlp::Batch& batch_;
+  Clock& clock_;
+  std::unique_ptr<Room> room_;
+  ottl::Telemetry telemetry_;
+  otlp::Batch changed_;
+};
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,111 @@
+// Groups items of telemetry again, so that each resource, scope and metric occurs once.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "ottl/context.h"
+#include "signals/otlp/digest.h"
+
+namespace alloy::otelcol {
+
+template <class Item>
+class Regrouped {
+ public:
+  explicit Regrouped(Scratch& scratch)
+      : scratch_(scratch), root_(otlp::Lazy<otlp::Telemetry<Item>>::create(scratch)) {}
+
+  // The scope of the context, in a resource that has the given attributes besides its own.
+  const otlp::Lazy<otlp::ScopeItems<Item>>& scope_for(const ottl::Context& context,
+                                                      const otlp::Attributes& added = {}) {
+    // Items that follow each other are mostly of one scope.
+    const Place place(context.resource, context.scope,
+                      added.empty() ? otlp::Digest() : otlp::Digest().add(added));
+    if (last_ != nullptr && place == last_place_) return *last_;
+    if (const auto known = places_.find(place); known != places_.end()) return *known->second;
+    const otlp::Resource& resource = context.resource->read();
+    const otlp::AnyValue attributes =
+        otlp::AnyValue::of(const_cast<otlp::Attributes&>(resource.attributes)).deep_copy(scratch_);
+    for (const otlp::KeyValue& pair : added) {
+      attributes.as_map().set(scratch_, pair.key, pair.value);
+    }
+    const otlp::Digest key = otlp::Digest().add(attributes.as_map());
+    const auto [found, is_new] = resources_.try_emplace(key);
+    if (is_new) {
+      found->second = otlp::Lazy<otlp::ResourceItems<Item>>::create(scratch_);
+      otlp::ResourceItems<Item>& items = found->second.edit();
+      items.schema_url = context.resource_schema_url.read();
+      items.resource = otlp::Lazy<otlp::Resource>(scratch_);
+      items.resource.edit() = resource;
+      items.resource.edit().attributes = attributes.as_map();
+      root_.edit().resources.push_back(scratch_, found->second);
+    }
+    const otlp::Scope& scope = context.scope->read();
+    const otlp::Digest scope_key =
+        otlp::Digest(key).add(scope.name).add(scope.version).add(scope.attributes);
+    const auto [scope_found, is_new_scope] = scopes_.try_emplace(scope_key);
+    if (is_new_scope) {
+      scope_found->second = otlp::Lazy<otlp::ScopeItems<Item>>::create(scratch_);
+      otlp::ScopeItems<Item>& items = scope_found->second.edit();
+      items.schema_url = context.scope_schema_url.read();
+      items.scope = otlp::Lazy<otlp::Scope>(scratch_);
+      items.scope.edit() = scope;
+      found->second.edit().scopes.push_back(scratch_, scope_found->second);
+    }
+    last_place_ = place;
+    last_ = &scope_found->second;
+    if (!added.empty()) places_.emplace(place, last_);
+    return *last_;
+  }
+
+  // Adds a data point to the scope's metric with the same name and kind, which is created if
+  // necessary. `data` belongs to `metric`.
+  template <class Data, class Point>
+  void add_point(const otlp::Lazy<otlp::ScopeItems<Item>>& scope, const otlp::Metric& metric,
+                 const otlp::Lazy<Data>& data, const otlp::Lazy<Point>& point)
+    requires std::is_same_v<Item, otlp::Metric>
+  {
+    const auto [known, is_new] =
+        metrics_.try_emplace(MetricPlace(&scope, otlp::type_of(metric), metric.name));
+    if (is_new) {
+      known->second = otlp::Lazy<otlp::Metric>::create(scratch_);
+      otlp::Metric& made = known->second.edit();
+      made.name = metric.name;
+      made.description = metric.description;
+      made.unit = metric.unit;
+      made.metadata = metric.metadata;
+      scope.edit().items.push_back(scratch_, known->second);
+    }
+    otlp::Lazy<Data>& same = otlp::same_data_of(known->second.edit(), metric, data);
+    if (!same.exists()) {
+      same = otlp::Lazy<Data>::create(scratch_);
+      same.edit().temporality = data.read().temporality;
+      same.edit().is_monotonic = data.read().is_monotonic;
+    }
+    same.edit().points.push_back(scratch_, point);
+  }
+
+  size_t resources() const { return resources_.size(); }
+  std::string encoded() const {
+    std::string bytes;
+    root_.append_to(bytes);
+    return bytes;
+  }
+
+ private:
+  // The scope of an item, and what was added to its resource.
+  using Place = std::tuple<const void*, const void*, otlp::Digest>;
+  using MetricPlace = std::tuple<const void*, otlp::MetricType, std::string_view>;
+
+  Scratch& scratch_;
+  otlp::Lazy<otlp::Telemetry<Item>> root_;
+  std::map<otlp::Digest, otlp::Lazy<otlp::ResourceItems<Item>>> resources_;
+  std::map<otlp::Digest, otlp::Lazy<otlp::ScopeItems<Item>>> scopes_;
+  std::map<Place, const otlp::Lazy<otlp::ScopeItems<Item>>*> places_;  // With something added.
+  std::map<MetricPlace, otlp::Lazy<otlp::Metric>> metrics_;
+  Place last_place_;  // For which scope_for() gave last_.
+  const otlp::Lazy<otlp::ScopeItems<Item>>* last_ = nullptr;
+};
+
+}  // namespace alloy::otelcol

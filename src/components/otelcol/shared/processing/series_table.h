@@ -1,0 +1,82 @@
+// Remembers state for each series of data points, up to a limit.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <unordered_map>
+#include <utility>
+
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "ottl/context.h"
+#include "signals/otlp/digest.h"
+
+namespace alloy::otelcol {
+
+// Everything that tells a series from others.
+otlp::Digest series_key(const ottl::Context& context, const otlp::Metric& metric,
+                        const otlp::Attributes& attributes);
+
+// Series that nothing came of for some time are forgotten. Not safe for several threads.
+template <class State>
+class SeriesTable {
+ public:
+  // Null if it is not there.
+  State* find(const otlp::Digest& key, SteadyTime now) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end()) return nullptr;
+    found->second->seen = now;
+    by_age_.splice(by_age_.end(), by_age_, found->second);
+    return &found->second->state;
+  }
+  // Null if it is not there and there is no room.
+  State* find_or_add(const otlp::Digest& key, SteadyTime now, size_t size_max) {
+    if (State* known = find(key, now)) return known;
+    return entries_.size() >= size_max ? nullptr : &add(key, now);
+  }
+  // A new series takes the place of the one that nothing came of for longest, which is counted.
+  State& find_or_replace(const otlp::Digest& key, SteadyTime now, size_t size_max,
+                         Counter& replaced) {
+    if (State* known = find(key, now)) return *known;
+    if (entries_.size() >= size_max && !by_age_.empty()) {
+      forget_oldest();
+      replaced.add();
+    }
+    return add(key, now);
+  }
+  void forget(SteadyTime last_seen_before) {
+    while (!by_age_.empty() && by_age_.front().seen < last_seen_before) forget_oldest();
+  }
+  size_t size() const { return entries_.size(); }
+  void clear() {
+    entries_.clear();
+    by_age_.clear();
+  }
+  // Calls `each(state)` for all, in the order in which they were last seen.
+  void for_each(const auto& each) {
+    for (Entry& entry : by_age_) each(entry.state);
+  }
+
+ private:
+  struct Entry {
+    otlp::Digest key;
+    SteadyTime seen;
+    State state;
+  };
+  using ByAge = std::list<Entry>;  // The least recently updated ones come first.
+
+  State& add(const otlp::Digest& key, SteadyTime now) {
+    by_age_.push_back({.key = key, .seen = now, .state = {}});
+    entries_.emplace(key, std::prev(by_age_.end()));
+    return by_age_.back().state;
+  }
+  void forget_oldest() {
+    entries_.erase(by_age_.front().key);
+    by_age_.pop_front();
+  }
+
+  ByAge by_age_;
+  std::unordered_map<otlp::Digest, typename ByAge::iterator, otlp::DigestHash> entries_;
+};
+
+}  // namespace alloy::otelcol

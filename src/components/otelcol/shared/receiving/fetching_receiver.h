@@ -1,0 +1,93 @@
+// The base of receivers that fetch telemetry themselves: from a bucket, a queue, an interface that
+// is asked now and then.
+//
+//   class AwsS3 final : public FetchingReceiver<Arguments> {
+//     Task<> receive(const Arguments* arguments, StopToken stop) override { ... pass_on(...) ... }
+//   };
+#pragma once
+
+#include <array>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "components/otelcol/shared/receiving/intake.h"
+
+namespace alloy::otelcol {
+
+template <class Arguments, class Exports = NoExports>
+class FetchingReceiver : public ComponentWith<Arguments, Exports> {
+ public:
+  // `type` is the name that Grafana Alloy's metrics have for it: "awss3".
+  FetchingReceiver(Options options, std::string_view type)
+      : ComponentWith<Arguments, Exports>(std::move(options)), intake_(this->options(), type) {}
+
+  Result<> update(Arguments arguments) final {
+    TRY(check(arguments));
+    intake_.set_output(arguments.output);
+    arguments.output = {};  // The previous receivers must not be kept alive.
+    arguments_ = std::move(arguments);
+    changed_.notify();
+    return {};
+  }
+
+  // The next components can change without a restart, unless the signals change.
+  Task<> run(StopToken stop) final {
+    while (!stop.stop_requested()) {
+      const Arguments current = arguments_;
+      const auto signals = wanted_signals();
+      StopSource source;
+      TaskGroup receiving(this->options().strand, TaskGroup::Strands::shared);
+      receiving.spawn(receive(&current, source.get_token()));
+      for (bool is_same = true; is_same && !stop.stop_requested();) {
+        co_await changed_.wait(stop);
+        is_same = arguments_ == current && wanted_signals() == signals;
+      }
+      source.request_stop();
+      co_await receiving.join();
+    }
+    intake_.set_output({});
+  }
+
+ protected:
+  // Arguments that fail here are refused.
+  virtual Result<> check(const Arguments&) const { return {}; }
+  // Works until it is asked to stop, or until nothing more can arrive. Restarts when the arguments
+  // change.
+  virtual Task<> receive(const Arguments* arguments, StopToken stop) = 0;
+
+  Intake& intake() { return intake_; }
+  // As in Grafana Alloy, nothing is fetched if there are no receivers.
+  bool has_output() const { return wanted_signals() != std::array<bool, otlp::signal_count>(); }
+
+  // Returns when the telemetry is durable or sent, or can't be for good; tries again what may pass.
+  // False if it was asked to stop before.
+  Task<bool> pass_on(otlp::Signal signal, std::string_view encoded, size_t items,
+                     std::string_view transport, StopToken stop) {
+    constexpr Duration pause_max = 30s;
+    std::shared_ptr<void> kept;
+    for (Duration pause = 1s; !stop.stop_requested(); pause = std::min(pause * 2, pause_max)) {
+      const auto refusal =
+          co_await intake_.take(signal, encoded, items, nullptr, transport, stop, &kept);
+      if (!refusal) co_return true;
+      this->logger().warn("the next component refuses telemetry",
+                          {{"err", refusal->message}, {"is_permanent", refusal->is_permanent}});
+      if (refusal->is_permanent) co_return true;
+      co_await this->clock().sleep(refusal->retry_after.value_or(pause), stop);
+    }
+    co_return false;
+  }
+
+ private:
+  std::array<bool, otlp::signal_count> wanted_signals() const {
+    return {intake_.has(otlp::Signal::traces), intake_.has(otlp::Signal::metrics),
+            intake_.has(otlp::Signal::logs)};
+  }
+
+  Intake intake_;
+  Arguments arguments_;
+  Event changed_;
+};
+
+}  // namespace alloy::otelcol

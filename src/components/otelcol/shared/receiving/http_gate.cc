@@ -1,0 +1,144 @@
+#include "components/otelcol/shared/receiving/http_gate.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "net/http/body_codec.h"
+
+namespace alloy::otelcol {
+namespace {
+
+constexpr size_t body_default_max = 20 << 20;
+
+std::string lower(std::string_view text) {
+  std::string lowered(text);
+  for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return lowered;
+}
+
+// Tells whether a text matches a pattern with at most one "*", as in Grafana Alloy's CORS library.
+bool fits(std::string_view pattern, std::string_view text) {
+  const size_t star = pattern.find('*');
+  if (star == std::string_view::npos) return pattern == text;
+  const std::string_view before = pattern.substr(0, star);
+  const std::string_view after = pattern.substr(star + 1);
+  return text.size() >= before.size() + after.size() && text.starts_with(before) &&
+         text.ends_with(after);
+}
+
+}  // namespace
+
+std::shared_ptr<const otlp::ClientContext> make_context(const net::Headers& headers,
+                                                        std::string peer_address,
+                                                        AuthHandler::Attributes authenticated,
+                                                        bool include_metadata) {
+  auto context = std::make_shared<otlp::ClientContext>();
+  context->peer_address = std::move(peer_address);
+  context->authenticated = std::move(authenticated);
+  if (!include_metadata) return context;
+  for (const net::Header& header : headers) {
+    const std::string name = lower(header.name);
+    const auto known =
+        std::ranges::find(context->metadata, name, [](const auto& entry) { return entry.first; });
+    if (known != context->metadata.end()) {
+      known->second.push_back(header.value);
+    } else {
+      context->metadata.emplace_back(name, std::vector{header.value});
+    }
+  }
+  return context;
+}
+
+std::string media_type(const net::Headers& headers) {
+  const std::string_view type = headers.get("Content-Type");
+  return lower(trim(type.substr(0, type.find(';'))));
+}
+
+bool HttpGate::is_allowed_origin(std::string_view origin) const {
+  if (!arguments_.cors || origin.empty()) return false;
+  const std::string lowered = lower(origin);
+  return std::ranges::any_of(arguments_.cors->allowed_origins, [&](const std::string& pattern) {
+    return fits(lower(pattern), lowered);
+  });
+}
+
+std::optional<net::ServerResponse> HttpGate::preflight(const net::ServerRequest& request) const {
+  if (!arguments_.cors || arguments_.cors->allowed_origins.empty() || request.method != "OPTIONS" ||
+      !request.headers.contains("Access-Control-Request-Method")) {
+    return std::nullopt;
+  }
+  net::ServerResponse response{.status = 204};
+  response.headers.add("Vary",
+                       "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
+  const std::string_view origin = request.headers.get("Origin");
+  const std::string_view method = request.headers.get("Access-Control-Request-Method");
+  const std::string wanted = lower(request.headers.get("Access-Control-Request-Headers"));
+  // Accept and the like are always allowed; Grafana Alloy adds those that OTLP needs.
+  std::vector<std::string> allowed = {"accept", "content-type", "x-requested-with", "origin"};
+  for (const std::string& name : arguments_.cors->allowed_headers) allowed.push_back(lower(name));
+  const bool takes_any = std::ranges::find(allowed, "*") != allowed.end();
+  const bool are_allowed = std::ranges::all_of(split(wanted, ','), [&](std::string_view name) {
+    name = trim(name);
+    return name.empty() || takes_any || std::ranges::find(allowed, name) != allowed.end();
+  });
+  const bool is_method_allowed = method == "GET" || method == "POST" || method == "HEAD";
+  if (!is_allowed_origin(origin) || !are_allowed || !is_method_allowed) return response;
+  response.headers.add("Access-Control-Allow-Origin", std::string(origin));
+  response.headers.add("Access-Control-Allow-Methods", std::string(method));
+  if (!wanted.empty()) response.headers.add("Access-Control-Allow-Headers", wanted);
+  response.headers.add("Access-Control-Allow-Credentials", "true");
+  if (arguments_.cors->max_age > 0) {
+    response.headers.add("Access-Control-Max-Age", std::to_string(arguments_.cors->max_age));
+  }
+  return response;
+}
+
+void HttpGate::open_to_origin(const net::Headers& request, net::Headers& response) const {
+  if (!arguments_.cors || arguments_.cors->allowed_origins.empty()) return;
+  response.add("Vary", "Origin");
+  const std::string_view origin = request.get("Origin");
+  if (!is_allowed_origin(origin)) return;
+  response.add("Access-Control-Allow-Origin", std::string(origin));
+  response.add("Access-Control-Allow-Credentials", "true");
+  std::string exposed;
+  for (const std::string& name : arguments_.cors->exposed_headers) {
+    exposed += (exposed.empty() ? "" : ", ") + name;
+  }
+  if (!exposed.empty()) response.add("Access-Control-Expose-Headers", exposed);
+}
+
+Task<std::expected<Admitted, net::ServerResponse>> HttpGate::admit(
+    const net::ServerRequest& request) const {
+  AuthHandler::Attributes authenticated;
+  if (arguments_.auth) {
+    auto known = arguments_.auth->authenticate(request.headers);
+    if (!known) co_return std::unexpected(net::text_response(401, "Unauthorized"));
+    authenticated = *std::move(known);
+  }
+  const std::string encoding = lower(request.headers.get("Content-Encoding"));
+  const auto& accepted = arguments_.compression_algorithms;
+  // Bodies without compression are always fine: no sender could guess that they are not.
+  if (!encoding.empty() && encoding != "identity" &&
+      (std::ranges::find(accepted, encoding) == accepted.end() ||
+       !net::is_body_encoding(encoding))) {
+    co_return std::unexpected(
+        net::text_response(400, fmt::format("unsupported Content-Encoding: {}", encoding)));
+  }
+  const size_t size_max = arguments_.max_request_body_size.bytes > 0
+                              ? static_cast<size_t>(arguments_.max_request_body_size.bytes)
+                              : body_default_max;
+  auto body = co_await request.body->read_all(size_max);
+  if (body && !encoding.empty()) body = net::unpack_body(encoding, *body, size_max);
+  if (!body) {
+    const bool is_large = body.error().kind() == ErrorKind::full;
+    co_return std::unexpected(net::text_response(is_large ? 413 : 400, body.error().message()));
+  }
+  co_return Admitted{.body = *std::move(body),
+                     .client = make_context(request.headers, request.remote_address,
+                                            std::move(authenticated), arguments_.include_metadata)};
+}
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,45 @@
+// The common checks for every request to an otelcol receiver's HTTP server: rules for pages of
+// other origins, authentication, limits, decompression.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "components/otelcol/shared/arguments/server_arguments.h"
+#include "signals/otlp/batch.h"
+
+namespace alloy::otelcol {
+
+struct Admitted {
+  std::string body;  // Unpacked.
+  std::shared_ptr<const otlp::ClientContext> client;
+};
+
+class HttpGate {
+ public:
+  explicit HttpGate(HttpServerArguments arguments) : arguments_(std::move(arguments)) {}
+
+  // The body and its sender, or the answer if the request goes no further.
+  Task<std::expected<Admitted, net::ServerResponse>> admit(const net::ServerRequest& request) const;
+  // Returns the response to a browser's preflight request, or nothing for other requests.
+  std::optional<net::ServerResponse> preflight(const net::ServerRequest& request) const;
+  // Lets pages of allowed origins see the answer.
+  void open_to_origin(const net::Headers& request, net::Headers& response) const;
+
+ private:
+  bool is_allowed_origin(std::string_view origin) const;
+
+  const HttpServerArguments arguments_;
+};
+
+// Returns the content type in lower case and without parameters: "application/json".
+std::string media_type(const net::Headers& headers);
+
+// The metadata of a request or call, for components that look at it: names in lower case.
+std::shared_ptr<const otlp::ClientContext> make_context(const net::Headers& headers,
+                                                        std::string peer_address,
+                                                        AuthHandler::Attributes authenticated,
+                                                        bool include_metadata);
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,60 @@
+#include "components/otelcol/shared/receiving/metric_sheet.h"
+
+namespace alloy::otelcol {
+
+using otlp::AnyValue;
+
+otlp::Attributes MetricSheet::keep(std::initializer_list<Pair> attributes) {
+  otlp::Attributes kept;
+  Scratch& scratch = builder_.scratch();
+  for (const auto& [name, value] : attributes)
+    put(scratch, kept, scratch.keep(name), AnyValue::text(scratch.keep(value)));
+  return kept;
+}
+
+void MetricSheet::begin_resource(std::initializer_list<Pair> attributes) {
+  resource_ = keep(attributes);
+  scope_ = nullptr;
+  metrics_.clear();
+}
+
+void MetricSheet::add_to_resource(std::string_view name, std::string_view value) {
+  Scratch& scratch = builder_.scratch();
+  put(scratch, resource_, scratch.keep(name), AnyValue::text(scratch.keep(value)));
+}
+
+void MetricSheet::add_to_resource(std::string_view name, int64_t value) {
+  Scratch& scratch = builder_.scratch();
+  put(scratch, resource_, scratch.keep(name), AnyValue::integer(value));
+}
+
+otlp::NumberDataPoint& MetricSheet::add_point(const MetricKind& kind,
+                                              std::initializer_list<Pair> attributes) {
+  if (scope_ == nullptr) {
+    Builder::ResourceItems& resource = builder_.add_resource();
+    if (!resource_.empty()) resource.resource.edit().attributes = resource_;
+    scope_ = &builder_.add_scope(resource);
+    scope_->scope.edit().name = origin_.scope;
+    scope_->scope.edit().version = origin_.version;
+  }
+  const bool is_gauge = kind.type == MetricKind::Type::gauge;
+  otlp::Metric*& metric = metrics_[&kind];
+  if (metric == nullptr) {
+    metric = &builder_.add(*scope_);
+    metric->name = kind.name;
+    metric->description = kind.description;
+    metric->unit = kind.unit;
+    if (!is_gauge) {
+      metric->sum.edit().temporality = otlp::Temporality::cumulative;
+      metric->sum.edit().is_monotonic = kind.type == MetricKind::Type::counter;
+    }
+  }
+  otlp::NumberDataPoint& point =
+      builder_.append(is_gauge ? metric->gauge.edit().points : metric->sum.edit().points);
+  point.attributes = keep(attributes);
+  point.time_unix_nano = static_cast<uint64_t>(now_.time_since_epoch().count());
+  point.start_time_unix_nano = static_cast<uint64_t>(origin_.start.time_since_epoch().count());
+  return point;
+}
+
+}  // namespace alloy::otelcol

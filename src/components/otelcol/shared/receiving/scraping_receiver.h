@@ -1,0 +1,102 @@
+// The component of receivers that ask for metrics again and again.
+//
+//   class Scraper {
+//    public:
+//     using Arguments = nginx::Arguments;  // with `output` and schedule()
+//     static constexpr std::string_view type = "nginx";
+//     static Result<> check(const Arguments& arguments);  // What validate() doesn't see.
+//     Scraper(const Options& options, const Arguments& arguments);
+//     Task<Scraped> scrape(StopToken stop);
+//   };
+//   .create = create<ScrapingReceiver<Scraper>>
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "components/otelcol/shared/receiving/fetching_receiver.h"
+
+namespace alloy::otelcol {
+
+struct ScrapeSchedule {
+  Duration interval = 1min;
+  Duration initial_delay = 1s;
+  Duration timeout = 0s;  // 0: none.
+};
+
+struct Scraped {
+  otlp::Part metrics;
+  // The last error. Metrics may exist nevertheless.
+  std::string problem;
+  size_t failures = 0;  // The number of metrics that are missing because of it.
+};
+
+template <class Scraper>
+class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Arguments> {
+  using Arguments = typename Scraper::Arguments;
+  using Base = FetchingReceiver<Arguments>;
+
+ public:
+  explicit ScrapingReceiver(Options options)
+      : Base(std::move(options), Scraper::type),
+        scraped_(count("scraped", "Number of metric points that were scraped.")),
+        failed_(count("errored", "Number of metric points that could not be scraped.")) {}
+
+ private:
+  Counter& count(std::string_view outcome, std::string_view help) {
+    return this->options().metrics.counter(
+        "otelcol_scraper_" + std::string(outcome) + "_metric_points_total", help,
+        {{"scraper", std::string(Scraper::type)}});
+  }
+
+  Result<> check(const Arguments& arguments) const override { return Scraper::check(arguments); }
+
+  Task<> receive(const Arguments* arguments, StopToken stop) override {
+    Scraper scraper(this->options(), *arguments);
+    const ScrapeSchedule schedule = arguments->schedule();
+    Clock& clock = this->clock();
+    SteadyTime next = clock.steady() + schedule.initial_delay;
+    while (co_await clock.sleep_until(next, stop) == Wake::elapsed) {
+      // After a delay, collections are skipped.
+      next = std::max(next + schedule.interval, clock.steady());
+      const Scraped scraped = co_await scrape(&scraper, schedule.timeout, stop);
+      if (stop.stop_requested()) break;
+      if (!scraped.problem.empty()) {
+        failed_.add(static_cast<double>(scraped.failures));
+        this->logger().error("Error scraping metrics",
+                             {{"scraper", Scraper::type}, {"error", scraped.problem}});
+      }
+      scraped_.add(static_cast<double>(scraped.metrics.items));
+      // Metrics that are refused aren't kept, because newer ones follow soon.
+      const auto refusal = co_await this->intake().take(
+          otlp::Signal::metrics, scraped.metrics.encoded, scraped.metrics.items, nullptr, "", stop);
+      if (refusal) {
+        this->logger().warn("nobody took the scraped metrics", {{"err", refusal->message}});
+      }
+    }
+  }
+
+  // Scrapes within the timeout, if there is one.
+  Task<Scraped> scrape(Scraper* scraper, Duration timeout, StopToken stop) {
+    if (timeout <= 0s) co_return co_await scraper->scrape(stop);
+    StopSource end;
+    StopSource done;
+    const std::stop_callback pass_on(stop, [&end] { end.request_stop(); });
+    TaskGroup timer(this->options().strand, TaskGroup::Strands::shared);
+    timer.spawn(end_later(&this->clock(), timeout, &end, done.get_token()));
+    Scraped scraped = co_await scraper->scrape(end.get_token());
+    done.request_stop();
+    co_await timer.join();
+    co_return scraped;
+  }
+
+  static Task<> end_later(Clock* clock, Duration timeout, StopSource* end, StopToken done) {
+    if (co_await clock->sleep(timeout, std::move(done)) == Wake::elapsed) end->request_stop();
+  }
+
+  Counter& scraped_;
+  Counter& failed_;
+};
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,61 @@
+// For tests of exporters: the HTTP server that they ask.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "base/executor.h"
+#include "base/task.h"
+#include "net/http/server/http_server.h"
+
+namespace alloy {
+
+class FakeService {
+ public:
+  // Gives the answer to a request, which is "GET /path?query".
+  using Answer = std::function<net::ServerResponse(const std::string& request)>;
+
+  explicit FakeService(Answer answer) : answer_(std::move(answer)) {
+    auto server = net::HttpServer::create(executor_.any(), {}, [this](net::ServerRequest request) {
+      return respond(this, std::move(request));
+    });
+    REQUIRE(server);
+    server_ = *std::move(server);
+    tasks_.spawn(server_->run(stop_.get_token()));
+  }
+  ~FakeService() {
+    stop_.request_stop();
+    executor_.run(tasks_.join());
+  }
+  FakeService(const FakeService&) = delete;
+  FakeService& operator=(const FakeService&) = delete;
+
+  std::string url() const { return "http://" + server_->address(); }
+  std::vector<std::string> requests() const {
+    const std::lock_guard lock(mutex_);
+    return requests_;
+  }
+
+ private:
+  static Task<net::ServerResponse> respond(FakeService* self, net::ServerRequest request) {
+    const std::string text = request.method + " " + request.target;
+    const std::lock_guard lock(self->mutex_);
+    self->requests_.push_back(text);
+    co_return self->answer_(text);
+  }
+
+  const Answer answer_;
+  Executor executor_{1};
+  mutable std::mutex mutex_;  // Guards the next one, and the answers.
+  std::vector<std::string> requests_;
+  StopSource stop_;
+  TaskGroup tasks_{executor_.any()};
+  std::unique_ptr<net::HttpServer> server_;
+};
+
+}  // namespace alloy

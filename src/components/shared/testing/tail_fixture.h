@@ -1,0 +1,140 @@
+// A target in a folder of its own, with what lives around it, for the tests of tailing.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+
+#include "components/shared/file_tail/tail.h"
+#include "signals/labels.h"
+
+namespace alloy::file_tail {
+
+// Returns enough lines that no other file is likely to begin in the same way.
+inline std::string many(std::string_view name) {
+  std::string lines;
+  for (int i = 0; i < 300; ++i) lines += fmt::format("{}-{}\n", name, i);
+  return lines;
+}
+
+// Returns the received lines, with "[name]" instead of the many lines of a name.
+inline std::string brief(std::string lines) {
+  for (size_t end = lines.find("-0 "); end != std::string::npos; end = lines.find("-0 ", end)) {
+    const size_t begin = lines.rfind(' ', end) + 1;
+    const std::string name = lines.substr(begin, end - begin);
+    std::string all = many(name);
+    std::ranges::replace(all, '\n', ' ');
+    ++end;
+    if (lines.compare(begin, all.size(), all) != 0) continue;
+    lines.replace(begin, all.size(), "[" + name + "] ");
+    end = begin;
+  }
+  return lines;
+}
+
+// Keeps the lines.
+class Collector final : public LogsReceiver {
+ public:
+  Result<> receive(const LogBatch& batch) override {
+    for (const LogEntry& entry : batch.entries) lines.append(entry.line) += ' ';
+    return {};
+  }
+  std::string lines;
+};
+
+struct TestFolder {
+  TestFolder() {
+    char name[] = "/tmp/tail.XXXXXX";
+    path = mkdtemp(name);
+    log = path + "/a.log";
+  }
+  ~TestFolder() { std::filesystem::remove_all(path); }
+  void write(std::string_view text, std::ios::openmode mode = std::ios::app) const {
+    std::ofstream(log, std::ios::binary | mode) << text;
+  }
+  // Returns when files that are made from now on are younger than those there are, and than what
+  // has been read by now.
+  void let_time_pass() const { let_time_pass(log); }
+  void let_time_pass(const std::string& since) const {
+    int64_t born = std::chrono::system_clock::now().time_since_epoch() / 1ns;
+    if (const auto file = inspect(since)) born = std::max(born, file->born_ns);
+    const std::string probe = path + "/probe";
+    do {
+      std::filesystem::remove(probe);
+      std::ofstream(probe) << "x";
+    } while (inspect(probe)->born_ns <= born);
+    std::filesystem::remove(probe);
+  }
+  void rotate_by_copy() const {
+    let_time_pass();
+    std::filesystem::copy_file(log, log + ".1");
+    write("", std::ios::trunc);
+  }
+  void rotate_by_rename() const {
+    std::filesystem::rename(log + ".1", log + ".2");
+    std::filesystem::rename(log, log + ".1");
+  }
+
+  std::string path;
+  std::string log;
+  PositionKey key() const { return {log, "{}"}; }
+};
+
+// State that lives as long as the program. Destroying it is like killing the program.
+struct Run {
+  // `on_search` is called when a rotated file is found that may be unread.
+  explicit Run(
+      const TestFolder& folder, const std::function<void()>& on_search = [] {},
+      bool is_stopping = false)
+      : is_stopped(is_stopping), positions(*PositionsFile::open(folder.path + "/positions.yml")) {
+    fanout.set_receivers({collector});
+    environment.read.marks = *ReadMarks::open(folder.path + "/read_marks");
+    environment.is_target = [on_search](const std::string&) {
+      on_search();
+      return false;
+    };
+    tail = make_tail(folder);
+  }
+  std::shared_ptr<Tail> make_tail(const TestFolder& folder) { return make_tail(folder.key()); }
+  std::shared_ptr<Tail> make_tail(const PositionKey& key) {
+    LabelBuilder labels;
+    auto made = std::make_shared<Tail>(environment, key, store.intern(labels.labels()),
+                                       std::make_shared<const TailSettings>());
+    made->load();
+    made->open();
+    return made;
+  }
+  // All lines so far, each with a space behind it.
+  std::string read() { return read_with(*tail); }
+  // Lets a target, which may be another one, work until it has come to rest.
+  std::string read_with(Tail& other) {
+    ReadBuffers buffers;
+    for (int i = 0; i < 4; ++i) {
+      other.work(buffers);
+      clock.advance(100ms);
+    }
+    return collector->lines;
+  }
+
+  bool is_stopped;
+  std::shared_ptr<Collector> collector = std::make_shared<Collector>();
+  SeriesStore store;
+  LogsFanout fanout;
+  ManualClock clock;
+  std::unique_ptr<PositionsFile> positions;
+  OpenFiles open_files;
+  Directories directories;
+  TailEnvironment environment{.read = {.fanout = fanout, .clock = clock},
+                              .positions = *positions,
+                              .open_files = open_files,
+                              .directories = directories,
+                              .wake = [](std::shared_ptr<Tail>) {},
+                              .is_target = [](const std::string&) { return false; },
+                              .is_target_key = [](const PositionKey&) { return false; },
+                              .is_stopped = [this] { return is_stopped; }};
+  std::shared_ptr<Tail> tail;
+};
+
+}  // namespace alloy::file_tail

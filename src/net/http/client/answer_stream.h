@@ -1,0 +1,50 @@
+// The body of a response as a stream, for readers with their own pace. The amount of unread data is
+// limited; beyond it, the server has to wait. Use it for logs that are followed for hours.
+//
+//   const auto stream = std::make_shared<AnswerStream>();
+//   tasks.spawn(AnswerStream::fill(stream, client, std::move(request), stop));
+//   while (true) {
+//     CO_TRY(const std::string bytes, co_await stream->read(stop));
+//     if (bytes.empty()) break;
+//   }
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/http/client/http_client.h"
+#include "net/socket/throttle.h"
+
+namespace alloy::net {
+
+class AnswerStream {
+ public:
+  explicit AnswerStream(size_t unread_max = 1 << 20) : unread_max_(unread_max) {}
+
+  // Sends the request and takes its answer until it ends, whatever its status. Once.
+  static Task<> fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<HttpClient> client,
+                     Request request, StopToken stop);
+
+  // Waits for data and returns it; empty at the end. Fails as fetch() does, but only after all data
+  // that arrived before.
+  Task<Result<std::string>> read(StopToken stop);
+
+  // The status and headers of the response; 0 and empty before read() has returned.
+  int status() const;
+  std::string status_line() const;
+
+ private:
+  Result<> take(std::string_view piece);
+
+  const size_t unread_max_;
+  std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
+  Event changed_;
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::string unread_;
+  std::optional<Result<>> outcome_;  // Once there is nothing more to come.
+  int status_ = 0;
+  std::string status_line_;
+};
+
+}  // namespace alloy::net

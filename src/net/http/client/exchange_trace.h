@@ -1,0 +1,30 @@
+// Records how an exchange went: the end of each phase, and the parameters of TLS. Components that
+// measure servers use it.
+#pragma once
+
+#include <optional>
+
+#include "base/duration.h"
+#include "net/http/http_message.h"
+#include "net/tls/tls_state.h"
+
+namespace alloy::net {
+
+// Asking for one makes the exchange use a connection of its own. Times count from the start; zero:
+// not reached.
+struct ExchangeTrace {
+  Duration name_resolved{};
+  Duration connected{};
+  Duration tls_done{};
+  Duration sending{};   // Ready to send the request.
+  Duration answered{};  // The first byte of the answer.
+  Duration ended{};
+  int http_version = 0;  // 10, 11, 20.
+  std::optional<TlsState> tls;
+  Headers trailers;  // Headers after the body.
+  // libcurl's handle for questions about the connection; set while the exchange runs.
+  void* easy = nullptr;
+  bool is_verified = false;  // Tells whether certificates are verified.
+};
+
+}  // namespace alloy::net

@@ -1,0 +1,56 @@
+// Undoes gzip and zstd while a body flows in, straight into where it is wanted.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::net {
+
+// Receives a body, with a limit on its size.
+class BodySink {
+ public:
+  // To the end of `into`.
+  BodySink(std::string& into, size_t size_max) : into_(&into), size_max_(limit(size_max)) {}
+  // Piece by piece to `receive`.
+  BodySink(std::function<Result<>(std::string_view)> receive, size_t size_max)
+      : receive_(std::move(receive)), size_max_(limit(size_max)) {}
+
+  Result<> write(std::string_view piece);
+  // Gives `fill` room for at least `size` bytes; what it says it wrote becomes part of the body.
+  Result<> write_with(size_t size, const std::function<size_t(char*, size_t)>& fill);
+  uint64_t size() const { return size_; }
+  // The number of bytes that the limit still allows.
+  uint64_t room() const { return size_max_ - std::min(size_, size_max_); }
+
+ private:
+  static size_t limit(size_t size_max) { return size_max == 0 ? SIZE_MAX : size_max; }
+  Result<> count(size_t size);
+
+  std::string* into_ = nullptr;
+  std::function<Result<>(std::string_view)> receive_;
+  std::string scratch_;
+  uint64_t size_ = 0;
+  uint64_t size_max_;
+};
+
+class ContentDecoder {
+ public:
+  virtual ~ContentDecoder() = default;
+  virtual Result<> decode(std::string_view piece, BodySink& sink) = 0;
+  // Fails when the body ended too early.
+  virtual Result<> finish() = 0;
+  // Ready for the next body.
+  virtual void reset() = 0;
+};
+
+std::unique_ptr<ContentDecoder> make_gzip_decoder();
+std::unique_ptr<ContentDecoder> make_deflate_decoder();
+std::unique_ptr<ContentDecoder> make_zstd_decoder();
+
+}  // namespace alloy::net

@@ -1,0 +1,19 @@
+// Looks up hosts for those who can't wait for as long as the system's resolver does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/task.h"
+#include "net/socket/dns.h"
+
+namespace alloy::net {
+
+// As lookup_host(), but gives up at the deadline, with kind timeout. The resolver can't be stopped:
+// it goes on by itself then.
+Task<Result<std::vector<std::string>>> lookup_host_until(AnyExecutor blocking, std::string host,
+                                                         AddressFamily family, SteadyTime deadline,
+                                                         StopToken stop);
+
+}  // namespace alloy::net

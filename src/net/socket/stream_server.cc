@@ -1,0 +1,156 @@
+#include "net/socket/stream_server.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <fmt/format.h>
+
+#include "net/http/server/http_server.h"
+#include "net/socket/accept_loop.h"
+#include "net/socket/listen.h"
+#include "net/socket/system_error.h"
+#include "net/tls/fresh_tls.h"
+
+namespace alloy::net {
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
+
+namespace {
+
+// A process that was killed leaves its socket file behind, although nothing listens there any more.
+bool is_abandoned(const sockaddr_un& address) {
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (socket < 0) return false;
+  const bool is_refused =
+      ::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
+      errno == ECONNREFUSED;
+  ::close(socket);
+  return is_refused;
+}
+
+bool bind_unix(int socket, const sockaddr_un& address) {
+  const auto* generic = reinterpret_cast<const sockaddr*>(&address);
+  if (::bind(socket, generic, sizeof address) == 0) return true;
+  if (errno != EADDRINUSE) return false;
+  if (is_abandoned(address)) ::unlink(address.sun_path);
+  return ::bind(socket, generic, sizeof address) == 0;
+}
+
+// An acceptor for connections on a unix socket. What is done with them is the same, but for their
+// addresses.
+Result<tcp::acceptor> listen_unix(const AnyExecutor& executor, const std::string& path) {
+  const auto refuse = [&](int error) {
+    return fail(fmt::format("listen unix {}: bind: {}", path, errno_text(error)));
+  };
+  sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = {}};
+  if (path.size() >= sizeof address.sun_path) return refuse(EINVAL);
+  path.copy(address.sun_path, path.size());
+  const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return refuse(errno);
+  if (!bind_unix(socket, address) || ::listen(socket, SOMAXCONN) != 0) {
+    const int error = errno;
+    ::close(socket);
+    return refuse(error);
+  }
+  tcp::acceptor acceptor(executor);
+  acceptor.assign(tcp::v4(), socket);
+  return acceptor;
+}
+
+}  // namespace
+
+struct StreamServer::State : std::enable_shared_from_this<State> {
+  State(AnyExecutor e, StreamServerOptions o, Serve s, tcp::acceptor a)
+      : executor(std::move(e)),
+        options(std::move(o)),
+        serve(std::move(s)),
+        acceptor(std::move(a)) {}
+
+  const AnyExecutor executor;
+  const StreamServerOptions options;
+  const Serve serve;
+  tcp::acceptor acceptor;
+  FreshTls tls;
+  std::string address;
+
+  void refuse(Rejection reason, std::string_view remote, std::string_view detail) const {
+    if (options.on_refused) options.on_refused(rejection_name(reason), remote, detail);
+  }
+  std::shared_ptr<TlsContext> current_tls() {
+    return tls.current(
+        [this](const Error& problem) { refuse(Rejection::tls_handshake, "", problem.message()); });
+  }
+  void take(tcp::socket socket, TaskGroup& group, const StopToken& stop);
+  static Task<> serve_one(std::shared_ptr<State> self, tcp::socket socket, StopToken stop);
+};
+
+Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket socket,
+                                      StopToken stop) {
+  const AnyExecutor strand = co_await asio::this_coro::executor;
+  const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
+  std::stop_callback on_stop(stop, [weak = std::weak_ptr(transport), strand] {
+    asio::post(strand, [weak] {
+      if (const auto alive = weak.lock()) alive->close();
+    });
+  });
+  const auto done = co_await transport->handshake(self->options.handshake_timeout);
+  if (!stop.stop_requested()) {
+    if (done) {
+      co_await self->serve(transport, stop);
+    } else {
+      self->refuse(Rejection::tls_handshake, transport->remote_address(), done.error().message());
+    }
+  }
+  transport->close();
+}
+
+void StreamServer::State::take(tcp::socket socket, TaskGroup& group, const StopToken& stop) {
+  if (group.running() >= options.connections_max)
+    return refuse(Rejection::too_many_connections, "", "too many connections");
+  group.spawn(serve_one(shared_from_this(), std::move(socket), stop));
+}
+
+StreamServer::StreamServer(std::shared_ptr<State> state) : state_(std::move(state)) {}
+StreamServer::~StreamServer() = default;
+
+Result<std::unique_ptr<StreamServer>> StreamServer::create(AnyExecutor executor,
+                                                           StreamServerOptions options,
+                                                           Serve serve) {
+  std::shared_ptr<TlsContext> tls;
+  if (options.tls) {
+    TRY(tls, TlsContext::create(*options.tls));
+  }
+  TRY(auto acceptor, options.unix_socket.empty() ? listen_tcp(executor, options.listen_address)
+                                                 : listen_unix(executor, options.unix_socket));
+  auto state = std::make_shared<State>(std::move(executor), std::move(options), std::move(serve),
+                                       std::move(acceptor));
+  state->tls.set(std::move(tls));
+  state->address = state->options.unix_socket;
+  if (state->address.empty()) {
+    error_code ignored;
+    const tcp::endpoint endpoint = state->acceptor.local_endpoint(ignored);
+    state->address = endpoint_text(endpoint.address(), endpoint.port());
+  }
+  return std::unique_ptr<StreamServer>(new StreamServer(std::move(state)));
+}
+
+std::string StreamServer::address() const { return state_->address; }
+
+Task<> StreamServer::run(StopToken stop) {
+  const auto state = state_;
+  TaskGroup group(state->executor);
+  // The file goes at once: later, it may be that of the next server.
+  const std::stop_callback on_stop(stop, [state] {
+    if (!state->options.unix_socket.empty()) ::unlink(state->options.unix_socket.c_str());
+  });
+  co_await accept_connections(
+      state, &state->acceptor,
+      [&](tcp::socket socket) { state->take(std::move(socket), group, stop); }, stop);
+  co_await group.join();
+}
+
+}  // namespace alloy::net

@@ -1,0 +1,55 @@
+// Takes connections on a port, plain or through TLS, for protocols of our own making.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/duration.h"
+#include "base/error.h"
+#include "base/task.h"
+#include "net/socket/transport.h"
+#include "net/tls/tls_server_options.h"
+
+namespace alloy::net {
+
+struct StreamServerOptions {
+  std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
+  std::string unix_socket;                     // A path to listen on in place of the above.
+  std::optional<TlsServerOptions> tls;
+  unsigned connections_max = 10'000;  // Further connections are refused.
+  Duration handshake_timeout = 30s;
+  // Called for each refused connection, with the reason as in the metrics ("too_many_connections",
+  // "tls_handshake"), the address of the client, and a message. Thread-safe.
+  std::function<void(std::string_view reason, std::string_view remote, std::string_view detail)>
+      on_refused;
+};
+
+class StreamServer {
+ public:
+  // Runs for each connection, on a strand of its own, after the handshake; returns when asked to
+  // stop, at which time reads fail.
+  using Serve = std::function<Task<>(std::shared_ptr<Transport>, StopToken)>;
+
+  // Binds and listens; connections wait until run().
+  static Result<std::unique_ptr<StreamServer>> create(AnyExecutor executor,
+                                                      StreamServerOptions options, Serve serve);
+  ~StreamServer();
+  StreamServer(const StreamServer&) = delete;
+  StreamServer& operator=(const StreamServer&) = delete;
+
+  // "127.0.0.1:41234" or the path of the socket: where it really listens.
+  std::string address() const;
+
+  // Serves until asked to stop; then closes all connections and waits for who serves them.
+  Task<> run(StopToken stop);
+
+ private:
+  struct State;
+  explicit StreamServer(std::shared_ptr<State> state);
+  std::shared_ptr<State> state_;
+};
+
+}  // namespace alloy::net

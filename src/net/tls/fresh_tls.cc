@@ -1,0 +1,31 @@
+#include "net/tls/fresh_tls.h"
+
+namespace alloy::net {
+namespace {
+
+// A file of a certificate is looked at no more often than this.
+constexpr Duration check_interval = 1s;
+
+}  // namespace
+
+void FreshTls::set(std::shared_ptr<TlsContext> context) {
+  const std::lock_guard lock(mutex_);
+  context_ = std::move(context);
+}
+
+std::shared_ptr<TlsContext> FreshTls::current(const OnProblem& on_problem) {
+  const std::lock_guard lock(mutex_);
+  const SteadyTime now = clock_.steady();
+  if (!context_ || now < checked_at_ + check_interval) return context_;
+  checked_at_ = now;
+  if (!context_->is_stale()) return context_;
+  auto renewed = TlsContext::create(context_->options());
+  if (renewed) {
+    context_ = *std::move(renewed);
+  } else if (on_problem) {
+    on_problem(renewed.error());
+  }
+  return context_;
+}
+
+}  // namespace alloy::net

@@ -1,0 +1,26 @@
+// From the grammar's tree to expressions that run.
+#pragma once
+
+#include "ottl/expression.h"
+#include "ottl/function.h"
+#include "ottl/text/syntax.h"
+
+namespace alloy::ottl {
+
+struct Environment {
+  Level level = Level::log;
+  Dialect dialect = Dialect::statements;
+  // Tells whether each path must begin with its context, because the level was inferred from the
+  // paths.
+  bool needs_context = false;
+  // Gets the byte of the text that the error is about: of the innermost part that can't be
+  // compiled.
+  std::optional<uint32_t>* mistake_at = nullptr;
+};
+
+Result<ExpressionPointer> compile_value(const Node& node, const Environment& environment);
+// Its value is a bool, unless it fails.
+Result<ExpressionPointer> compile_condition(const Node& node, const Environment& environment);
+Result<std::unique_ptr<Call>> compile_call(const Node& node, const Environment& environment);
+
+}  // namespace alloy::ottl

@@ -1,0 +1,53 @@
+// The paths of each context: what they read, and what may be set.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "ottl/context.h"
+
+namespace alloy::ottl {
+
+// One path, such as status.code, without its context and its keys.
+struct Field {
+  std::string_view name;
+  Value (*get)(Context& context) = nullptr;
+  // Null: read only.
+  Result<> (*set)(Context& context, const Value& value) = nullptr;
+  // Returns the map that keys after the path lead into, or a value that may become one. The message
+  // around it then counts as changed. If both are null, the path accepts no keys.
+  Attributes* (*edit_map)(Context& context) = nullptr;
+  AnyValue* (*edit_value)(Context& context) = nullptr;
+  // For the few that look up a text key in their own way.
+  Value (*get_key)(Context& context, std::string_view key) = nullptr;
+  Result<> (*set_key)(Context& context, std::string_view key, const Value& value) = nullptr;
+};
+
+std::span<const Field> fields_of(Level level);
+// The fields of the otelcol context, which are available everywhere.
+std::span<const Field> collector_fields();
+
+// The number of an enumerator that the level knows.
+std::optional<int64_t> enumerator(Level level, std::string_view name);
+
+// Tables of single contexts, for fields_of().
+std::span<const Field> resource_fields();
+std::span<const Field> scope_fields();
+std::span<const Field> log_fields();
+std::span<const Field> span_fields();
+std::span<const Field> event_fields();
+std::span<const Field> metric_fields();
+std::span<const Field> point_fields();
+std::span<const Field> exemplar_fields();
+
+// Returns the value for a path, or an error if the path can't be set to it.
+Result<std::string_view> expect_text(const Value& value);
+Result<int64_t> expect_integer(const Value& value);
+Result<double> expect_real(const Value& value);
+Result<bool> expect_boolean(const Value& value);
+Result<const Attributes*> expect_map(const Value& value);
+Result<const AnyArray*> expect_list(const Value& value);
+Result<int64_t> expect_time(const Value& value);  // In Unix nanoseconds.
+Result<std::string_view> expect_id(const Value& value, ValueKind kind);
+
+}  // namespace alloy::ottl

@@ -1,0 +1,209 @@
+#include "ottl/program.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text.h"
+#include "ottl/find_used_fields.h"
+#include "ottl/infer_level.h"
+
+namespace alloy::ottl {
+namespace {
+
+Result<bool> is_true(const Expression& condition, Context& context) {
+  TRY(const Value value, condition.evaluate(context));
+  return value.any().as_boolean();
+}
+
+Result<Environment> environment_of(const Source& source, const std::vector<Statement>& statements,
+                                   const std::vector<Node>& conditions) {
+  if (!source.context) {
+    TRY(const Level level, infer_level(source, statements, conditions));
+    return Environment{.level = level, .dialect = source.dialect, .needs_context = true};
+  }
+  if (std::ranges::find(levels_of(source.signal), *source.context) ==
+      levels_of(source.signal).end()) {
+    return fail(fmt::format("unknown context {}", name_of(*source.context)));
+  }
+  return Environment{.level = *source.context, .dialect = source.dialect};
+}
+
+std::string joined(const std::vector<std::string>& mistakes) {
+  return fmt::format("{}", fmt::join(mistakes, "; "));
+}
+
+}  // namespace
+
+Result<> Tally::add(std::string_view statement, Error error, ErrorMode mode) {
+  if (mode == ErrorMode::propagate) {
+    return std::unexpected(
+        std::move(error).with_context(fmt::format("failed to execute statement: {}", statement)));
+  }
+  if (mode == ErrorMode::silent) return {};
+  const auto known = std::ranges::find_if(
+      failures_, [&](const Failure& each) { return each.statement.data() == statement.data(); });
+  if (known != failures_.end()) {
+    ++known->count;
+  } else {
+    failures_.push_back({.statement = statement, .first = error.message(), .count = 1});
+  }
+  return {};
+}
+
+std::span<Tally::Count> Tally::counts_of(const Group& group) {
+  for (Counts& known : counts_)
+    if (known.group == &group) return known.counts;
+  counts_.push_back({.group = &group, .counts = std::vector<Count>(group.size())});
+  return counts_.back().counts;
+}
+
+Tally::~Tally() {
+  for (const Failure& failure : failures_) {
+    logger_.warn("failed to execute statement", {{"statement", failure.statement},
+                                                 {"err", failure.first},
+                                                 {"times", std::to_string(failure.count)}});
+  }
+  for (const Counts& each : counts_) each.group->add_to_totals(each.counts);
+}
+
+Result<Group> Group::compile(const Source& source) {
+  std::vector<Mistake> mistakes;
+  return compile(source, mistakes);
+}
+
+std::vector<Mistake> Group::find_mistakes(const Source& source) {
+  std::vector<Mistake> mistakes;
+  const auto group = compile(source, mistakes);
+  if (!group && mistakes.empty()) {
+    const bool has_statements = !source.statements.empty();
+    mistakes.push_back({.in = has_statements ? Mistake::In::statements : Mistake::In::conditions,
+                        .message = group.error().message()});
+  }
+  return mistakes;
+}
+
+Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistakes) {
+  std::vector<std::string> errors;
+  std::vector<Statement> statements;
+  std::vector<Node> conditions;
+  const auto note = [&](Mistake::In in, size_t index, uint32_t offset, const Error& error) {
+    mistakes.push_back({in, index, offset, error.message()});
+  };
+  for (const std::string& text : source.statements) {
+    uint32_t place = 0;
+    auto parsed = parse_statement(text, &place);
+    if (!parsed) note(Mistake::In::statements, statements.size(), place, parsed.error());
+    statements.push_back(std::move(parsed).value_or(Statement()));
+  }
+  for (const std::string& text : source.conditions) {
+    uint32_t place = 0;
+    auto parsed = parse_condition(text, &place);
+    if (!parsed) note(Mistake::In::conditions, conditions.size(), place, parsed.error());
+    conditions.push_back(std::move(parsed).value_or(Node()));
+  }
+  for (const Mistake& mistake : mistakes) errors.push_back(mistake.message);
+  if (!errors.empty()) return fail(joined(errors), ErrorKind::invalid);
+
+  TRY(Environment environment, environment_of(source, statements, conditions));
+  std::optional<uint32_t> place;
+  environment.mistake_at = &place;
+  Group group;
+  group.level_ = environment.level;
+  const auto keep = [&](auto compiled, const Node& node, Mistake::In in, size_t index) {
+    if (compiled) return ExpressionPointer(*std::move(compiled));
+    const bool is_statement = in == Mistake::In::statements;
+    note(in, index, std::exchange(place, {}).value_or(node.offset), compiled.error());
+    errors.push_back(
+        fmt::format("unable to parse OTTL {} {}: {}", is_statement ? "statement" : "condition",
+                    quote((is_statement ? source.statements : source.conditions)[index]),
+                    compiled.error().message()));
+    return ExpressionPointer();
+  };
+  for (size_t i = 0; i < statements.size(); ++i) {
+    const auto& [editor, has_condition, condition] = statements[i];
+    Compiled& compiled = group.statements_.emplace_back();
+    compiled.text = source.statements[i];
+    compiled.editor = keep(compile_call(editor, environment), editor, Mistake::In::statements, i);
+    if (has_condition && compiled.editor) {
+      compiled.condition =
+          keep(compile_condition(condition, environment), condition, Mistake::In::statements, i);
+    }
+  }
+  // Conditions of a group have other functions than those of its statements.
+  if (environment.dialect == Dialect::statements) environment.dialect = Dialect::conditions;
+  for (size_t i = 0; i < conditions.size(); ++i) {
+    Compiled& compiled = group.conditions_.emplace_back();
+    compiled.text = source.conditions[i];
+    compiled.condition = keep(compile_condition(conditions[i], environment), conditions[i],
+                              Mistake::In::conditions, i);
+  }
+  if (!errors.empty()) return fail(joined(errors), ErrorKind::invalid);
+  group.used_fields_ = find_used_fields(group.level_, statements, conditions);
+  group.totals_ = std::vector<AtomicCount>(group.size());
+  return group;
+}
+
+Result<bool> Group::holds(Context& context, ErrorMode mode, Tally& tally) const {
+  if (conditions_.empty()) return true;
+  const std::span<Tally::Count> counts = tally.counts_of(*this);
+  for (size_t i = 0; i < conditions_.size(); ++i) {
+    const auto holds = is_true(*conditions_[i].condition, context);
+    if (!holds) {
+      ++counts[i].failed;
+      TRY(tally.add(conditions_[i].text, holds.error(), mode));
+    } else if (*holds) {
+      ++counts[i].applied;
+      return true;
+    }
+  }
+  return false;
+}
+
+Result<> Group::run(Context& context, ErrorMode mode, Tally& tally) const {
+  TRY(const bool applies, holds(context, mode, tally));
+  if (!applies) return {};
+  const auto counts = tally.counts_of(*this).subspan(conditions_.size());
+  for (size_t i = 0; i < statements_.size(); ++i) {
+    const Compiled& each = statements_[i];
+    Result<bool> holds = each.condition ? is_true(*each.condition, context) : true;
+    if (holds && *holds) {
+      const auto done = each.editor->evaluate(context);
+      if (!done) {
+        holds = std::unexpected(done.error());
+      } else if (done->is_nil()) {  // Otherwise it says that nothing has changed.
+        ++counts[i].changed;
+      }
+    }
+    if (!holds) {
+      ++counts[i].failed;
+      TRY(tally.add(each.text, holds.error(), mode));
+    } else if (*holds) {
+      ++counts[i].applied;
+    }
+  }
+  return {};
+}
+
+std::vector<Group::Total> Group::totals() const {
+  std::vector<Total> totals;
+  for (const auto* list : {&conditions_, &statements_}) {
+    for (const Compiled& each : *list) {
+      const AtomicCount& count = totals_[totals.size()];
+      totals.push_back({.text = each.text, .applied = count.applied, .failed = count.failed});
+      if (list == &statements_) totals.back().changed = count.changed;
+    }
+  }
+  return totals;
+}
+
+void Group::add_to_totals(std::span<const Tally::Count> counts) const {
+  for (size_t i = 0; i < counts.size(); ++i) {
+    if (counts[i].applied > 0) totals_[i].applied += counts[i].applied;
+    if (counts[i].changed > 0) totals_[i].changed += counts[i].changed;
+    if (counts[i].failed > 0) totals_[i].failed += counts[i].failed;
+  }
+}
+
+}  // namespace alloy::ottl

@@ -1,0 +1,89 @@
+#include "ottl/text/csv_row.h"
+
+#include <algorithm>
+
+#include "text/go_strings.h"
+
+namespace alloy::ottl {
+namespace {
+
+class Reader {
+ public:
+  Reader(std::string_view text, std::string_view delimiter, CsvQuotes quotes)
+      : rest_(text), delimiter_(delimiter), is_lazy_(quotes == CsvQuotes::lazy) {}
+
+  Result<std::vector<std::string>> read() {
+    while (rest_.starts_with('\n') || rest_.starts_with("\r\n")) {
+      rest_.remove_prefix(rest_[0] == '\r' ? 2 : 1);
+    }
+    if (rest_.empty()) return fail("there is no row");
+    do {
+      TRY(std::string field, rest_.starts_with('"') ? quoted() : plain());
+      fields_.push_back(std::move(field));
+    } while (take(delimiter_));
+    take("\r");
+    take("\n");
+    if (rest_.find_first_not_of("\r\n") != std::string_view::npos) {
+      return fail("there is more than one row");
+    }
+    return std::move(fields_);
+  }
+
+ private:
+  bool take(std::string_view expected) {
+    if (expected.empty() || !rest_.starts_with(expected)) return false;
+    rest_.remove_prefix(expected.size());
+    return true;
+  }
+  bool ends_field() const {
+    return rest_.empty() || rest_.starts_with(delimiter_) || rest_[0] == '\n' ||
+           rest_.starts_with("\r\n");
+  }
+
+  Result<std::string> plain() {
+    const std::string_view start = rest_;
+    while (!ends_field()) rest_.remove_prefix(1);
+    const std::string_view field = start.substr(0, start.size() - rest_.size());
+    if (!is_lazy_ && field.contains('"')) return fail("bare \" in non-quoted-field");
+    return std::string(field);
+  }
+
+  Result<std::string> quoted() {
+    rest_.remove_prefix(1);
+    std::string field;
+    while (!rest_.empty()) {
+      const char c = rest_[0];
+      rest_.remove_prefix(1);
+      if (c != '"') {
+        field += c;
+      } else if (take("\"")) {
+        field += '"';
+      } else if (ends_field()) {
+        return field;
+      } else if (is_lazy_) {
+        field += '"';
+      } else {
+        return fail("extraneous or missing \" in quoted-field");
+      }
+    }
+    if (!is_lazy_) return fail("extraneous or missing \" in quoted-field");
+    return field;
+  }
+
+  std::string_view rest_;
+  std::string_view delimiter_;
+  bool is_lazy_;
+  std::vector<std::string> fields_;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> parse_csv_row(std::string_view text, std::string_view delimiter,
+                                               CsvQuotes quotes) {
+  if (quotes != CsvQuotes::ignored) return Reader(text, delimiter, quotes).read();
+  std::vector<std::string> fields;
+  for (const std::string_view field : split_text(text, delimiter, -1)) fields.emplace_back(field);
+  return fields;
+}
+
+}  // namespace alloy::ottl

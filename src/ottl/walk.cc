@@ -1,0 +1,190 @@
+#include "ottl/walk.h"
+
+#include <optional>
+
+#include "signals/otlp/partial_message.h"
+
+namespace alloy::ottl {
+namespace {
+
+using otlp::Lazy;
+using otlp::LogRecord;
+using otlp::Messages;
+using otlp::Metric;
+using otlp::PartialMessage;
+using otlp::Span;
+
+class Walk {
+ public:
+  Walk(Level level, Context& context, const Telemetry::Visit& visit, Hollow hollow,
+       const otlp::UsedFields* used)
+      : level_(level), context_(context), visit_(visit), removes_hollow_(hollow == Hollow::remove) {
+    if (used != nullptr && level == Level::span) part_of_span_.emplace(*used, context.scratch);
+    if (used != nullptr && level == Level::log) part_of_log_.emplace(*used, context.scratch);
+  }
+
+  template <class Item>
+  Result<> all(const Lazy<otlp::Telemetry<Item>>& telemetry) {
+    return sift(telemetry, &otlp::Telemetry<Item>::resources,
+                [this](const auto& resource, uint32_t) { return this->in_resource(resource); });
+  }
+
+ private:
+  // Judges the elements of a list one by one, and takes out what goes. The list may grow meanwhile.
+  template <class Parent, class T, class Judge>
+  Result<> sift(const Lazy<Parent>& parent, Messages<T> Parent::* member, const Judge& judge) {
+    std::vector<bool> removed;
+    bool removes_any = false;
+    // A statement that copies each metric also copies the copies.
+    const size_t size_max = size_t{(parent.read().*member).size()} * 20 + 10'000;
+    for (uint32_t i = 0; i < (parent.read().*member).size(); ++i) {
+      if (i >= size_max) return fail("the statements add metrics without an end");
+      TRY(const Verdict verdict, judge((parent.read().*member)[i], i));
+      if (replacement_) {
+        (parent.edit().*member)[i] = Lazy<T>(*replacement_, context_.scratch);
+        replacement_.reset();
+      }
+      removed.push_back(verdict == Verdict::remove);
+      removes_any |= removed.back();
+    }
+    if (!removes_any) return {};
+    size_t at = 0;
+    (parent.edit().*member).erase_if([&](const Lazy<T>&) { return removed[at++]; });
+    return {};
+  }
+
+  Result<Verdict> visit_item() {
+    context_.cache = {};
+    return visit_(context_);
+  }
+  // Shows the visit only a part of the item, where it has said which it needs.
+  template <class Item>
+  Result<Verdict> visit_item(const Lazy<Item>& item, const Lazy<Item>*& shown,
+                             std::optional<PartialMessage<Item>>& part) {
+    if (!part || item.is_changed() || !part->read(item.encoded())) {
+      shown = &item;
+      return visit_item();
+    }
+    shown = &part->message();
+    TRY(const Verdict verdict, visit_item());
+    if (verdict == Verdict::keep && part->message().is_changed()) replacement_ = part->encode();
+    return verdict;
+  }
+  Verdict unless_hollow(bool is_empty) const {
+    return removes_hollow_ && is_empty ? Verdict::remove : Verdict::keep;
+  }
+
+  template <class Item>
+  Result<Verdict> in_resource(const Lazy<otlp::ResourceItems<Item>>& items) {
+    context_.resource = &items.read().resource;
+    context_.resource_schema_url = SchemaUrl(items);
+    if (level_ == Level::resource) return visit_item();
+    TRY(sift(items, &otlp::ResourceItems<Item>::scopes,
+             [this](const auto& scope, uint32_t) { return this->in_scope(scope); }));
+    return unless_hollow(items.read().scopes.empty());
+  }
+
+  template <class Item>
+  Result<Verdict> in_scope(const Lazy<otlp::ScopeItems<Item>>& items) {
+    context_.scope = &items.read().scope;
+    context_.scope_schema_url = SchemaUrl(items);
+    if (level_ == Level::scope) return visit_item();
+    if constexpr (std::is_same_v<Item, Metric>) context_.scope_metrics = &items;
+    TRY(sift(items, &otlp::ScopeItems<Item>::items,
+             [this](const auto& item, uint32_t index) { return this->in_item(item, index); }));
+    return unless_hollow(items.read().items.empty());
+  }
+
+  Result<Verdict> in_item(const Lazy<LogRecord>& record, uint32_t) {
+    return visit_item(record, context_.log, part_of_log_);
+  }
+
+  Result<Verdict> in_item(const Lazy<Span>& span, uint32_t) {
+    if (level_ == Level::span) return visit_item(span, context_.span, part_of_span_);
+    context_.span = &span;
+    TRY(sift(span, &Span::events, [this](const auto& event, uint32_t index) {
+      context_.event = &event;
+      context_.event_index = index;
+      return visit_item();
+    }));
+    return Verdict::keep;
+  }
+
+  Result<Verdict> in_item(const Lazy<Metric>&, uint32_t index) {
+    context_.metric_index = index;
+    if (level_ == Level::metric) return visit_item();
+    // Statements may add metrics: the place of this one changes, its content doesn't.
+    const Metric& metric = context_.metric().read();
+    Result<> result;
+    bool is_empty = true;
+    otlp::visit_data(metric, [&](const auto& data) {
+      using Data = std::remove_cvref_t<decltype(data.read())>;
+      result = sift(data, &Data::points,
+                    [this](const auto& point, uint32_t) { return this->in_point(point); });
+      is_empty = data.read().points.empty();
+    });
+    TRY(std::move(result));
+    return unless_hollow(is_empty);
+  }
+
+  template <class Point>
+  Result<Verdict> in_point(const Lazy<Point>& point) {
+    context_.point = otlp::AnyPoint(point);
+    if (level_ == Level::datapoint) return visit_item();
+    if constexpr (requires { point.read().exemplars; }) {
+      TRY(sift(point, &Point::exemplars, [this](const auto& exemplar, uint32_t) {
+        this->context_.exemplar = &exemplar;
+        return this->visit_item();
+      }));
+    }
+    return Verdict::keep;
+  }
+
+  Level level_;
+  Context& context_;
+  const Telemetry::Visit& visit_;
+  bool removes_hollow_;
+  std::optional<PartialMessage<Span>> part_of_span_;
+  std::optional<PartialMessage<LogRecord>> part_of_log_;
+  // Encoded, for the item that was visited last, if a part of it has changed.
+  std::optional<std::string_view> replacement_;
+};
+
+}  // namespace
+
+Telemetry::Telemetry(otlp::Signal signal, std::string_view encoded, Scratch& scratch)
+    : signal_(signal), traces_(scratch), metrics_(scratch), logs_(scratch) {
+  if (signal == otlp::Signal::traces) traces_ = {encoded, scratch};
+  if (signal == otlp::Signal::metrics) metrics_ = {encoded, scratch};
+  if (signal == otlp::Signal::logs) logs_ = {encoded, scratch};
+}
+
+Result<> Telemetry::visit(Level level, Context& context, const Visit& visit, Hollow hollow,
+                          const otlp::UsedFields* used) {
+  Walk walk(level, context, visit, hollow, used);
+  if (signal_ == otlp::Signal::traces) return walk.all(traces_);
+  if (signal_ == otlp::Signal::metrics) return walk.all(metrics_);
+  return walk.all(logs_);
+}
+
+bool Telemetry::is_changed() const {
+  return traces_.is_changed() || metrics_.is_changed() || logs_.is_changed();
+}
+
+void Telemetry::append_to(std::string& out) const {
+  if (signal_ == otlp::Signal::traces) return traces_.append_to(out);
+  if (signal_ == otlp::Signal::metrics) return metrics_.append_to(out);
+  logs_.append_to(out);
+}
+
+std::span<const Level> levels_of(otlp::Signal signal) {
+  static constexpr Level traces[] = {Level::resource, Level::scope, Level::span, Level::spanevent};
+  static constexpr Level metrics[] = {Level::resource, Level::scope, Level::metric,
+                                      Level::datapoint, Level::exemplar};
+  static constexpr Level logs[] = {Level::resource, Level::scope, Level::log};
+  if (signal == otlp::Signal::traces) return traces;
+  if (signal == otlp::Signal::metrics) return metrics;
+  return logs;
+}
+
+}  // namespace alloy::ottl

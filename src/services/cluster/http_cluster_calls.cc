@@ -1,0 +1,151 @@
+#include "services/cluster/http_cluster_calls.h"
+
+#include <algorithm>
+
+#include <boost/asio/co_spawn.hpp>
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "cluster/packet.h"
+
+namespace alloy {
+namespace {
+
+constexpr std::string_view calls_folder = "component/";
+constexpr Duration call_connect_timeout = 2s;
+constexpr Duration call_answer_timeout = 10s;
+// Between two pieces of what others send.
+constexpr Duration call_read_timeout = 5s;
+// Other nodes may have so many calls and bytes under way at a time.
+constexpr size_t inbound_calls_max = 64;
+constexpr size_t inbound_call_bytes_max = 64 << 20;
+
+}  // namespace
+
+HttpClusterCalls::HttpClusterCalls(AnyExecutor strand, Options options)
+    : strand_(std::move(strand)),
+      options_(std::move(options)),
+      budget_(inbound_calls_max, inbound_call_bytes_max) {}
+
+Cluster::Subscription HttpClusterCalls::serve(std::string id, Take take) {
+  const auto taker = std::make_shared<Taker>();
+  taker->take = std::move(take);
+  {
+    const std::lock_guard lock(takers_->mutex);
+    takers_->by_id[id] = taker;
+  }
+  return Cluster::Subscription([takers = takers_, id = std::move(id), taker] {
+    {
+      const std::lock_guard lock(takers->mutex);
+      const auto known = takers->by_id.find(id);
+      if (known != takers->by_id.end() && known->second == taker) takers->by_id.erase(known);
+    }
+    const std::unique_lock everybody_left(taker->inside);
+    taker->is_gone = true;
+  });
+}
+
+Task<Result<>> HttpClusterCalls::send(std::string node, std::string id, std::string message) {
+  co_return co_await boost::asio::co_spawn(strand_,
+                                           post(std::move(node), std::move(id), std::move(message)),
+                                           boost::asio::use_awaitable);
+}
+
+Task<Result<>> HttpClusterCalls::post(std::string node, std::string id, std::string message) {
+  const Gate::Pass pass = gate_.enter();
+  if (!pass) co_return fail("the program ends", ErrorKind::stopped);
+  const std::vector<cluster::Peer> peers = options_.peers();
+  const auto peer = std::ranges::find(peers, node, &cluster::Peer::name);
+  if (peer == peers.end()) {
+    co_return fail(fmt::format("{} is no node of the cluster", node), ErrorKind::not_found);
+  }
+  CO_TRY(const auto connection, co_await connected(peer->address));
+  const auto call =
+      connection->call("POST", fmt::format("{}{}{}", cluster::transport_path, calls_folder, id),
+                       {{"content-type", std::string(cluster::transport_content_type)}});
+  call->write(cluster::label_header(options_.cluster_name) + message);
+  call->finish();
+  CO_TRY(const int status, co_await call->status(call_answer_timeout));
+  if (status == 200) co_return Result<>();
+  co_return fail(fmt::format("{} answers with status {}", node, status),
+                 status == 404 ? ErrorKind::not_found : ErrorKind::failed);
+}
+
+Task<Result<std::shared_ptr<net::Http2Peer>>> HttpClusterCalls::connected(cluster::Address to) {
+  std::erase_if(connections_, [](const auto& each) { return !each.second->is_open(); });
+  if (const auto known = connections_.find(to); known != connections_.end()) {
+    co_return known->second;
+  }
+  CO_TRY(std::shared_ptr<net::Http2Peer> made,
+         co_await net::Http2Peer::connect(strand_, cluster::format_ip(to.ip), to.port,
+                                          call_connect_timeout, options_.tls));
+  // Somebody else may have connected meanwhile; one connection is enough.
+  const auto [place, is_new] = connections_.try_emplace(to, made);
+  if (!is_new) made->close();
+  co_return place->second;
+}
+
+Task<> HttpClusterCalls::close() {
+  co_await boost::asio::co_spawn(strand_, close_connections(), boost::asio::use_awaitable);
+}
+
+Task<> HttpClusterCalls::close_connections() {
+  for (const auto& [address, connection] : connections_) connection->close();
+  co_await gate_.close();
+  connections_.clear();
+}
+
+bool HttpClusterCalls::is_for(std::string_view path) {
+  return path.starts_with(cluster::transport_path) &&
+         path.substr(cluster::transport_path.size()).starts_with(calls_folder);
+}
+
+Task<net::ServerResponse> HttpClusterCalls::handle(net::ServerRequest request) {
+  if (request.http_major != 2) co_return net::ServerResponse{.status = 505};
+  // No page in a browser can send this type without asking first.
+  if (request.headers.get("content-type") != cluster::transport_content_type) {
+    co_return net::text_response(400, "unexpected content type");
+  }
+  cluster::InboundBudget::Share share(budget_);
+  if (!share.has_place()) co_return net::text_response(503, "too much at once");
+  request.body->set_timeout(call_read_timeout);
+  // The sender has given up by then. A slow sender must not block a place for ever.
+  const SteadyTime deadline = real_clock().steady() + call_answer_timeout;
+  std::string body;
+  while (true) {
+    const auto piece = co_await request.body->read();
+    if (!piece) co_return net::text_response(400, piece.error().message());
+    if (piece->empty()) break;
+    body += *piece;
+    if (body.size() > message_bytes_max) co_return net::text_response(413, "message too large");
+    if (!share.hold(body.size())) co_return net::text_response(503, "too much at once");
+    if (real_clock().steady() > deadline) {
+      co_return net::text_response(408, "request takes too long");
+    }
+  }
+  co_return hand_over(
+      std::string_view(request.path).substr(cluster::transport_path.size() + calls_folder.size()),
+      body);
+}
+
+net::ServerResponse HttpClusterCalls::hand_over(std::string_view id, std::string_view body) const {
+  const auto message = cluster::strip_label(body, options_.cluster_name);
+  if (!message) return net::text_response(400, message.error().message());
+  std::shared_ptr<Taker> taker;
+  {
+    const std::lock_guard lock(takers_->mutex);
+    if (const auto known = takers_->by_id.find(id); known != takers_->by_id.end()) {
+      taker = known->second;
+    }
+  }
+  if (taker) {
+    const std::shared_lock inside(taker->inside);
+    if (!taker->is_gone) {
+      const auto taken = taker->take(*message);
+      return taken ? net::ServerResponse{} : net::text_response(503, taken.error().message());
+    }
+  }
+  return net::text_response(404, "no such component");
+}
+
+}  // namespace alloy

@@ -1,0 +1,61 @@
+// Calls between components on different nodes, as requests beside the cluster's protocol:
+//
+//   POST /api/v1/ckit/transport/component/<id>
+//
+// They have connections of their own, so that what is large never holds up what is urgent.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <shared_mutex>
+#include <string>
+#include <vector>
+
+#include "cluster/http_transport.h"
+#include "services/cluster/cluster_calls.h"
+
+namespace alloy {
+
+class HttpClusterCalls final : public ClusterCalls {
+ public:
+  struct Options {
+    std::string cluster_name;
+    std::shared_ptr<const net::TlsPeerContext> tls;     // Null: none.
+    std::function<std::vector<cluster::Peer>()> peers;  // From any thread.
+  };
+  HttpClusterCalls(AnyExecutor strand, Options options);
+
+  Cluster::Subscription serve(std::string id, Take take) override;
+  Task<Result<>> send(std::string node, std::string id, std::string message) override;
+  // Breaks off what is on its way. When nobody sends any more.
+  Task<> close();
+
+  static bool is_for(std::string_view path);
+  Task<net::ServerResponse> handle(net::ServerRequest request);
+
+ private:
+  struct Taker {
+    Take take;
+    std::shared_mutex inside;  // Held for reading by whoever is in take().
+    bool is_gone = false;      // Guarded by `inside`.
+  };
+  struct Takers {
+    std::mutex mutex;  // Guards everything below.
+    std::map<std::string, std::shared_ptr<Taker>, std::less<>> by_id;
+  };
+
+  Task<Result<>> post(std::string node, std::string id, std::string message);
+  Task<Result<std::shared_ptr<net::Http2Peer>>> connected(cluster::Address to);
+  Task<> close_connections();
+  net::ServerResponse hand_over(std::string_view id, std::string_view body) const;
+
+  const AnyExecutor strand_;
+  const Options options_;
+  const std::shared_ptr<Takers> takers_ = std::make_shared<Takers>();
+  cluster::InboundBudget budget_;
+  Gate gate_;
+  std::map<cluster::Address, std::shared_ptr<net::Http2Peer>> connections_;  // On the strand.
+};
+
+}  // namespace alloy

@@ -1,0 +1,23 @@
+// Keeps other people's web pages out. A page that is open in a browser can send requests to
+// whatever that browser reaches, such as a server that listens for this machine alone.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "net/http/http_message.h"
+
+namespace alloy {
+
+// Tells whether a server at this address is only reachable from this machine: "127.0.0.1:12345",
+// "localhost:80".
+bool is_loopback_address(std::string_view listen_address);
+
+enum class Reach : unsigned char { network, loopback };
+
+// An error says why the request is refused. Programs pass that are no browsers, and browsers that
+// show our own pages or follow a link to one.
+Result<> check_browser(const net::ServerRequest& request, Reach reach);
+
+}  // namespace alloy

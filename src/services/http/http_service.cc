@@ -1,0 +1,314 @@
+#include "services/http/http_service.h"
+
+#include <algorithm>
+#include <atomic>
+#include <mutex>
+
+#include <fmt/ranges.h>
+
+#include "cluster/http_transport.h"
+#include "net/http/server/http_server.h"
+#include "services/http/browser_guard.h"
+#include "services/http/component_routes.h"
+#include "services/http/http_router.h"
+#include "services/http/http_server_metrics.h"
+#include "services/http/live_streams.h"
+#include "services/http/metrics_endpoint.h"
+#include "services/pages/discovery_api.h"
+#include "services/pages/pages_api.h"
+#include "services/pages/targets_api.h"
+#include "services/profiling/pprof_endpoints.h"
+#include "services/tracer.h"
+
+namespace alloy {
+namespace {
+
+using net::ServerRequest;
+using net::ServerResponse;
+
+constexpr std::string_view no_support_bundle =
+    "support bundle generation is disabled; it can be re-enabled by removing the "
+    "--server.http.disable-support-bundle flag";
+
+// The UI's path without the slash at its end: "" for the root.
+std::string ui_base(std::string prefix) {
+  prefix = clean_path("/" + prefix);
+  while (prefix.ends_with('/')) prefix.pop_back();
+  return prefix;
+}
+
+ServerResponse not_ready() {
+  return plain_text(503, "Alloy is not ready.\nThe configuration is still being loaded.\n");
+}
+
+// Names the kinds of unhealthy components of the root module, as often as they occur.
+ServerResponse health(const ComponentDirectory* directory) {
+  std::vector<std::string> unhealthy;
+  if (directory != nullptr) unhealthy = directory->unhealthy_components();
+  if (unhealthy.empty()) return plain_text(200, "All Alloy components are healthy.\n");
+  return net::text_response(500,
+                            fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
+}
+
+}  // namespace
+
+struct HttpService::State {
+  explicit State(HttpServiceOptions o)
+      : options(std::move(o)),
+        watch({.clock = options.clock,
+               .components = [this] { return directory.load(); },
+               .remote_components = [this] { return remote_directory.load(); },
+               .log = options.recent_log,
+               .targets = options.scraped_targets,
+               .cluster = options.is_clustered ? options.cluster : nullptr}) {}
+
+  HttpServiceOptions options;
+  pages::ProgramWatch watch;
+  std::unique_ptr<net::HttpServer> server;
+  HttpRouter router;
+  ComponentRoutes component_routes;
+  std::atomic<const net::HttpServerStats*> server_stats = nullptr;
+  std::atomic<const ComponentDirectory*> directory = nullptr;
+  std::atomic<const ComponentDirectory*> remote_directory = nullptr;
+  std::atomic<bool> is_open = false;
+  std::atomic<bool> is_ready = false;
+  StopSource closing;
+  mutable std::mutex mutex;  // Guards everything below.
+  std::shared_ptr<const HttpAuth> auth;
+
+  void add_routes();
+  void add_ui_routes(const std::string& base);
+  void add_pages_api(const std::string& api);
+  void add_graphql(const std::string& base);
+  Task<ServerResponse> reload();
+  Task<ServerResponse> serve(ServerRequest request) const;
+  std::shared_ptr<const HttpAuth> current_auth() const {
+    std::lock_guard lock(mutex);
+    return auth;
+  }
+};
+
+Task<ServerResponse> HttpService::State::reload() {
+  options.logger.info("reload requested via /-/reload endpoint");
+  if (auto done = co_await options.reload(); !done)
+    co_return net::text_response(400, done.error().message());
+  co_return plain_text(200, "config reloaded\n");
+}
+
+// A span lasts until the answer begins.
+Task<ServerResponse> traced(const HttpRouter* router, Span span, ServerRequest request) {
+  const std::string route(router->route_of(request));
+  span.set("http.method", request.method);
+  span.set("http.scheme", "http");
+  span.set("http.route", route);
+  span.set("net.host.name", "alloy");
+  span.set("net.sock.peer.addr", request.remote_address);
+  if (const std::string_view agent = request.headers.get("User-Agent"); !agent.empty())
+    span.set("user_agent.original", std::string(agent));
+  ServerResponse response = co_await router->handle(std::move(request));
+  span.set("http.status_code", response.status);
+  if (response.status >= 500) span.set_status(SpanStatus::error);
+  co_return response;
+}
+
+Task<ServerResponse> HttpService::State::serve(ServerRequest request) const {
+  Tracer* const tracer = options.tracer;
+  if (tracer == nullptr || !tracer->is_on()) return router.handle(std::move(request));
+  const auto parent = tracer->sends_context()
+                          ? parse_traceparent(request.headers.get("traceparent"))
+                          : std::nullopt;
+  Span span =
+      tracer->start(router.route_of(request), SpanKind::server, parent ? &*parent : nullptr);
+  return traced(&router, std::move(span), std::move(request));
+}
+
+void HttpService::State::add_routes() {
+  const std::string base = ui_base(options.ui_path_prefix);
+  // With the UI at the root, a wrong method falls through to it.
+  if (!base.empty()) router.set_wrong_method(HttpRouter::WrongMethod::refused);
+
+  router.add("/-/ready", [this](ServerRequest) {
+    return ready(is_ready ? plain_text(200, "Alloy is ready.\n") : not_ready());
+  });
+  router.add("/-/healthy", [this](ServerRequest) { return ready(health(directory)); });
+  router.add("/-/reload", [this](ServerRequest) { return reload(); }, {"GET", "POST"});
+  router.add("/-/support",
+             [this](ServerRequest request) {
+               return options.support_bundle
+                          ? support_bundle_response(&*options.support_bundle, std::move(request))
+                          : ready(plain_text(403, std::string(no_support_bundle)));
+             },
+             {"GET"});
+  router.add("/metrics", [this](ServerRequest request) {
+    return ready(metrics_response(options.metrics, request.headers));
+  });
+  if (options.enable_pprof) add_pprof_routes(router);
+  router.add_prefix(std::string(ComponentRoutes::prefix), [this](ServerRequest request) {
+    return component_routes.handle(std::move(request), directory);
+  });
+  if (options.cluster_transport)
+    router.add_prefix(std::string(cluster::transport_path), options.cluster_transport);
+  add_ui_routes(base);
+}
+
+void HttpService::State::add_ui_routes(const std::string& base) {
+  WebApi{.components = [this] { return directory.load(); },
+         .remote_components = [this] { return remote_directory.load(); },
+         .peers = options.peers}
+      .add_routes(router, base);
+  LiveStreams{.debugging = options.live_debugging,
+              .components = [this] { return directory.load(); },
+              .remote_components = [this] { return remote_directory.load(); },
+              .closing = closing.get_token()}
+      .add_routes(router, base + "/api/v0/web/");
+  add_pages_api(base + "/api/v1/");
+  if (options.graphql.is_enabled) add_graphql(base);
+  pages::add_page_routes(router, base, options.page_files);
+  if (base.empty()) return;
+  router.add(base, [base](ServerRequest) {
+    ServerResponse response{.status = 302};
+    response.headers.set("Location", base + "/");
+    response.headers.set("Content-Type", "text/html; charset=utf-8");
+    response.body = fmt::format("<a href=\"{}/\">Found</a>.\n\n", base);
+    return ready(std::move(response));
+  });
+}
+
+void HttpService::State::add_graphql(const std::string& base) {
+  const auto view = [this] {
+    return graphql::ProgramView{.build = options.graphql.build,
+                                .is_ready = is_ready,
+                                .components = directory,
+                                .remote_components = remote_directory};
+  };
+  graphql::Api{.view = view, .executor = options.executor, .clock = options.clock}.add_routes(
+      router, base, options.graphql.has_playground);
+}
+
+void HttpService::State::add_pages_api(const std::string& api) {
+  const auto directory_of = [this](std::string_view id) {
+    return id.starts_with("remotecfg/") ? remote_directory.load() : directory.load();
+  };
+  pages::PagesApi{.version = options.version,
+                  .started = options.clock.wall(),
+                  .watch = watch,
+                  .log = options.recent_log,
+                  .directory_of = directory_of,
+                  .peers = options.peers,
+                  .is_clustered = options.is_clustered,
+                  .last_load = options.last_load,
+                  .clock = options.clock,
+                  .closing = closing.get_token()}
+      .add_routes(router, api);
+  pages::DiscoveryApi{.watch = watch, .directory_of = directory_of}.add_routes(router, api);
+  // This does the same as /-/reload, which can't be reached through a proxy that only forwards the
+  // pages' prefix.
+  router.add(api + "configuration/reload", [this](ServerRequest) { return reload(); }, {"POST"});
+  if (options.add_more_routes) options.add_more_routes(router, api);
+  if (options.scraped_targets != nullptr)
+    pages::TargetsApi{
+        .watch = watch, .targets = *options.scraped_targets, .directory_of = directory_of}
+        .add_routes(router, api);
+}
+
+HttpService::HttpService(HttpServiceOptions options)
+    : state_(std::make_shared<State>(std::move(options))) {
+  state_->add_routes();
+}
+
+HttpService::~HttpService() = default;
+
+Result<> HttpService::listen() {
+  net::HttpServerOptions options{.listen_address = state_->options.listen_address};
+  options.on_rejected = [logger = state_->options.logger](net::Rejection reason,
+                                                          std::string_view remote_address,
+                                                          std::string_view detail) {
+    const bool is_our_fault = reason == net::Rejection::handler_failed;
+    logger.log(is_our_fault ? LogLevel::error : LogLevel::debug, "turned an HTTP client away",
+               {{"reason", net::rejection_name(reason)},
+                {"remote_addr", remote_address},
+                {"err", detail}});
+  };
+  TRY(state_->server, net::HttpServer::create(
+                          state_->options.executor.any(), std::move(options),
+                          [this](ServerRequest request) { return answer(std::move(request)); }));
+  state_->server_stats = &state_->server->stats();
+  return {};
+}
+
+void HttpService::register_metrics(MetricRegistry& registry) const {
+  register_http_server_metrics(registry, [weak = std::weak_ptr(state_)] {
+    const auto state = weak.lock();
+    return state ? state->server_stats.load() : nullptr;
+  });
+}
+
+std::string HttpService::address() const { return state_->server->address(); }
+
+uint16_t HttpService::port() const { return state_->server->port(); }
+
+void HttpService::set_components(const ComponentDirectory& directory,
+                                 const ComponentDirectory& remote) {
+  state_->directory = &directory;
+  state_->remote_directory = &remote;
+}
+
+void HttpService::open() { state_->is_open = true; }
+
+void HttpService::set_ready() { state_->is_ready = true; }
+
+Task<> HttpService::run(StopToken stop) {
+  const auto state = state_;
+  std::stop_callback on_stop(stop, [&state] { state->closing.request_stop(); });
+  TaskGroup watching(state->options.executor.any());
+  watching.spawn(state->watch.run(stop));
+  co_await state->server->run(stop);
+  co_await watching.join();
+}
+
+void HttpService::set_auth(std::optional<HttpAuth> auth) {
+  auto shared = auth ? std::make_shared<const HttpAuth>(*std::move(auth)) : nullptr;
+  std::lock_guard lock(state_->mutex);
+  state_->auth = std::move(shared);
+}
+
+Result<> HttpService::set_tls(std::optional<net::TlsServerOptions> tls) {
+  return state_->server->set_tls(std::move(tls));
+}
+
+Task<ServerResponse> HttpService::answer(ServerRequest request) const {
+  if (!state_->is_open) return ready(not_ready());
+  const auto auth = state_->current_auth();
+  // The other nodes are not the user's clients, and have no credentials to send.
+  const bool is_cluster = request.path.starts_with(cluster::transport_path);
+  if (auth && !is_cluster && !auth->allows(request)) {
+    state_->options.logger.info("failed to authenticate request", {{"path", request.path}});
+    ServerResponse refused{.status = 401};
+    refused.headers.set("WWW-Authenticate", "Basic realm=\"Restricted\"");
+    return ready(std::move(refused));
+  }
+  // A server with a password can have any name: pages of other sites don't know the password.
+  const bool is_open_to_all = !auth && is_loopback_address(state_->options.listen_address);
+  const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network);
+  if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
+  return state_->serve(std::move(request));
+}
+
+bool HttpService::is_clustered() const { return state_->options.is_clustered; }
+
+const std::string& HttpService::memory_address() const { return state_->options.memory_address; }
+
+std::string HttpService::path_of(std::string_view global_id) const {
+  return fmt::format("{}{}/", ComponentRoutes::prefix, global_id);
+}
+
+ComponentHttp::Registration HttpService::serve(std::string global_id, net::Handler handler) {
+  return state_->component_routes.add(std::move(global_id), std::move(handler));
+}
+
+// The process's own requests need no authentication.
+Task<ServerResponse> HttpService::call(ServerRequest request) {
+  return state_->serve(std::move(request));
+}
+
+}  // namespace alloy
