@@ -44,6 +44,7 @@ struct Description {
   std::string name;
   std::string help;
   MetricType type;
+  FlowMeaning flow;
   auto operator<=>(const Description&) const = default;
 };
 
@@ -101,7 +102,8 @@ void MetricSink::add(const MetricFamilies& families, std::span<const MetricLabel
            .constant = constant,
            .own = own,
            .bound = bound,
-           .value = sample.value});
+           .value = sample.value,
+           .flow = family.flow});
     }
   }
 }
@@ -219,7 +221,7 @@ MetricRegistry::SeriesList::iterator MetricRegistry::find(std::string_view name,
 
 template <class Instrument, class... Arguments>
 Instrument& MetricRegistry::find_or_add(std::string_view name, std::string_view help,
-                                        MetricType type, MetricLabels labels,
+                                        MetricType type, FlowMeaning flow, MetricLabels labels,
                                         Arguments&&... arguments) {
   std::sort(labels.begin(), labels.end());
   std::lock_guard lock(mutex_);
@@ -232,7 +234,7 @@ Instrument& MetricRegistry::find_or_add(std::string_view name, std::string_view 
     else if (at != series_.begin() && (*std::prev(at))->description->name == name)
       description = (*std::prev(at))->description;
     else
-      description = shared_value(Description{std::string(name), std::string(help), type});
+      description = shared_value(Description{std::string(name), std::string(help), type, flow});
     ASSERT(description->type == type);
     at = series_.insert(
         at, std::make_unique<SeriesOf<Instrument>>(std::move(description), std::move(labels),
@@ -245,21 +247,36 @@ Instrument& MetricRegistry::find_or_add(std::string_view name, std::string_view 
 
 Counter& MetricRegistry::counter(std::string_view name, std::string_view help,
                                  MetricLabels labels) {
-  return find_or_add<Counter>(name, help, MetricType::counter, std::move(labels));
+  return counter(name, help, FlowMeaning(), std::move(labels));
+}
+
+Counter& MetricRegistry::counter(std::string_view name, std::string_view help, FlowMeaning flow,
+                                 MetricLabels labels) {
+  return find_or_add<Counter>(name, help, MetricType::counter, flow, std::move(labels));
 }
 
 Gauge& MetricRegistry::gauge(std::string_view name, std::string_view help, MetricLabels labels) {
-  return find_or_add<Gauge>(name, help, MetricType::gauge, std::move(labels));
+  return gauge(name, help, FlowMeaning(), std::move(labels));
+}
+
+Gauge& MetricRegistry::gauge(std::string_view name, std::string_view help, FlowMeaning flow,
+                             MetricLabels labels) {
+  return find_or_add<Gauge>(name, help, MetricType::gauge, flow, std::move(labels));
 }
 
 Histogram& MetricRegistry::histogram(std::string_view name, std::string_view help,
                                      const std::vector<double>& bounds, MetricLabels labels) {
-  return find_or_add<Histogram>(name, help, MetricType::histogram, std::move(labels), bounds);
+  return find_or_add<Histogram>(name, help, MetricType::histogram, {}, std::move(labels), bounds);
 }
 
 void MetricRegistry::function(std::string_view name, std::string_view help, MetricType type,
                               std::function<double()> read, MetricLabels labels) {
-  find_or_add<std::function<double()>>(name, help, type, std::move(labels), std::move(read));
+  function(name, help, type, FlowMeaning(), std::move(read), std::move(labels));
+}
+
+void MetricRegistry::function(std::string_view name, std::string_view help, MetricType type,
+                              FlowMeaning flow, std::function<double()> read, MetricLabels labels) {
+  find_or_add<std::function<double()>>(name, help, type, flow, std::move(labels), std::move(read));
 }
 
 void MetricRegistry::collector(std::function<void(MetricFamilies&)> collect) {
@@ -273,6 +290,13 @@ void MetricRegistry::remove(std::string_view name, const MetricLabels& labels) {
   std::lock_guard lock(mutex_);
   const auto at = find(name, sorted);
   if (at != series_.end() && (*at)->is(name, sorted)) series_.erase(at);
+}
+
+void MetricRegistry::remove_all_with(const MetricLabel& label) {
+  std::lock_guard lock(mutex_);
+  std::erase_if(series_, [&](const auto& series) {
+    return std::ranges::find(series->own(), label) != series->own().end();
+  });
 }
 
 void MetricRegistry::collect_histogram(const Histogram& histogram, MetricView view,
@@ -305,7 +329,8 @@ void MetricRegistry::collect(MetricSink& out) const {
                      .help = series->description->help,
                      .type = series->description->type,
                      .constant = constant_labels_,
-                     .own = series->own()},
+                     .own = series->own(),
+                     .flow = series->description->flow},
                     out);
   }
   for (const auto& collect_more : collectors_) {

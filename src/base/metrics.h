@@ -11,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/flow.h"
+
 namespace alloy {
 
 // Name and value; sorted by name wherever a set of them identifies a series.
@@ -74,6 +76,7 @@ struct MetricFamily {
   std::string help;
   MetricType type = MetricType::gauge;
   std::vector<MetricSample> samples;
+  FlowMeaning flow = {};
 };
 
 // Families by name: what several registries add to one /metrics.
@@ -89,6 +92,7 @@ struct MetricView {
   std::span<const MetricLabel> own = {};
   std::string_view bound = {};  // The value of the label "le", for buckets.
   double value = 0;
+  FlowMeaning flow = {};
 };
 
 // Takes the numbers of one /metrics, in any order of families.
@@ -147,10 +151,19 @@ class MetricRegistry {
   // A value that is computed when it is read. `read` must be fast and thread-safe.
   void function(std::string_view name, std::string_view help, MetricType type,
                 std::function<double()> read, MetricLabels labels = {});
+  // The same for metrics that count data (base/flow.h).
+  Counter& counter(std::string_view name, std::string_view help, FlowMeaning flow,
+                   MetricLabels labels = {});
+  Gauge& gauge(std::string_view name, std::string_view help, FlowMeaning flow,
+               MetricLabels labels = {});
+  void function(std::string_view name, std::string_view help, MetricType type, FlowMeaning flow,
+                std::function<double()> read, MetricLabels labels = {});
   // Anything else: `collect` adds whole families; the constant labels are added to its samples.
   void collector(std::function<void(MetricFamilies&)> collect);
   // Forgets the series of this name with these labels. Its references become invalid.
   void remove(std::string_view name, const MetricLabels& labels);
+  // Forgets every series that has this label, whatever its name. Their references become invalid.
+  void remove_all_with(const MetricLabel& label);
 
   void collect(MetricSink& out) const;
   void collect(MetricFamilies& out) const;
@@ -164,7 +177,7 @@ class MetricRegistry {
   SeriesList::iterator find(std::string_view name, const MetricLabels& labels);
   template <class Instrument, class... Arguments>
   Instrument& find_or_add(std::string_view name, std::string_view help, MetricType type,
-                          MetricLabels labels, Arguments&&... arguments);
+                          FlowMeaning flow, MetricLabels labels, Arguments&&... arguments);
   void collect_histogram(const Histogram& histogram, MetricView view, MetricSink& out) const;
 
   MetricLabels constant_labels_;
