@@ -182,13 +182,15 @@ class AwaitingComponentWith : public TakingArguments<Arguments, Exports> {
 };
 
 // Everything the program knows about a kind of component; one constant in each component's folder:
-//   extern const ComponentType local_file = {.name = "local.file", ...};
+//   extern constexpr ComponentType local_file = {.name = "local.file", ...};
 struct ComponentType {
   std::string_view name;
   std::string_view doc;  // One sentence.
   Stability stability = Stability::generally_available;
   bool is_community = false;
   bool supports_live_debugging = false;  // Can show the data that passes through it.
+  // Works only on the data that it is given, without network or files, so `alloy test` runs it.
+  bool is_pure = false;
   const Schema* arguments = nullptr;
   const Schema* exports = nullptr;  // Null: exports nothing.
   std::unique_ptr<Component> (*create)(Options options) = nullptr;

@@ -50,6 +50,20 @@ enum class FieldKind : unsigned char {
 
 enum class Presence : unsigned char { optional, required };
 
+// Says what becomes of a field that a configuration sets.
+enum class Support : unsigned char {
+  works,
+  ignored,  // It is accepted and has no effect.
+  refused,  // Only its default is accepted.
+};
+
+// Says how much of a value is hidden wherever it is shown, whatever its type.
+enum class Secrecy : unsigned char {
+  none,
+  url,  // The credentials and the values of the query.
+  whole,
+};
+
 struct Field {
   FieldKind kind;
   Presence presence;
@@ -58,8 +72,35 @@ struct Field {
   const MemberType* type;
   void* (*member)(void* object);
   std::span<const Field> inlined_fields = {};
+  Support support = Support::works;
+  Secrecy secrecy = Secrecy::none;
+  // A guard decides who is let in. If it is written but empty, it refuses everybody.
+  bool is_guard = false;
+  std::string_view reason = {};  // Says why the field is ignored or refused.
+
+  // Marks follow the declaration: optional<&A::token>("token", "...").hidden().
+  consteval Field ignored(std::string_view why) const { return with(Support::ignored, why); }
+  consteval Field refused(std::string_view why) const { return with(Support::refused, why); }
+  consteval Field hidden(Secrecy part = Secrecy::whole) const {
+    Field marked = *this;
+    marked.secrecy = part;
+    return marked;
+  }
+  consteval Field guard() const {
+    Field marked = *this;
+    marked.is_guard = true;
+    return marked;
+  }
 
   const void* member_of(const void* object) const { return member(const_cast<void*>(object)); }
+
+ private:
+  consteval Field with(Support fate, std::string_view why) const {
+    Field marked = *this;
+    marked.support = fate;
+    marked.reason = why;
+    return marked;
+  }
 };
 
 // Describes a mistake in an attribute's text, such as a regular expression, selector or template
