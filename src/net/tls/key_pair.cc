@@ -16,13 +16,13 @@ template <class T, auto free_it>
 struct Free {
   void operator()(T* object) const { free_it(object); }
 };
-using Bio = std::unique_ptr<BIO, Free<BIO, BIO_free>>;
-using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Free<X509, X509_free>>;
+using PairBio = std::unique_ptr<BIO, Free<BIO, BIO_free>>;
+using PairKey = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
+using PairCertificate = std::unique_ptr<X509, Free<X509, X509_free>>;
 using Bundle = std::unique_ptr<PKCS12, Free<PKCS12, PKCS12_free>>;
 
-Bio open(std::string_view text) {
-  return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+PairBio bio_of(std::string_view text) {
+  return PairBio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
 // Without it OpenSSL would ask at the terminal.
@@ -43,18 +43,18 @@ std::string to_der(X509* certificate) {
 }
 
 std::string to_pem(EVP_PKEY* key) {
-  const Bio out(BIO_new(BIO_s_mem()));
+  const PairBio out(BIO_new(BIO_s_mem()));
   PEM_write_bio_PKCS8PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
   char* text = nullptr;
   const long size = BIO_get_mem_data(out.get(), &text);
   return {text, static_cast<size_t>(std::max(size, 0L))};
 }
 
-Result<KeyPair> pair_of(const Key& key, const std::vector<Certificate>& certificates) {
+Result<KeyPair> pair_of(const PairKey& key, const std::vector<PairCertificate>& certificates) {
   if (!key) return fail("found no private key", ErrorKind::invalid);
   if (certificates.empty()) return fail("found no certificate", ErrorKind::invalid);
   KeyPair pair{.key_pem = to_pem(key.get())};
-  for (const Certificate& certificate : certificates) {
+  for (const PairCertificate& certificate : certificates) {
     const bool is_its = X509_check_private_key(certificate.get(), key.get()) == 1;
     pair.certificates.insert(is_its ? pair.certificates.begin() : pair.certificates.end(),
                              to_der(certificate.get()));
@@ -65,9 +65,9 @@ Result<KeyPair> pair_of(const Key& key, const std::vector<Certificate>& certific
 
 Result<KeyPair> read_pem(std::string_view file, const std::string& password) {
   void* given = const_cast<std::string*>(&password);
-  const Key key(PEM_read_bio_PrivateKey(open(file).get(), nullptr, give_password, given));
-  std::vector<Certificate> certificates;
-  const Bio text = open(file);
+  const PairKey key(PEM_read_bio_PrivateKey(bio_of(file).get(), nullptr, give_password, given));
+  std::vector<PairCertificate> certificates;
+  const PairBio text = bio_of(file);
   while (X509* next = PEM_read_bio_X509(text.get(), nullptr, give_password, given))
     certificates.emplace_back(next);
   ERR_clear_error();  // The error that marks the end of the text.
@@ -78,7 +78,7 @@ Result<KeyPair> read_pem(std::string_view file, const std::string& password) {
 
 Result<KeyPair> read_key_pair(std::string_view file, const std::string& password) {
   if (file.contains("-----BEGIN ")) return read_pem(file, password);
-  const Bundle bundle(d2i_PKCS12_bio(open(file).get(), nullptr));
+  const Bundle bundle(d2i_PKCS12_bio(bio_of(file).get(), nullptr));
   EVP_PKEY* key = nullptr;
   X509* own = nullptr;
   STACK_OF(X509)* others = nullptr;
@@ -86,8 +86,8 @@ Result<KeyPair> read_key_pair(std::string_view file, const std::string& password
     ERR_clear_error();
     return fail("it is neither PEM nor PKCS #12 with that password", ErrorKind::invalid);
   }
-  const Key owned_key(key);
-  std::vector<Certificate> certificates;
+  const PairKey owned_key(key);
+  std::vector<PairCertificate> certificates;
   if (own != nullptr) certificates.emplace_back(own);
   while (X509* next = others != nullptr ? sk_X509_pop(others) : nullptr)
     certificates.emplace_back(next);

@@ -29,16 +29,16 @@ constexpr Operator operators[] = {
     {"*", Kind::multiply, 4},  {"/", Kind::divide, 4},      {"in", Kind::in, 2},
     {"empty", Kind::empty, 2}, {"has", Kind::exists, 2},    {"exists", Kind::exists, 2}};
 
-struct Function {
+struct FilterFunction {
   std::string_view name;
   Kind kind;
   size_t arguments;
 };
 
-constexpr Function functions[] = {{"length", Kind::length, 1},
-                                  {"count", Kind::count, 1},
-                                  {"match", Kind::match_whole, 2},
-                                  {"search", Kind::search, 2}};
+constexpr FilterFunction functions[] = {{"length", Kind::length, 1},
+                                        {"count", Kind::count, 1},
+                                        {"match", Kind::match_whole, 2},
+                                        {"search", Kind::search, 2}};
 
 // Tells whether a name can contain the character without quotes.
 bool is_name_character(char c) {
@@ -99,7 +99,7 @@ class PathParser {
   Result<JsonFilter> read_number();
   Result<JsonFilter> read_list();
   Result<JsonFilter> read_word();
-  Result<JsonFilter> read_call(const Function& function);
+  Result<JsonFilter> read_call(const FilterFunction& function);
 
   std::string_view text_;
   size_t at_ = 0;
@@ -310,7 +310,7 @@ Result<JsonFilter> PathParser::read_word() {
   const std::string_view rest = text_.substr(at_);
   const size_t size = std::min(rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz"), rest.size());
   const std::string_view word = rest.substr(0, size);
-  const auto* function = std::ranges::find(functions, word, &Function::name);
+  const auto* function = std::ranges::find(functions, word, &FilterFunction::name);
   const bool is_literal = word == "true" || word == "false" || word == "null";
   if (!is_literal && function == std::end(functions)) {
     return fail_here(fmt::format("'{}' is not a value or function", word));
@@ -320,7 +320,7 @@ Result<JsonFilter> PathParser::read_word() {
   return JsonFilter{.literal = word == "null" ? Value() : Value::boolean(word == "true")};
 }
 
-Result<JsonFilter> PathParser::read_call(const Function& function) {
+Result<JsonFilter> PathParser::read_call(const FilterFunction& function) {
   if (!take("(")) return fail_here(fmt::format("expected a {} function", function.name));
   JsonFilter call{.kind = function.kind};
   TRY(enter());
