@@ -1,0 +1,62 @@
+// Limits what one request may become. Two bytes can stand for a whole item, and a text that is sent
+// once can be repeated with every item, so the size of a request says little about its cost.
+//
+//   RequestBudget budget(body.size());
+//   if (!budget.add_items(1) || !budget.add_repeated(tag.size())) return budget.check();
+//
+// Charge the budget before the memory is taken. A refusal is final: the error is `invalid`.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::otlp {
+
+class RequestBudget {
+ public:
+  // Every request may become this much.
+  static constexpr size_t items_base = 500'000;
+  static constexpr size_t bytes_base = size_t{128} << 20;
+  // A large request may become more, in proportion. Real items are never smaller than this, and
+  // real requests don't grow more than this, so they aren't refused for their size alone.
+  static constexpr size_t item_bytes_min = 32;
+  static constexpr size_t growth_max = 8;
+  // The memory of an empty attribute, event or other part of an item.
+  static constexpr size_t part_bytes = 32;
+
+  // `request_bytes` is the size of the request without compression.
+  explicit RequestBudget(size_t request_bytes = 0)
+      : items_max_(items_base + request_bytes / item_bytes_min),
+        bytes_max_(bytes_base + request_bytes * growth_max) {}
+
+  // These return false once the budget is exceeded, and from then on. Nothing is to be made then.
+  // Items are spans, data points, log records and whatever else a request is a list of.
+  bool add_items(size_t count) {
+    items_ += std::min(count, items_max_ + 1);
+    return !is_exceeded();
+  }
+  bool add_bytes(size_t bytes) {
+    bytes_ += std::min(bytes, bytes_max_ + 1);
+    return !is_exceeded();
+  }
+  // Charges a part of an item, whose text of this size is written once more.
+  bool add_repeated(size_t text_bytes) { return add_bytes(part_bytes) && add_bytes(text_bytes); }
+
+  bool is_exceeded() const { return items_ > items_max_ || bytes_ > bytes_max_; }
+  size_t bytes_left() const { return bytes_max_ - std::min(bytes_, bytes_max_); }
+  // Fails if the budget is exceeded, and names the limit.
+  Result<> check() const;
+  // Tells whether an error comes from check(), so that it can be counted.
+  static bool is_refusal(const Error& error);
+
+ private:
+  size_t items_max_;
+  size_t bytes_max_;
+  size_t items_ = 0;
+  size_t bytes_ = 0;
+};
+
+}  // namespace alloy::otlp
