@@ -46,6 +46,13 @@ class AuthHandler {
   virtual Result<Attributes> authenticate(const net::Headers&) const {
     return fail("not a server authenticator");
   }
+  // Tells whether authenticate() would have to compute a hash that is slow on purpose. A server
+  // then calls authenticate_slowly() instead, so that its thread stays free.
+  virtual bool is_slow_to_authenticate(const net::Headers&) const { return false; }
+  // An error of the kind `full` means that too many are waiting: the client should try again.
+  virtual Task<Result<Attributes>> authenticate_slowly(net::Headers headers) const {
+    co_return authenticate(headers);
+  }
 };
 using AuthHandlerPointer = std::shared_ptr<AuthHandler>;
 
