@@ -81,13 +81,14 @@ struct ProxyArguments {
 
   static constexpr auto schema() {
     using T = ProxyArguments;
-    return fields(optional<&T::proxy_url>("proxy_url", "URL of an HTTP proxy."),
-                  optional<&T::no_proxy>(
-                      "no_proxy", "Hosts and networks that are contacted without the proxy."),
-                  optional<&T::proxy_from_environment>(
-                      "proxy_from_environment", "Whether to use the proxy in the environment."),
-                  optional<&T::proxy_connect_header>("proxy_connect_header",
-                                                     "Headers to send to the proxy with CONNECT."));
+    return fields(
+        optional<&T::proxy_url>("proxy_url", "URL of an HTTP proxy.").hidden(Secrecy::url),
+        optional<&T::no_proxy>("no_proxy",
+                               "Hosts and networks that are contacted without the proxy."),
+        optional<&T::proxy_from_environment>("proxy_from_environment",
+                                             "Whether to use the proxy in the environment."),
+        optional<&T::proxy_connect_header>("proxy_connect_header",
+                                           "Headers to send to the proxy with CONNECT."));
   }
   Result<> validate() const;
   bool operator==(const ProxyArguments&) const = default;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/duration.h"
 #include "base/error.h"
 #include "net/http/http_message.h"
 
@@ -25,6 +26,20 @@ struct TlsClientOptions {
   bool insecure_skip_verify = false;
   TlsVersion min_version = TlsVersion::unspecified;  // Unspecified: TLS 1.2.
   TlsVersion max_version = TlsVersion::unspecified;  // Unspecified: the newest.
+  // The system's authorities are trusted if no others are given, and with this in any case.
+  bool includes_system_authorities = false;
+  std::vector<std::string> cipher_suites;      // Go's names; empty: the library's choice.
+  std::vector<std::string> curve_preferences;  // CurveP256, CurveP384, CurveP521, X25519.
+};
+
+// This decides how long a client trusts the connections that it keeps.
+struct KeepAliveOptions {
+  // An HTTP/2 connection with requests in progress is pinged after this much silence, and is given
+  // up if it stays silent for the timeout.
+  Duration ping_after = 30s;
+  Duration ping_timeout = 15s;
+  // Servers and firewalls forget idle connections after some minutes.
+  Duration idle_timeout = 5min;
 };
 
 struct ProxyOptions {
@@ -72,9 +87,9 @@ struct HttpClientOptions {
   bool checks_tls_at_once = false;
   ProxyOptions proxy;
   bool follow_redirects = true;
-  bool enable_http2 = true;  // Applies if TLS negotiates it.
-  // HTTP/2 on plain connections, without asking; each request makes a connection of its own.
-  bool http2_prior_knowledge = false;
+  bool enable_http2 = true;            // Applies if TLS negotiates it.
+  bool http2_prior_knowledge = false;  // HTTP/2 on plain connections, without asking.
+  KeepAliveOptions keep_alive;
   // Connect to this socket of the machine, whatever host the URL names.
   std::string unix_socket;
   Headers headers;         // Sent with every request, before those of the request itself.
