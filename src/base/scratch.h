@@ -23,15 +23,18 @@ class Scratch {
   // Everything handed out so far becomes invalid. Unusually much memory goes back to the system.
   void reset() {
     if (blocks_.size() > 1) {
-      size_t total = 0;
-      for (const Block& block : blocks_) total += block.size;
+      const size_t total = bytes_;
       blocks_.clear();
+      bytes_ = 0;
       next_ = end_ = nullptr;
       if (total <= kept_max) add_block(total);
     } else if (!blocks_.empty()) {
       next_ = blocks_.front().bytes.get();
     }
   }
+
+  // The memory that it has taken from the system.
+  size_t bytes() const { return bytes_; }
 
   std::byte* allocate(size_t bytes, size_t alignment = alignof(std::max_align_t)) {
     auto place = (reinterpret_cast<uintptr_t>(next_) + alignment - 1) & ~(alignment - 1);
@@ -80,10 +83,12 @@ class Scratch {
     blocks_.push_back({std::unique_ptr<std::byte[]>(new std::byte[size]), size});
     next_ = blocks_.back().bytes.get();
     end_ = next_ + size;
+    bytes_ += size;
   }
 
   size_t block_min_;
   std::vector<Block> blocks_;
+  size_t bytes_ = 0;
   std::byte* next_ = nullptr;
   std::byte* end_ = nullptr;
 };

@@ -159,6 +159,22 @@ std::string AnyValue::to_text() const {
   return text;
 }
 
+size_t bytes_of(const AnyValue& value) {
+  size_t bytes = sizeof value;
+  if (value.is(AnyKind::text) || value.is(AnyKind::bytes)) bytes += value.as_text().size();
+  if (value.is(AnyKind::map)) bytes += bytes_of(value.as_map());
+  if (value.is(AnyKind::array)) {
+    for (const AnyValue& element : value.as_array()) bytes += bytes_of(element);
+  }
+  return bytes;
+}
+
+size_t bytes_of(const Attributes& attributes) {
+  size_t bytes = 0;
+  for (const KeyValue& pair : attributes) bytes += pair.key.size() + bytes_of(pair.value);
+  return bytes;
+}
+
 AnyValue AnyValue::deep_copy(Scratch& scratch) const {
   if (kind_ == AnyKind::array) {
     AnyValue copy = array(scratch);

@@ -97,8 +97,11 @@ struct KeyValue {
 class Attributes : public List<KeyValue> {
  public:
   const AnyValue* find(std::string_view key) const {
-    for (const KeyValue& each : *this)
-      if (each.key == key) return &each.value;
+    for (const KeyValue& each : *this) {
+      // Keys of the same size often begin alike, so a look at the end saves most comparisons.
+      if (each.key.size() != key.size()) continue;
+      if (key.empty() || (each.key.back() == key.back() && each.key == key)) return &each.value;
+    }
     return nullptr;
   }
   AnyValue* find(std::string_view key) {
@@ -116,6 +119,10 @@ class Attributes : public List<KeyValue> {
     return erase_if([key](const KeyValue& each) { return each.key == key; }) > 0;
   }
 };
+
+// Returns about how many bytes a copy takes, with all its texts.
+size_t bytes_of(const AnyValue& value);
+size_t bytes_of(const Attributes& attributes);
 
 // The wire format; nested deeper than depth_max it is refused by validate().
 inline constexpr int any_value_depth_max = 64;

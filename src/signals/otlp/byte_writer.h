@@ -14,11 +14,14 @@ namespace alloy::otlp {
 class ByteWriter {
  public:
   // The text is only complete once this is gone.
-  explicit ByteWriter(std::string& out)
-      : out_(out), at_(out.data() + out.size()), end_(out.data() + out.size()) {}
+  explicit ByteWriter(std::string& out, size_t bytes_max = SIZE_MAX)
+      : out_(out), at_(out.data() + out.size()), end_(at_), bytes_max_(bytes_max) {}
   ~ByteWriter() { out_.resize(size()); }
   ByteWriter(const ByteWriter&) = delete;
   ByteWriter& operator=(const ByteWriter&) = delete;
+
+  // Who writes a list stops then, so the text is incomplete and of no use.
+  bool is_too_long() const { return size() > bytes_max_; }
 
   // Returns where so many bytes may be written; advance_to() says how many were.
   char* room(size_t bytes) {
@@ -92,6 +95,7 @@ class ByteWriter {
   std::string& out_;
   char* at_;   // Where the next byte goes.
   char* end_;  // The text ends there for now.
+  const size_t bytes_max_;
 };
 
 }  // namespace alloy::otlp

@@ -23,8 +23,8 @@ class ByteWriter;
 template <class T>
 struct Codec {
   static void decode(std::string_view encoded, Scratch& scratch, T& message);
-  // Appends the message.
-  static void encode(const T& message, std::string& out);
+  // Appends the message, or stops soon after `out` has become longer than `bytes_max`.
+  static void encode(const T& message, std::string& out, size_t bytes_max = SIZE_MAX);
   static void encode(const T& message, ByteWriter& out);
   // Tells whether a message inside it was changed.
   static bool has_changes(const T& message);
@@ -61,9 +61,10 @@ class Lazy {
   bool is_changed() const {
     return is_changed_ || (message_ != nullptr && Codec<T>::has_changes(*message_));
   }
-  void append_to(std::string& out) const {
+  // If `out` is longer than `bytes_max` afterwards, the message may be incomplete.
+  void append_to(std::string& out, size_t bytes_max = SIZE_MAX) const {
     if (is_changed()) {
-      Codec<T>::encode(*message_, out);
+      Codec<T>::encode(*message_, out, bytes_max);
     } else {
       out.append(encoded());
     }

@@ -224,7 +224,10 @@ struct EncodeField {
   }
   template <class T>
   void messages(uint32_t field, const char* name, const Messages<T>& values) const {
-    for (const Lazy<T>& each : values) message(field, name, each);
+    for (const Lazy<T>& each : values) {
+      if (out.is_too_long()) return;
+      message(field, name, each);
+    }
   }
   void packed_fixed64(uint32_t field, const char*, const List<uint64_t>& values) const {
     if (values.empty()) return;
@@ -305,8 +308,8 @@ void Codec<T>::encode(const T& message, ByteWriter& out) {
 }
 
 template <class T>
-void Codec<T>::encode(const T& message, std::string& out) {
-  ByteWriter writer(out);
+void Codec<T>::encode(const T& message, std::string& out, size_t bytes_max) {
+  ByteWriter writer(out, bytes_max);
   encode(message, writer);
 }
 
