@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "signals/delivery.h"
 #include "signals/labels.h"
 #include "signals/native_histogram.h"
 #include "signals/series.h"
@@ -90,6 +91,8 @@ struct MetricBatch {
   // than others of the batch, and with it the request it comes in; so writers leave out what is
   // dated earlier than this.
   int64_t news_begin_ms = INT64_MIN;
+  // Who keeps samples also keeps this until they are durable or sent. Null if no source waits.
+  DeliveryPointer delivery = nullptr;
 
   bool empty() const {
     return samples.empty() && histograms.empty() && exemplars.empty() && created.empty() &&

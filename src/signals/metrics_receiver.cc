@@ -1,7 +1,9 @@
 // Fan-out of batches.
 #include "signals/metrics_receiver.h"
 
+#include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace alloy {
 namespace {
@@ -29,6 +31,20 @@ MetricsFanout::MetricsFanout(MetricRegistry& metrics)
                                  "Write latency for sending to direct and indirect components",
                                  {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60})) {
   metrics.collector(collect_mappings);
+}
+
+void MetricsFanout::set_receivers(std::vector<MetricsReceiverPointer> receivers) {
+  Fanout::set_receivers(receivers);
+  const std::lock_guard lock(asked_mutex_);
+  asked_.swap(receivers);
+}
+
+bool MetricsFanout::takes_inexact_counts() const {
+  const std::lock_guard lock(asked_mutex_);
+  return std::ranges::all_of(asked_, [](const MetricsReceiverPointer& receiver) {
+    auto* tolerance = dynamic_cast<CountTolerance*>(receiver.get());
+    return receiver == nullptr || (tolerance != nullptr && tolerance->takes_inexact_counts());
+  });
 }
 
 Result<> MetricsFanout::receive(const MetricBatch& batch) {

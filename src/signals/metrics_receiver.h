@@ -1,6 +1,9 @@
 // Passes metrics from one component to the next.
 #pragma once
 
+#include <mutex>
+#include <vector>
+
 #include "base/metrics.h"
 #include "signals/metric_batch.h"
 #include "signals/receiver.h"
@@ -16,6 +19,16 @@ struct CapsuleTraits<MetricsReceiver> {
   static constexpr std::string_view implementation_name = "prometheus.Interceptor";
 };
 
+// Prometheus refuses a native histogram whose count isn't the sum of its buckets. Receivers that
+// may not need that implement this too; all others are taken to need it.
+class CountTolerance {
+ public:
+  virtual bool takes_inexact_counts() = 0;
+
+ protected:
+  ~CountTolerance() = default;
+};
+
 // A fan-out that counts what went through. It hands on empty batches, too: as in Grafana Alloy, who
 // looks at prometheus.echo sees each request.
 class MetricsFanout : public Fanout<MetricBatch> {
@@ -23,11 +36,16 @@ class MetricsFanout : public Fanout<MetricBatch> {
   // Registers prometheus_fanout_latency and prometheus_forwarded_samples_total.
   explicit MetricsFanout(MetricRegistry& metrics);
 
+  void set_receivers(std::vector<MetricsReceiverPointer> receivers);
   Result<> receive(const MetricBatch& batch);
+  // Tells whether all receivers do (CountTolerance).
+  bool takes_inexact_counts() const;
 
  private:
   Counter& forwarded_;
   Histogram& latency_;
+  mutable std::mutex asked_mutex_;  // Guards everything below.
+  std::vector<MetricsReceiverPointer> asked_;
 };
 
 using MetricsRelay = Relay<MetricBatch, MetricsFanout>;

@@ -59,6 +59,8 @@ struct NativeHistogram {
 // that don't match the buckets, counts that are negative or don't add up, and bounds that don't
 // increase.
 std::string find_problem(const NativeHistogram& histogram);
+// The same, but the count needn't be the sum of the buckets.
+std::string find_problem_of_buckets(const NativeHistogram& histogram);
 
 // Tells whether the spans match the number of buckets, without a sum that could overflow.
 bool spans_fit(const std::vector<BucketSpan>& spans, size_t buckets);

@@ -146,11 +146,14 @@ bool spans_fit(const std::vector<BucketSpan>& spans, size_t buckets) {
   return promised == buckets;
 }
 
+std::string find_problem_of_buckets(const NativeHistogram& h) {
+  double ignored = 0;
+  return h.is_float ? check(h, h.positive_counts, h.negative_counts, ignored)
+                    : check(h, h.positive_deltas, h.negative_deltas, ignored);
+}
+
 std::string find_problem(const NativeHistogram& h) {
-  if (h.is_float) {
-    double ignored = 0;
-    return check(h, h.positive_counts, h.negative_counts, ignored);
-  }
+  if (h.is_float) return find_problem_of_buckets(h);
   uint64_t found = h.zero_count;
   std::string problem = check(h, h.positive_deltas, h.negative_deltas, found);
   if (!problem.empty()) return problem;

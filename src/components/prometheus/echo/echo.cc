@@ -25,7 +25,7 @@ struct Exports {
   }
 };
 
-class Receiver final : public MetricsReceiver {
+class Receiver final : public MetricsReceiver, public CountTolerance {
  public:
   Receiver(const SeriesStore& store, Logger logger) : store_(store), logger_(std::move(logger)) {}
 
@@ -34,6 +34,7 @@ class Receiver final : public MetricsReceiver {
     format_ = std::move(format);
   }
   Result<> receive(const MetricBatch& batch) override;
+  bool takes_inexact_counts() override { return true; }
   std::string_view capsule_type_name() const override { return "storage.Appendable"; }
 
  private:

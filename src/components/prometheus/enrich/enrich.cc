@@ -70,7 +70,7 @@ struct Exports {
   }
 };
 
-class Receiver final : public MetricsRelay {
+class Receiver final : public MetricsRelay, public CountTolerance {
  public:
   Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name)
       : MetricsRelay(std::move(name), metrics),
@@ -92,6 +92,8 @@ class Receiver final : public MetricsRelay {
     if (in_flight_ == 0) cache_.release_forgotten();
   }
 
+  bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
+
  private:
   Result<> take(const MetricBatch& batch) override {
     MappedBatch mapped;
@@ -100,7 +102,9 @@ class Receiver final : public MetricsRelay {
       ++in_flight_;
       mapped.assign(batch, cache_);
     }
-    auto result = fanout().receive(mapped.batch());
+    MetricBatch enriched = mapped.batch();
+    enriched.delivery = batch.delivery;
+    auto result = fanout().receive(enriched);
     const std::lock_guard lock(cache_.mutex());
     if (--in_flight_ == 0) cache_.release_forgotten();
     return result;

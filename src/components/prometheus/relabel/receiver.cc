@@ -45,6 +45,8 @@ Receiver::Cardinality Receiver::cardinality() {
   return result;
 }
 
+bool Receiver::takes_inexact_counts() { return fanout().takes_inexact_counts(); }
+
 Result<> Receiver::take(const MetricBatch& batch) {
   std::unique_ptr<MappedBatch> relabeled;
   {
@@ -58,7 +60,8 @@ Result<> Receiver::take(const MetricBatch& batch) {
     ++in_flight_;
     relabel(batch, *relabeled);
   }
-  const MetricBatch out = relabeled->batch();
+  MetricBatch out = relabeled->batch();
+  out.delivery = batch.delivery;
   Result<> result;
   if (!out.empty()) result = fanout().receive(out);
 

@@ -13,7 +13,7 @@
 
 namespace alloy::prometheus::relabel {
 
-class Receiver final : public MetricsRelay {
+class Receiver final : public MetricsRelay, public CountTolerance {
  public:
   // The metrics and their counters belong to the component; close() comes before they go.
   Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name, LiveMetrics live);
@@ -28,6 +28,7 @@ class Receiver final : public MetricsRelay {
     size_t series = 0;
   };
   Cardinality cardinality();
+  bool takes_inexact_counts() override;
 
  private:
   Result<> take(const MetricBatch& batch) override;

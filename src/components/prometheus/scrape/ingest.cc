@@ -374,12 +374,13 @@ bool Ingest::limit_buckets(NativeHistogram& histogram, IngestCounts& counts) con
     counts.bucket_limit_exceeded = true;
     return false;
   }
-  if (std::string problem = find_problem(histogram); !problem.empty()) {
-    counts.histogram_problem = std::move(problem);
-    --counts.after_relabeling;
-    return false;
-  }
-  return true;
+  std::string problem = find_problem(histogram);
+  if (!problem.empty() && receivers_ != nullptr && receivers_->takes_inexact_counts())
+    problem = find_problem_of_buckets(histogram);
+  if (problem.empty()) return true;
+  counts.histogram_problem = std::move(problem);
+  --counts.after_relabeling;
+  return false;
 }
 
 // The time of a sample, unless it has to be left out.

@@ -17,6 +17,7 @@
 #include "components/prometheus/scrape/series_cache.h"
 #include "components/prometheus/scrape/start_times.h"
 #include "signals/metric_batch.h"
+#include "signals/metrics_receiver.h"
 #include "signals/relabel.h"
 #include "wire/exposition.h"
 #include "wire/protobuf_exposition.h"
@@ -127,6 +128,8 @@ class Ingest {
 
   // New series are refused while it is over; null: never.
   void set_memory(MemoryBudget* memory) { memory_ = memory; }
+  // They say whether the counts of native histograms have to add up; null: they do.
+  void set_receivers(const MetricsFanout* receivers) { receivers_ = receivers; }
   // Gives up the memory, as if the target had never been scraped: no markers.
   void forget_all();
 
@@ -195,6 +198,7 @@ class Ingest {
   SeriesNumber dropped_number_ = no_series;
   LabelSet target_labels_;
   IngestSettings settings_;
+  const MetricsFanout* receivers_ = nullptr;
   SeriesCache cache_;
   FamilyCache families_;
   std::optional<size_t> family_place_;     // In families_, of the metadata read last.

@@ -99,6 +99,7 @@ TargetLoop::TargetLoop(LoopEnvironment& environment, ScrapeTarget target,
       labels_(target.public_labels),
       ingest_(environment.store, target.public_labels) {
   ingest_.set_memory(environment.memory);
+  ingest_.set_receivers(&environment.receivers);
   update(std::move(target), std::move(settings));
 }
 

@@ -28,7 +28,7 @@ struct Exports {
   }
 };
 
-class Converter final : public ExportedReceiver<MetricBatch> {
+class Converter final : public ExportedReceiver<MetricBatch>, public CountTolerance {
  public:
   explicit Converter(const Options& options)
       : ExportedReceiver(options.global_id() + ".receiver"),
@@ -39,6 +39,7 @@ class Converter final : public ExportedReceiver<MetricBatch> {
         without_count_(counter_of_dropped(options, "no_count")),
         outputs_(options) {}
   void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
+  bool takes_inexact_counts() override { return true; }
 
  private:
   static Counter& counter_of_dropped(const Options& options, std::string_view reason) {
@@ -68,7 +69,7 @@ class Converter final : public ExportedReceiver<MetricBatch> {
     return outputs_.receive({.signal = otlp::Signal::metrics,
                              .encoded = written.encoded,
                              .items = written.points,
-                             .delivery = nullptr,
+                             .delivery = batch.delivery,
                              .client = nullptr});
   }
 
