@@ -66,6 +66,14 @@ bool OpenBatch::is_file_name(std::string_view name) {
   return (name.starts_with(prefix) || name.starts_with(kept_prefix)) && name.ends_with(suffix);
 }
 
+Counts OpenBatch::peek(File& file) {
+  Header left{};
+  const auto read = file.read_at(0, {reinterpret_cast<char*>(&left), sizeof left});
+  const uint64_t state = left.state.load();
+  if (!read || *read != sizeof left || left.magic != batch_magic || state >> 1 == 0) return {};
+  return left.infos[state & 1].total();
+}
+
 OpenBatch::OpenBatch(Options options) : options_(std::move(options)) {
   static_assert(sizeof(Header) <= header_bytes);
   static_assert(std::atomic<uint64_t>::is_always_lock_free);

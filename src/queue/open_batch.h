@@ -34,6 +34,8 @@ class OpenBatch {
   static std::string file_name(size_t lane);
   // Tells whether a file in a log's folder contains a batch.
   static bool is_file_name(std::string_view name);
+  // Returns the number of items in a batch's file without changing it.
+  static Counts peek(File& file);
 
   // All bytes of the batch; the first committed() of them count.
   std::span<char> bytes() { return mapping_->bytes().subspan(header_bytes); }
