@@ -4,6 +4,7 @@
 
 #include "base/protobuf.h"
 #include "signals/otlp/any_value.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otlp {
 namespace {
@@ -212,9 +213,14 @@ inline bool is_plain_attribute(const char* at, size_t size) {
   return (type == 0x10 || type == 0x18) && content == size && byte(value + 3) < 0x80;
 }
 
+struct Tally {
+  size_t items = 0;
+  size_t messages = 0;  // Without plain attributes.
+};
+
 // Goes through a message and what is in it. False if it is broken. Every byte that arrives passes
 // here, so it reads by itself instead of through a ProtobufReader.
-bool check(Shape shape, const char* at, const char* end, int depth, size_t& items) {
+bool check(Shape shape, const char* at, const char* end, int depth, Tally& tally) {
   if (depth > depth_max) return false;
   const auto& steps_here = steps[shape];
   while (at != end) {
@@ -242,8 +248,9 @@ bool check(Shape shape, const char* at, const char* end, int depth, size_t& item
     if (step > check_message) {
       const auto message = static_cast<Shape>(step - check_message);
       if (message == key_value && is_plain_attribute(content, size.value)) continue;
-      if (is_item(message)) ++items;
-      if (!check(message, content, at, depth + 1, items)) return false;
+      if (is_item(message)) ++tally.items;
+      ++tally.messages;
+      if (!check(message, content, at, depth + 1, tally)) return false;
     } else if (step == check_packed_fixed64) {
       if (size.value % 8 != 0) return false;
     } else {
@@ -280,7 +287,8 @@ size_t count(Shape shape, std::string_view message) {
 // the items that fit.
 class Splitter {
  public:
-  explicit Splitter(size_t items_max) : items_max_(items_max) {}
+  Splitter(size_t first_items_max, size_t items_max)
+      : first_items_max_(first_items_max), items_max_(items_max) {}
 
   // `number` is the field's in the message around it; the outermost has none.
   void add(Shape shape, std::string_view message, uint32_t number = 0) {
@@ -295,7 +303,7 @@ class Splitter {
       const Shape field = field_shape(fields, reader);
       if (!is_part(field)) continue;
       if (is_item(field)) {
-        if (items_ == items_max_) finish();
+        if (items_ == (parts_.empty() ? first_items_max_ : items_max_)) finish();
         open_[level].parts += reader.whole_field();
         ++items_;
       } else {
@@ -348,6 +356,7 @@ class Splitter {
     items_ = 0;
   }
 
+  const size_t first_items_max_;
   const size_t items_max_;
   size_t items_ = 0;
   std::vector<Level> open_;
@@ -368,11 +377,16 @@ std::string_view items_name_of(Signal signal) {
 }
 
 Result<size_t> check_and_count(Signal signal, std::string_view encoded) {
-  size_t items = 0;
-  if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, items)) {
+  Tally tally;
+  if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, tally)) {
     return fail("malformed protobuf message", ErrorKind::invalid);
   }
-  return items;
+  // Two bytes stand for an empty message, which takes far more once it is decoded.
+  RequestBudget budget(encoded.size());
+  budget.add_items(tally.items);
+  budget.add_bytes(tally.messages * RequestBudget::part_bytes * 2);
+  TRY(budget.check());
+  return tally.items;
 }
 
 size_t count_items(Signal signal, std::string_view encoded) {
@@ -380,7 +394,12 @@ size_t count_items(Signal signal, std::string_view encoded) {
 }
 
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_max) {
-  Splitter splitter(items_max);
+  return split(signal, encoded, items_max, items_max);
+}
+
+std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
+                        size_t items_max) {
+  Splitter splitter(first_items_max, items_max);
   splitter.add(shape_of(signal), encoded);
   return splitter.take();
 }

@@ -71,5 +71,8 @@ struct Part {
   size_t items = 0;
 };
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_max);
+// The same with another limit for the first message.
+std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
+                        size_t items_max);
 
 }  // namespace alloy::otlp
