@@ -1,0 +1,31 @@
+// The time between the request to end the program and its end by force.
+//
+// A program on a machine starts again and sends what it has left on disk, so it doesn't wait for an
+// endpoint that fails. The disk of a pod may go with it, so there it tries for as long as it may.
+#pragma once
+
+#include <atomic>
+
+#include "base/clock.h"
+
+namespace alloy::outgoing {
+
+// A service. Thread-safe.
+class GracePeriod {
+ public:
+  // Kubernetes grants 30 s by default. The rest is for components that stop after the wait.
+  static constexpr Duration in_pod = 20s;
+
+  // Returns `in_pod` if the program is that of a pod's container, and otherwise zero.
+  static Duration of_this_process();
+
+  // The program was asked to end, and should deliver until then.
+  void last_until(SteadyTime end) { end_ = end; }
+  // The result is in the past while the program isn't ending.
+  SteadyTime end() const { return end_; }
+
+ private:
+  std::atomic<SteadyTime> end_ = SteadyTime::min();
+};
+
+}  // namespace alloy::outgoing
