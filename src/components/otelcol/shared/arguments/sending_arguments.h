@@ -5,37 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/storage_handler.h"
 #include "components/shared/outgoing/transport.h"
 #include "schema/fields.h"
-#include "values/capsule.h"
-
-namespace alloy::otelcol {
-
-// The handler that otelcol.storage.* components export. It determines where queues are stored.
-class StorageHandler {
- public:
-  explicit StorageHandler(std::string folder, bool is_synced = false)
-      : folder_(std::move(folder)), is_synced_(is_synced) {}
-  const std::string& folder() const { return folder_; }
-  // Tells whether each write waits for the disk.
-  bool is_synced() const { return is_synced_; }
-
- private:
-  std::string folder_;
-  bool is_synced_;
-};
-using StorageHandlerPointer = std::shared_ptr<StorageHandler>;
-
-}  // namespace alloy::otelcol
-
-namespace alloy {
-
-template <>
-struct CapsuleTraits<otelcol::StorageHandler> {
-  static constexpr std::string_view name = "extension.ExtensionHandler";
-};
-
-}  // namespace alloy
 
 namespace alloy::otelcol {
 

@@ -1,0 +1,25 @@
+#include "components/otelcol/shared/arguments/storage_handler.h"
+
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "queue/record.h"
+
+namespace alloy::otelcol {
+
+std::string StorageHandler::claim_folder(std::string_view name,
+                                         std::string_view module_path) const {
+  const std::string former = fmt::format("{}/{}", folder_, name);
+  // Components of two modules can have the same name.
+  const std::string own = module_path.empty()
+                              ? former + ".d"
+                              : fmt::format("{}-{:016x}.d", former, queue::checksum(module_path));
+  std::error_code error;
+  if (!std::filesystem::is_directory(former, error) || std::filesystem::exists(own, error))
+    return own;
+  std::filesystem::rename(former, own, error);
+  return error ? former : own;
+}
+
+}  // namespace alloy::otelcol
