@@ -26,6 +26,7 @@ Delivery::~Delivery() {
   if (!settled_) return;
   Settlement settlement;
   if (refusal_) settlement = {.outcome = Outcome::failed, .refusal = *std::move(refusal_)};
+  settlement.failed_branches = std::move(failed_branches_);
   settled_(settlement);
 }
 
@@ -38,6 +39,7 @@ void Delivery::fail(Refusal refusal) {
 }
 
 bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
+  if (whole_ != nullptr) return whole_->is_taken_by(fanout, receiver);
   if (!is_partly_taken_.load(std::memory_order_acquire)) return false;
   const std::lock_guard lock(mutex_);
   return std::ranges::any_of(taken_by_, [&](const auto& taker) {
@@ -46,9 +48,35 @@ bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
 }
 
 void Delivery::mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver) {
+  if (whole_ != nullptr) return whole_->mark_taken_by(fanout, std::move(receiver));
   const std::lock_guard lock(mutex_);
   taken_by_.emplace_back(fanout, std::move(receiver));
   is_partly_taken_.store(true, std::memory_order_release);
+}
+
+void Delivery::follow_branches(std::vector<Branch> failed_before) {
+  follows_branches_ = true;
+  failed_before_ = std::move(failed_before);
+}
+
+// If nothing failed behind a fan-out and the batch comes again, it has changed, or is new.
+bool Delivery::skips(Branch branch) const {
+  const std::vector<Branch>& failed = whole().failed_before_;
+  return std::ranges::find(failed, branch.fanout, &Branch::fanout) != failed.end() &&
+         std::ranges::find(failed, branch) == failed.end();
+}
+
+DeliveryPointer Delivery::for_branch(DeliveryPointer parent, Branch branch) {
+  Delivery* const whole = &parent->whole();
+  auto delivery = create([parent = std::move(parent), whole, branch](const Settlement& settlement) {
+    if (settlement.outcome == Outcome::delivered) return;
+    parent->fail(settlement.refusal);
+    if (settlement.refusal.is_permanent) return;
+    const std::lock_guard lock(whole->mutex_);
+    whole->failed_branches_.push_back(branch);
+  });
+  delivery->whole_ = whole;
+  return delivery;
 }
 
 }  // namespace alloy

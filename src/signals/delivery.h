@@ -30,6 +30,7 @@ struct Refusal {
   std::string message;
   std::optional<Duration> retry_after;  // How long the backend asks to wait.
   bool is_permanent = false;            // The same entries would be refused again.
+  bool is_too_large = false;            // Fewer entries at a time may be taken.
 };
 
 class Delivery {
@@ -38,9 +39,16 @@ class Delivery {
     delivered,
     failed,  // Not (all) entries are durable: the source hands them on again.
   };
+  // One of the receivers of a fan-out. No two fan-outs have the same number.
+  struct Branch {
+    uint64_t fanout = 0;
+    size_t receiver = 0;
+    bool operator==(const Branch&) const = default;
+  };
   struct Settlement {
     Outcome outcome = Outcome::delivered;
-    Refusal refusal;  // If it failed.
+    Refusal refusal;                           // If it failed.
+    std::vector<Branch> failed_branches = {};  // Those that may take the entries later.
 
     // For callbacks that take the outcome alone.
     operator Outcome() const { return outcome; }
@@ -66,8 +74,8 @@ class Delivery {
 
   // Said by who sends entries on at once and stores them only if the backend doesn't answer soon:
   // the source should wait for that.
-  void expect_answer() { is_awaited_.store(true, std::memory_order_relaxed); }
-  bool is_awaited() const { return is_awaited_.load(std::memory_order_relaxed); }
+  void expect_answer() { whole().is_awaited_.store(true, std::memory_order_relaxed); }
+  bool is_awaited() const { return whole().is_awaited_.load(std::memory_order_relaxed); }
 
   // Tells a fan-out which receivers have already taken the batch when the source sends it again
   // because others refused it. For this to work, a component that passes entries on creates at most
@@ -76,8 +84,23 @@ class Delivery {
   bool is_taken_by(const void* fanout, const void* receiver) const;
   void mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver);
 
+  // A receiver can take a batch and fail its delivery later. A source that then hands the batch on
+  // again says so before each attempt, with the branches that failed in the last one. Fan-outs then
+  // give each receiver its own delivery, and leave out those that have the batch.
+  void follow_branches(std::vector<Branch> failed_before);
+  bool follows_branches() const { return whole().follows_branches_; }
+  bool skips(Branch branch) const;
+  static DeliveryPointer for_branch(DeliveryPointer parent, Branch branch);
+
  private:
+  // Returns the source's delivery, which has what all of its branches share.
+  Delivery& whole() { return whole_ != nullptr ? *whole_ : *this; }
+  const Delivery& whole() const { return whole_ != nullptr ? *whole_ : *this; }
+
   Settled settled_;
+  Delivery* whole_ = nullptr;  // A branch keeps it alive through `settled_`.
+  bool follows_branches_ = false;
+  std::vector<Branch> failed_before_;
   std::atomic<bool> failed_ = false;
   std::atomic<bool> is_awaited_ = false;
   std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
@@ -85,6 +108,7 @@ class Delivery {
   // The fan-out and the receiver: what another one passes to the same receiver can be different.
   std::vector<std::pair<const void*, std::shared_ptr<const void>>> taken_by_;
   std::optional<Refusal> refusal_;
+  std::vector<Branch> failed_branches_;
 };
 
 }  // namespace alloy

@@ -9,6 +9,102 @@
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
+namespace {
+
+// One of several next components. If it fails a delivery after it has taken the batch, the source
+// learns that only this one needs the batch again.
+class BranchConsumer final : public Consumer {
+ public:
+  BranchConsumer(ConsumerPointer next, Delivery::Branch branch)
+      : next_(std::move(next)), branch_(branch) {}
+
+  Result<> receive(const otlp::Batch& batch) override {
+    if (!batch.delivery || !batch.delivery->follows_branches()) return next_->receive(batch);
+    if (batch.delivery->skips(branch_)) return {};
+    otlp::Batch own = batch;
+    own.delivery = Delivery::for_branch(batch.delivery, branch_);
+    return next_->receive(own);
+  }
+
+ private:
+  const ConsumerPointer next_;
+  const Delivery::Branch branch_;
+};
+
+std::vector<ConsumerPointer> as_branches(std::vector<ConsumerPointer> consumers) {
+  static std::atomic<uint64_t> last_fanout = 0;
+  std::erase(consumers, nullptr);
+  if (consumers.size() < 2) return consumers;
+  const uint64_t fanout = ++last_fanout;
+  for (size_t i = 0; i < consumers.size(); ++i)
+    consumers[i] = std::make_shared<BranchConsumer>(consumers[i], Delivery::Branch{fanout, i});
+  return consumers;
+}
+
+// What the source of a batch keeps from one attempt to the next.
+struct Handover {
+  Event settled;
+  std::atomic<bool> is_settled = false;
+  Delivery::Settlement settlement;
+  DeliveryPointer delivery;  // Until all receivers have taken the batch.
+};
+
+// A batch that was refused comes again with the same delivery, one that failed later with another.
+std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept) {
+  std::shared_ptr<Handover> last;
+  if (kept != nullptr) last = std::static_pointer_cast<Handover>(std::exchange(*kept, nullptr));
+  if (last && last->delivery) return last;
+  auto handover = std::make_shared<Handover>();
+  handover->delivery =
+      Delivery::create([owner = std::weak_ptr(handover)](const Delivery::Settlement& settlement) {
+        const auto waiting = owner.lock();
+        if (!waiting) return;
+        waiting->settlement = settlement;
+        waiting->is_settled = true;
+        waiting->settled.notify();
+      });
+  if (kept != nullptr) {
+    handover->delivery->follow_branches(last ? last->settlement.failed_branches
+                                             : std::vector<Delivery::Branch>());
+  }
+  return handover;
+}
+
+// `next` is a pointer to something with receive().
+template <class Next>
+Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken stop,
+                                       std::shared_ptr<void>* kept, std::function<void()> taken) {
+  std::shared_ptr<Handover> handover = begin_handover(kept);
+  batch.delivery = handover->delivery;
+  if (auto received = next->receive(batch); !received) {
+    const Error& error = received.error();
+    const bool is_permanent = error.kind() == ErrorKind::invalid;
+    Refusal refusal{.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
+                    .message = error.message(),
+                    .retry_after = std::nullopt,
+                    .is_permanent = is_permanent};
+    if (kept != nullptr && !is_permanent) {
+      *kept = std::move(handover);
+      co_return refusal;
+    }
+    batch.delivery->fail(std::move(refusal));
+  }
+  if (taken) taken();
+  handover->delivery.reset();
+  batch.delivery.reset();
+  // In most cases, the telemetry was stored during the call.
+  if (!handover->is_settled && co_await handover->settled.wait(std::move(stop)) == Wake::stopped) {
+    co_return Refusal{.code = StatusCode::cancelled,
+                      .message = "context canceled",
+                      .retry_after = std::nullopt,
+                      .is_permanent = false};
+  }
+  if (handover->settlement.outcome == Delivery::Outcome::delivered) co_return std::nullopt;
+  if (kept != nullptr && !handover->settlement.refusal.is_permanent) *kept = handover;
+  co_return handover->settlement.refusal;
+}
+
+}  // namespace
 
 std::string enum_error(DebugLevel, std::string_view text) {
   return fmt::format("unrecognized debug level \"{}\"", text);
@@ -18,14 +114,31 @@ Outputs::Outputs(const Options& options)
     : channel_(options.services.find<LiveDebugging>(), options.global_id()) {}
 
 void Outputs::set(const OutputArguments& arguments) {
-  fanouts_[static_cast<size_t>(otlp::Signal::traces)].set_receivers(arguments.traces);
-  fanouts_[static_cast<size_t>(otlp::Signal::metrics)].set_receivers(arguments.metrics);
-  fanouts_[static_cast<size_t>(otlp::Signal::logs)].set_receivers(arguments.logs);
+  // In the order of otlp::Signal. The former ones are let go of without the lock.
+  std::array consumers = {arguments.traces, arguments.metrics, arguments.logs};
+  const MutexLock lock(mutex_);
+  for (size_t i = 0; i < consumers.size(); ++i) {
+    if (consumers[i] != consumers_[i]) fanouts_[i].set_receivers(as_branches(consumers[i]));
+  }
+  consumers_.swap(consumers);
 }
 
 Result<> Outputs::receive(const otlp::Batch& batch) {
-  if (channel_.is_watched()) publish(channel_, batch);
+  show(batch);
   return fanouts_[static_cast<size_t>(batch.signal)].receive(batch);
+}
+
+void Outputs::show(const otlp::Batch& batch) const {
+  if (channel_.is_watched()) publish(channel_, batch);
+}
+
+otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
+  MutexLock lock(mutex_);
+  const std::vector<ConsumerPointer> consumers = consumers_[static_cast<size_t>(signal)];
+  lock.unlock();
+  otlp::ClientKeys keys;
+  for (const ConsumerPointer& consumer : consumers) keys.add(otlp::client_keys_of(consumer));
+  return keys;
 }
 
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {
@@ -41,50 +154,12 @@ void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {
 
 Task<std::optional<Refusal>> deliver(Outputs& outputs, otlp::Batch batch, StopToken stop,
                                      std::shared_ptr<void>* kept) {
-  struct Handover {
-    Event settled;
-    std::atomic<bool> is_settled = false;
-    std::optional<Refusal> refusal;
-    DeliveryPointer delivery;  // Until all receivers have taken the batch.
-  };
-  std::shared_ptr<Handover> handover;
-  if (kept != nullptr) handover = std::static_pointer_cast<Handover>(std::exchange(*kept, nullptr));
-  if (!handover) {
-    handover = std::make_shared<Handover>();
-    const std::weak_ptr<Handover> owner = handover;
-    handover->delivery = Delivery::create([owner](const Delivery::Settlement& settlement) {
-      const auto waiting = owner.lock();
-      if (!waiting) return;
-      if (settlement.outcome == Delivery::Outcome::failed) waiting->refusal = settlement.refusal;
-      waiting->is_settled = true;
-      waiting->settled.notify();
-    });
-  }
-  batch.delivery = handover->delivery;
-  if (auto taken = outputs.receive(batch); !taken) {
-    const Error& error = taken.error();
-    const bool is_permanent = error.kind() == ErrorKind::invalid;
-    Refusal refusal{.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
-                    .message = error.message(),
-                    .retry_after = std::nullopt,
-                    .is_permanent = is_permanent};
-    if (kept != nullptr && !is_permanent) {
-      *kept = std::move(handover);
-      co_return refusal;
-    }
-    batch.delivery->fail(std::move(refusal));
-  }
-  handover->delivery.reset();
-  batch.delivery.reset();
-  // In most cases, the telemetry was stored during the call.
-  if (handover->is_settled) co_return handover->refusal;
-  if (co_await handover->settled.wait(std::move(stop)) == Wake::stopped) {
-    co_return Refusal{.code = StatusCode::cancelled,
-                      .message = "context canceled",
-                      .retry_after = std::nullopt,
-                      .is_permanent = false};
-  }
-  co_return handover->refusal;
+  return hand_over(&outputs, std::move(batch), std::move(stop), kept, nullptr);
+}
+
+Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch, StopToken stop,
+                                     std::shared_ptr<void>* kept, std::function<void()> taken) {
+  return hand_over(std::move(consumer), std::move(batch), std::move(stop), kept, std::move(taken));
 }
 
 }  // namespace alloy::otelcol

@@ -7,9 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "component/component.h"
 #include "schema/fields.h"
 #include "services/live_debugging.h"
+#include "signals/otlp/client_keys.h"
 #include "signals/otlp/consumer.h"
 
 namespace alloy::otelcol {
@@ -49,9 +51,11 @@ struct DebugMetricsArguments {
   static constexpr auto schema() {
     using T = DebugMetricsArguments;
     return fields(
-        optional<&T::disable_high_cardinality_metrics>("disable_high_cardinality_metrics",
-                                                       "Has no effect: there are no such metrics."),
-        optional<&T::level>("level", "none, basic, normal or detailed; has no effect."));
+        optional<&T::disable_high_cardinality_metrics>(
+            "disable_high_cardinality_metrics", "Whether to leave out labels with many values.")
+            .ignored("The component's metrics have no such labels."),
+        optional<&T::level>("level", "Detail of the metrics: none, basic, normal or detailed.")
+            .ignored("The component always has all of its metrics."));
   }
   bool operator==(const DebugMetricsArguments&) const = default;
 };
@@ -73,6 +77,10 @@ class Outputs {
   void close() { set({}); }
   bool has(otlp::Signal signal) const { return fanout(signal).has_receivers(); }
   Result<> receive(const otlp::Batch& batch);
+  // Shows a batch to the watchers that reaches the next components in another way.
+  void show(const otlp::Batch& batch) const;
+  // Returns what the next components use of the sender's identity at present.
+  otlp::ClientKeys client_keys(otlp::Signal signal) const;
 
  private:
   const Fanout<otlp::Batch>& fanout(otlp::Signal signal) const {
@@ -81,6 +89,8 @@ class Outputs {
 
   std::array<Fanout<otlp::Batch>, otlp::signal_count> fanouts_;
   LiveDebugging::Channel channel_;
+  mutable Mutex mutex_;
+  std::array<std::vector<ConsumerPointer>, otlp::signal_count> consumers_ GUARDED_BY(mutex_);
 };
 
 // Shows a batch to the watchers of the component.
@@ -91,5 +101,8 @@ void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch);
 // it.
 Task<std::optional<Refusal>> deliver(Outputs& outputs, otlp::Batch batch, StopToken stop,
                                      std::shared_ptr<void>* kept = nullptr);
+// The same for one consumer. `taken` is called as soon as it has taken the batch.
+Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch, StopToken stop,
+                                     std::shared_ptr<void>* kept, std::function<void()> taken);
 
 }  // namespace alloy::otelcol

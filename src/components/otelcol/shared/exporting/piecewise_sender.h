@@ -30,6 +30,7 @@ class PiecewiseSender final : public RequestSender {
       : sender_(std::move(sender)), signals_(std::move(signals)) {}
 
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
+  otlp::ClientKeys client_keys() const override { return sender_->client_keys(); }
 
  private:
   const std::shared_ptr<RequestSender> sender_;

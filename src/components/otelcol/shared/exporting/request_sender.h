@@ -12,6 +12,7 @@
 #include "base/task.h"
 #include "signals/delivery.h"
 #include "signals/otlp/batch.h"
+#include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
 
@@ -75,6 +76,8 @@ class RequestSender {
   virtual ~RequestSender() = default;
   // Nothing if the backend took it. Called side by side; `request` is borrowed until it returns.
   virtual Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) = 0;
+  // Returns what it uses of ExportRequest::client. Nothing else is stored or given to it.
+  virtual otlp::ClientKeys client_keys() const { return {}; }
 };
 
 // Hears what becomes of telemetry that is queued and sent. Called from any thread.
