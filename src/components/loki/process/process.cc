@@ -40,6 +40,7 @@ struct StageInfo {
   uint64_t lines_in = 0;
   uint64_t lines_out = 0;
   uint64_t lines_dropped = 0;
+  uint64_t lines_unmatched = 0;
   std::string drop_reason;
 
   static constexpr auto schema() {
@@ -48,6 +49,8 @@ struct StageInfo {
         optional<&StageInfo::lines_in>("lines_in", "Lines that the stage received."),
         optional<&StageInfo::lines_out>("lines_out", "Lines that the stage passed on."),
         optional<&StageInfo::lines_dropped>("lines_dropped", "Lines that the stage dropped."),
+        optional<&StageInfo::lines_unmatched>("lines_unmatched",
+                                              "Lines in which a parser found nothing."),
         optional<&StageInfo::drop_reason>("drop_reason", "Why the stage dropped lines."));
   }
 };
@@ -131,6 +134,7 @@ std::optional<Described> Process::debug_info() const {
                            .lines_in = counts.in,
                            .lines_out = counts.out,
                            .lines_dropped = counts.dropped,
+                           .lines_unmatched = counts.unmatched,
                            .drop_reason = std::move(counts.reason)});
   }
   if (info.stages.empty()) return std::nullopt;

@@ -12,8 +12,13 @@ namespace alloy::loki::process {
 
 void Stage::append_counts(std::string_view path, size_t index,
                           std::vector<StageCounts>& out) const {
-  const std::string own = std::string(path) + std::to_string(index) + "." + std::string(name_);
-  out.push_back({.name = own, .in = in_, .out = out_, .dropped = dropped_, .reason = reason_});
+  const std::string own = std::string(path) + std::to_string(index + 1) + "." + std::string(name_);
+  out.push_back({.name = own,
+                 .in = in_,
+                 .out = out_,
+                 .dropped = dropped_,
+                 .unmatched = unmatched_,
+                 .reason = reason_});
   append_inner_counts(own + "/", out);
 }
 
@@ -27,7 +32,7 @@ void warn_of_hyphen(std::string_view expression, const Logger& logger) {
 Counter& dropped_lines(MetricRegistry& metrics, std::string_view reason) {
   return metrics.counter("loki_process_dropped_lines_total",
                          "A count of all log lines dropped as a result of a pipeline stage",
-                         {{"reason", std::string(reason)}});
+                         flow::left_out(flow::logs), {{"reason", std::string(reason)}});
 }
 
 bool is_legacy_label_name(std::string_view name) {

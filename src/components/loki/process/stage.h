@@ -35,7 +35,8 @@ struct StageCounts {
   uint64_t in = 0;
   uint64_t out = 0;
   uint64_t dropped = 0;
-  std::string reason;  // The reason for dropping lines; empty if none was dropped.
+  uint64_t unmatched = 0;  // Lines in which a parser found nothing.
+  std::string reason;      // The reason for dropping lines; empty if none was dropped.
 };
 
 // Stages are used by one thread at a time.
@@ -81,6 +82,8 @@ class Stage {
     ++dropped_;
     if (reason_.empty()) reason_ = reason;
   }
+  // The line passes, but the stage found nothing in it.
+  void note_unmatched() { ++unmatched_; }
   Stage& next() { return *next_; }
 
  private:
@@ -89,6 +92,7 @@ class Stage {
   uint64_t in_ = 0;
   uint64_t out_ = 0;
   uint64_t dropped_ = 0;
+  uint64_t unmatched_ = 0;
   std::string reason_;
 };
 

@@ -53,6 +53,7 @@ class JsonStage final : public Stage {
     const auto text = source_.text(line, run.scratch);
     const bool is_fine = !text || (is_selection_ ? select(*text, line, run.scratch)
                                                  : evaluate(*text, line, run.scratch));
+    if (!text || !is_fine) note_unmatched();
     if (is_fine || !drops_malformed_)
       pass(line, run);
     else

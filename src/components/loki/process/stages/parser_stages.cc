@@ -34,21 +34,23 @@ class LogfmtStage final : public Stage {
   };
 
   void process(Line& line, Run& run) override {
+    bool has_found = false;
     if (const auto text = source_.text(line, run.scratch)) {
       LogfmtReader reader(*text, run.scratch);
       LogfmtReader::Pair pair;
-      while (reader.next(pair)) take(pair, line);
+      while (reader.next(pair)) has_found |= take(pair, line);
     }
+    if (!has_found) note_unmatched();
     pass(line, run);
   }
 
-  void take(const LogfmtReader::Pair& pair, Line& line) const {
-    for (const Key& key : keys_) {
-      if (key.key == pair.key) line.extracted.set(key.id, ExtractedValue::text(pair.value));
-    }
-    if (expression_ && expression_->matches(pair.key)) {
-      line.extracted.set(pair.key, ExtractedValue::text(pair.value));
-    }
+  // Returns whether the pair is wanted.
+  bool take(const LogfmtReader::Pair& pair, Line& line) const {
+    const auto key = std::ranges::find(keys_, pair.key, &Key::key);
+    if (key != keys_.end()) line.extracted.set(key->id, ExtractedValue::text(pair.value));
+    const bool matches = expression_ && expression_->matches(pair.key);
+    if (matches) line.extracted.set(pair.key, ExtractedValue::text(pair.value));
+    return matches || key != keys_.end();
   }
 
   const Source source_;
@@ -85,6 +87,8 @@ class RegexStage final : public Stage {
           line.labels.set(expression_.group_names()[group], groups_[group]);
         }
       }
+    } else {
+      note_unmatched();
     }
     pass(line, run);
   }
@@ -109,13 +113,13 @@ class PatternStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    if (const auto text = source_.text(line, run.scratch)) {
-      const size_t found = pattern_.match(*text, captures_);
-      for (size_t i = 0; i < found; ++i) {
-        line.extracted.set(ids_[i], ExtractedValue::text(captures_[i]));
-        if (sets_labels_ && is_utf8(captures_[i])) {
-          line.labels.set(pattern_.names()[i], captures_[i]);
-        }
+    const auto text = source_.text(line, run.scratch);
+    const size_t found = text ? pattern_.match(*text, captures_) : 0;
+    if (found == 0) note_unmatched();
+    for (size_t i = 0; i < found; ++i) {
+      line.extracted.set(ids_[i], ExtractedValue::text(captures_[i]));
+      if (sets_labels_ && is_utf8(captures_[i])) {
+        line.labels.set(pattern_.names()[i], captures_[i]);
       }
     }
     pass(line, run);
