@@ -29,7 +29,7 @@ const std::map<std::string, std::set<std::string>, std::less<>> layers = {
     {"values", {"syntax"}},
     {"schema", {"values", "syntax"}},
     {"signals", {"schema", "values"}},
-    {"ottl", {"signals", "schema"}},
+    {"ottl", {"signals", "schema", "net"}},
     {"wire", {"signals"}},
     {"queue", {"signals"}},
     {"cluster", {"net"}},
