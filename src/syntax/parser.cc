@@ -248,7 +248,9 @@ void Parser::parse_label(StatementName& name) {
     name.label = text.substr(1, text.size() - 2);
     if (!is_identifier(name.label)) {
       report(fmt::format("expected block label to be a valid identifier, but got {}",
-                         quote(name.label)));
+                         quote(name.label)),
+             fmt::format("a label consists of letters, digits and _: write {}",
+                         quote(sanitize_identifier(name.label))));
     }
   }
   name.label_position = token_.position;
@@ -297,6 +299,23 @@ const Statement* Parser::parse_block(const StatementName& name) {
 
 namespace {
 
+// Returns a hint for a text that isn't written in this language at all.
+std::string_view hint_at_file(std::string_view text) {
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
+    return "this file is in UTF-16: save it as UTF-8";
+  for (const std::string_view raw : split(text, '\n')) {
+    const std::string_view line = trim(raw);
+    if (line.empty() || line.starts_with('#')) continue;
+    const size_t colon = line.find(':');
+    const bool is_yaml =
+        line == "---" || (colon != std::string_view::npos && is_identifier(line.substr(0, colon)));
+    if (!is_yaml) break;
+    return "this looks like YAML: `alloy convert` translates the files of Prometheus, Promtail, "
+           "Grafana Agent and the OpenTelemetry Collector";
+  }
+  return "";
+}
+
 template <class Parse>
 Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
   auto file = std::make_shared<File>(std::move(source));
@@ -307,8 +326,10 @@ Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part =
   }
   Parser parser(*file, diagnostics, part);
   parse_root(parser);
-  if (!diagnostics.empty()) return std::unexpected(std::move(diagnostics));
-  return file;
+  if (diagnostics.empty()) return file;
+  if (const std::string_view hint = hint_at_file(file->source()->text); !hint.empty())
+    diagnostics.begin()->notes = {std::string(hint)};
+  return std::unexpected(std::move(diagnostics));
 }
 
 }  // namespace

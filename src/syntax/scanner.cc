@@ -265,7 +265,9 @@ void Scanner::scan_escape() {
     case end_of_text:
       return report(start, "escape sequence not terminated");
     default:
-      return report(start, "unknown escape sequence");
+      return report(
+          start, "unknown escape sequence",
+          "write regular expressions and Windows paths in `backticks`, or double each \\");
   }
 }
 

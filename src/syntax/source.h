@@ -42,9 +42,8 @@ inline constexpr size_t source_bytes_max = size_t{1} << 30;
 
 using SourcePointer = std::shared_ptr<const Source>;
 
-inline SourcePointer make_source(std::string name, std::string text) {
-  return std::make_shared<const Source>(Source{std::move(name), std::move(text)});
-}
+// A text whose lines end with a carriage return alone gets line feeds in their place.
+SourcePointer make_source(std::string name, std::string text);
 
 // "file:line:column", without the parts that are unknown; "-" if nothing is known.
 std::string to_string(std::string_view file, Position position);

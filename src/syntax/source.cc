@@ -1,0 +1,15 @@
+#include "syntax/source.h"
+
+#include <algorithm>
+
+namespace alloy::syntax {
+
+SourcePointer make_source(std::string name, std::string text) {
+  // Otherwise the first comment would swallow the file. An editor may have added a last line feed.
+  const size_t last = text.find_last_not_of("\r\n");
+  if (last != std::string::npos && text.find('\n') > last && text.find('\r') < last)
+    std::ranges::replace(text, '\r', '\n');
+  return std::make_shared<const Source>(Source{std::move(name), std::move(text)});
+}
+
+}  // namespace alloy::syntax
