@@ -8,16 +8,18 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/stability.h"
 #include "component/registry.h"
 #include "manual_pages.h"
 #include "schema/reference.h"
+#include "schema/unsupported.h"
 
 namespace {
 
@@ -60,7 +62,8 @@ std::string page_of(const ComponentType& type, const fs::path& source) {
 std::string index_of(const std::map<std::string, const ComponentType*>& types) {
   std::string page =
       "# Components\n\nThis page and those of the components are written by `make docs`. To change "
-      "them, edit the texts and schemas in `src/components/`.\n";
+      "them, edit the texts and schemas in `src/components/`. [Unsupported "
+      "arguments](unsupported.md) lists what has no effect or is refused.\n";
   std::string family;
   for (const auto& [name, type] : types) {
     const std::string first = name.substr(0, name.find('.'));
@@ -70,6 +73,40 @@ std::string index_of(const std::map<std::string, const ComponentType*>& types) {
     page += fmt::format("| [{}]({}.md) | {} |\n", name, name, type->doc);
   }
   return page;
+}
+
+using ComponentTypes = std::map<std::string, const ComponentType*>;
+
+// Returns one row for each argument and reason, with all components that share them.
+std::string table_of_marked(const ComponentTypes& types, alloy::Support support) {
+  using Argument = std::pair<std::string, std::string_view>;
+  std::map<Argument, std::set<std::string>> users;
+  for (const auto& [name, type] : types) {
+    for (const auto& [path, field] : alloy::fields_at_any_depth(*type->arguments)) {
+      if (field->support != support) continue;
+      users[{std::string(field->name), field->reason}].insert(fmt::format("[{0}]({0}.md)", name));
+    }
+  }
+  std::multimap<std::string, std::string> rows;
+  for (const auto& [argument, components] : users) {
+    rows.emplace(fmt::to_string(fmt::join(components, ", ")),
+                 fmt::format("`{}` | {}", argument.first, argument.second));
+  }
+  std::string table = "| components | argument | reason |\n| --- | --- | --- |\n";
+  for (const auto& [components, rest] : rows)
+    table += fmt::format("| {} | {} |\n", components, rest);
+  return table;
+}
+
+std::string unsupported_page(const ComponentTypes& types) {
+  return fmt::format(
+      "# Unsupported arguments\n\nGrafana Alloy has these arguments, and this program does without "
+      "them. `make docs` writes this page from the schemas.\n\n## Refused\n\nOnly the default is "
+      "accepted. `alloy validate --strict` reports any other value as an error.\n\n{}\n"
+      "## Without effect\n\nThese are accepted. `alloy validate --strict`, the language server and "
+      "the log of `alloy run` warn of them.\n\n{}",
+      table_of_marked(types, alloy::Support::refused),
+      table_of_marked(types, alloy::Support::ignored));
 }
 
 }  // namespace
@@ -90,6 +127,7 @@ int main(int argc, char** argv) {
   std::map<fs::path, std::string> pages;
   for (const auto& [name, type] : types) pages[out / (name + ".md")] = page_of(*type, source);
   pages[out / "README.md"] = index_of(types);
+  pages[out / "unsupported.md"] = unsupported_page(types);
   const fs::path reference = out.parent_path() / "reference";
   for (const auto& [name, page] : alloy::manual_pages(source)) pages[reference / name] = page;
 

@@ -47,8 +47,9 @@ Command validate_command() {
   FlagSet flags = source_flags(options->source);
   flags.add({"format", &options->format,
              "How mistakes are printed. Supported formats: text, json, sarif, github."});
-  flags.add({"strict", &options->is_strict,
-             "Also evaluate what is known without running anything, and warn of unused exports."});
+  flags.add(
+      {"strict", &options->is_strict,
+       "Also evaluate what is known without running anything, and warn of what has no effect."});
   return {.use = "validate [flags] path",
           .summary = "Validate a configuration file",
           .description =

@@ -5,6 +5,7 @@
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "schema/reference.h"
+#include "schema/unsupported.h"
 
 namespace alloy::lsp {
 namespace {
@@ -83,7 +84,8 @@ std::string describe_attribute(const Schema& schema, std::string_view name) {
   std::string facts = field.presence == Presence::required ? "required" : "optional";
   if (!value.empty()) facts += fmt::format(", by default `{}`", value);
   facts += values_text(*field.type);
-  return titled(fmt::format("{} = {}", name, type_text(*field.type)), facts, field.doc);
+  return titled(fmt::format("{} = {}", name, type_text(*field.type)), facts,
+                full_description(field));
 }
 
 std::string describe_part(const Field& field, std::string_view name) {
@@ -91,7 +93,7 @@ std::string describe_part(const Field& field, std::string_view name) {
   const bool is_repeated = field.kind == FieldKind::blocks;
   std::string facts = is_required ? "required" : "optional";
   if (is_repeated) facts += ", any number of times";
-  return titled(fmt::format("{} {{ }}", name), facts, field.doc);
+  return titled(fmt::format("{} {{ }}", name), facts, full_description(field));
 }
 
 std::string describe_export(const ComponentType& component, std::string_view name) {

@@ -1,6 +1,7 @@
 #include "runtime/validate.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <set>
 
@@ -278,6 +279,19 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options)
   const auto blocks = parse(source, options);
   if (!blocks) return blocks.error();
   return Validator(options).run(*blocks);
+}
+
+void add_notes(Diagnostics& mistakes, const ConfigSource& source, ValidateOptions options) {
+  options.is_strict = true;
+  std::map<std::pair<std::string, uint32_t>, std::vector<std::string>> notes_by_line;
+  for (const syntax::Diagnostic& found : validate(source, options)) {
+    if (found.notes.empty()) continue;
+    notes_by_line.try_emplace({found.range.file, found.range.start.line}, found.notes);
+  }
+  for (syntax::Diagnostic& mistake : mistakes) {
+    const auto notes = notes_by_line.find({mistake.range.file, mistake.range.start.line});
+    if (notes != notes_by_line.end() && mistake.notes.empty()) mistake.notes = notes->second;
+  }
 }
 
 }  // namespace alloy::runtime

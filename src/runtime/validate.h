@@ -40,4 +40,7 @@ struct ValidateOptions {
 // Everything that is wrong; nothing if the configuration is fine.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options);
 
+// Gives the mistakes of a failed load the notes that strict validation has for their lines.
+void add_notes(syntax::Diagnostics& mistakes, const ConfigSource& source, ValidateOptions options);
+
 }  // namespace alloy::runtime

@@ -42,7 +42,8 @@ class StrictValidator {
   void check_node(const ValidatedModule& module, const ValidatedNode& node);
   void mark_used(const ValidatedModule& module, const ValidatedNode& from,
                  const Reference& reference);
-  const MemberType* export_type(const ValidatedModule& module, const Reference& reference) const;
+  StrictChecker::Referent referent_of(const ValidatedModule& module,
+                                      const Reference& reference) const;
   void check_export(const ValidatedModule& module, const ValidatedNode& target,
                     const ValidatedNode& from, const Reference& reference, size_t names);
   void check_standard(const ValidatedNode& from, const Reference& reference);
@@ -66,22 +67,24 @@ const ComponentType* StrictValidator::find_type(const ValidatedModule& module,
   return type == options_.components.end() ? nullptr : *type;
 }
 
-// The type of the export that the reference names, if it names no more than that.
-const MemberType* StrictValidator::export_type(const ValidatedModule& module,
-                                               const Reference& reference) const {
+// Describes the component or the export that the reference names, if it names no more than that.
+StrictChecker::Referent StrictValidator::referent_of(const ValidatedModule& module,
+                                                     const Reference& reference) const {
   std::string id;
-  for (size_t names = 1; names < reference.names.size(); ++names) {
+  for (size_t names = 1; names <= reference.names.size(); ++names) {
     if (!id.empty()) id += '.';
     id += reference.names[names - 1].name;
     const auto target = module.find_node(id);
     if (!target) continue;
-    if (!target->is_here || names + 1 != reference.names.size()) return nullptr;
+    if (!target->is_here) return referent_of(*module.outer, reference);
     const ComponentType* type = find_type(module, module.nodes[target->index]);
-    if (type == nullptr || type->exports == nullptr) return nullptr;
+    if (type == nullptr || type->exports == nullptr) return {};
+    if (names == reference.names.size()) return {.exports = type->exports};
+    if (names + 1 != reference.names.size()) return {};
     const FoundField found = find_field(*type->exports, nullptr, reference.names[names].name);
-    return found ? found.field->type : nullptr;
+    return {.type = found ? found.field->type : nullptr};
   }
-  return nullptr;
+  return {};
 }
 
 void StrictValidator::check_node(const ValidatedModule& module, const ValidatedNode& node) {
@@ -90,7 +93,7 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
     if (variables_.contains(first) || depends_on_machine(first)) return false;
     return find_standard(first) != nullptr && !is_node(module, reference);
   };
-  const auto type_of = [&](const Reference& reference) { return export_type(module, reference); };
+  const auto type_of = [&](const Reference& reference) { return referent_of(module, reference); };
   StrictChecker checker(node.block.file->name(), is_known, type_of, found_);
   syntax::BlockStatement block = *node.block.statement;
   block.body = node.body;
@@ -131,9 +134,10 @@ void StrictValidator::check_export(const ValidatedModule& module, const Validate
     for (const Field& field : type->exports->fields) known.push_back(field.name);
   }
   if (std::ranges::find(known, name.name) != known.end()) return;
+  const std::string similar = did_you_mean(name.name, known);
   add_error(from, {name.position, name.end()},
             fmt::format("{} has no export named \"{}\"", target.id, name.name),
-            did_you_mean(name.name, known));
+            similar.empty() ? hint_at_exports(type->exports).front() : similar);
 }
 
 // Checks whether the namespace contains the name.

@@ -2,8 +2,9 @@
 //
 // Errors: expressions of the standard library alone that fail, whatever a struct refuses by itself,
 // texts that don't parse (regular expressions, selectors, templates), exports and standard
-// functions that there are not. Warnings: components of whose exports nothing is used. What depends
-// on the machine (files, environment) is never evaluated.
+// functions that there are not, and refused arguments. Warnings: components of whose exports
+// nothing is used, and those of schema/warnings.h. What depends on the machine (files, environment)
+// is never evaluated.
 #pragma once
 
 #include "runtime/validated_module.h"

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "base/closest_name.h"
 #include "schema/check_expression.h"
 #include "schema/find_field.h"
+#include "schema/hints.h"
 
 namespace alloy {
 namespace {
@@ -41,24 +41,11 @@ class BlockChecker {
   syntax::Diagnostics& found_;
 };
 
-void collect_names(const Schema& schema, std::vector<std::string_view>& names) {
-  for (const Field& field : schema.fields) {
-    if (field.kind == FieldKind::inlined) {
-      collect_names(field.type->schema(), names);
-    } else if (field.kind != FieldKind::label) {
-      names.push_back(field.name);
-    }
-  }
-}
-
 void BlockChecker::add_unknown(const Schema& schema, std::string_view kind, std::string_view name,
                                syntax::Span span) {
-  std::vector<std::string_view> names;
-  collect_names(schema, names);
-  syntax::Diagnostic unknown{.range = {std::string(file_), span.start, span.end},
-                             .message = fmt::format("unrecognized {} name \"{}\"", kind, name)};
-  if (std::string note = did_you_mean(name, names); !note.empty()) unknown.notes = {note};
-  found_.add(std::move(unknown));
+  found_.add({.range = {std::string(file_), span.start, span.end},
+              .message = fmt::format("unrecognized {} name \"{}\"", kind, name),
+              .notes = hint_at_unknown_name(schema, name)});
 }
 
 void BlockChecker::check(const Schema& schema, const syntax::BlockStatement& block) {

@@ -10,6 +10,7 @@
 #include "schema/decode.h"
 #include "schema/fields.h"
 #include "schema/find_field.h"
+#include "schema/hints.h"
 #include "schema/member_access.h"
 #include "values/operators.h"
 
@@ -39,17 +40,15 @@ class ExpressionChecker {
                       const syntax::ObjectExpression& node);
   void check_element(const MemberType& type, const syntax::LiteralExpression& node);
   void check_value(const MemberType& type, const Value& value, syntax::Span span);
-  void add(syntax::Span span, std::string message) {
-    found_.add_error({std::string(file_), span.start, span.end}, std::move(message));
+  void add(syntax::Span span, std::string message, Notes notes = {}) {
+    found_.add({.range = {std::string(file_), span.start, span.end},
+                .message = std::move(message),
+                .notes = std::move(notes)});
   }
 
   std::string_view file_;
   syntax::Diagnostics& found_;
 };
-
-bool is_receiver(const MemberType& type) {
-  return type.kind == MemberKind::custom && type.value_type == ValueType::capsule;
-}
 
 // Tells whether the type accepts the value, by decoding it into a temporary member.
 Converted<> try_decode(const MemberType& type, const Value& value) {
@@ -90,7 +89,7 @@ Converted<> try_decode(const MemberType& type, const Value& value) {
 
 void ExpressionChecker::check_value(const MemberType& type, const Value& value, syntax::Span span) {
   auto decoded = try_decode(type, value);
-  if (!decoded) add(span, decoded.error().to_string());
+  if (!decoded) add(span, decoded.error().to_string(), hint_at_value(type, value));
 }
 
 void ExpressionChecker::check_node(const MemberType& type, const syntax::LiteralExpression& node) {
@@ -102,7 +101,7 @@ void ExpressionChecker::check_node(const MemberType& type, const syntax::Literal
 void ExpressionChecker::check_node(const MemberType& type, const syntax::ArrayExpression& node) {
   if (type.kind == MemberKind::any) return;
   if (type.element != nullptr && type.kind != MemberKind::map) {
-    if (is_receiver(*type.element)) return;  // Could be anything.
+    if (is_capsule_type(*type.element)) return;  // Could be anything.
     for (const syntax::Expression* element : node.elements) check(*type.element, *element);
     return;
   }
@@ -124,7 +123,7 @@ void ExpressionChecker::check_element(const MemberType& type,
   const auto value = literal_value(node);
   if (!value) return add(node.span(), value.error().message());
   const auto decoded = type.custom->try_decode(Value::array({*value}));
-  if (!decoded) add(node.span(), decoded.error().to_string());
+  if (!decoded) add(node.span(), decoded.error().to_string(), hint_at_value(type, *value));
 }
 
 void ExpressionChecker::check_node(const MemberType& type, const syntax::ObjectExpression& node) {

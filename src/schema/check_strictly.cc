@@ -4,9 +4,13 @@
 
 #include <fmt/format.h>
 
+#include "schema/check_rules.h"
 #include "schema/decode.h"
+#include "schema/encode.h"
 #include "schema/member_access.h"
 #include "schema/text_place.h"
+#include "schema/unsupported.h"
+#include "schema/warnings.h"
 
 namespace alloy {
 namespace {
@@ -51,12 +55,20 @@ struct Children {
 };
 
 bool is_receiver_type(const MemberType& type) {
-  return type.kind == MemberKind::custom && type.value_type == ValueType::capsule &&
-         type.element == nullptr;
+  return is_capsule_type(type) && type.element == nullptr;
+}
+
+// Tells whether no object at all fits the type.
+bool refuses_objects(const MemberType& type) {
+  if (type.kind == MemberKind::any) return false;
+  if (type.kind == MemberKind::custom) return is_receiver_type(type) || is_wiring(type);
+  return type.value_type != ValueType::object;
 }
 
 // False only for what is certainly wrong: much converts into something else.
 bool are_compatible(const MemberType& wanted, const MemberType& given) {
+  if (is_receiver_type(wanted) && given.value_type != ValueType::capsule)
+    return given.kind == MemberKind::any;
   if (!is_receiver_type(given)) return true;
   if (is_receiver_type(wanted)) return wanted.name == given.name;
   return wanted.kind == MemberKind::any || wanted.kind == MemberKind::custom;
@@ -85,8 +97,9 @@ bool StrictChecker::has_mistake_in(syntax::Span span) const {
   });
 }
 
-void StrictChecker::add(syntax::Span span, const EvaluationError& error) {
+void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes notes) {
   syntax::Diagnostic diagnostic = error.diagnostic();
+  diagnostic.notes = std::move(notes);
   // Mistakes about a block as a whole have no place of their own, nor have those about a null.
   if (!diagnostic.range.start.valid()) {
     diagnostic.range = {std::string(file_), span.start, span.end};
@@ -117,77 +130,102 @@ void StrictChecker::check_types(const MemberType& type, const syntax::Expression
   const auto found = references(expression);
   // Otherwise, it isn't a path that consists only of names.
   if (found.size() != 1 || found[0].span() != expression.span()) return;
-  const MemberType* given = type_of_(found[0]);
-  if (given == nullptr || are_compatible(wanted, without_optional(*given))) return;
+  const Referent given = type_of_(found[0]);
   const auto name = [](const MemberType& t) {
     return t.value_type == ValueType::capsule ? t.name : name_of(t.value_type);
   };
-  const syntax::Span span = expression.span();
-  found_.add_error(
-      {std::string(file_), span.start, span.end},
-      fmt::format("expected {}, got {}", name(wanted), name(without_optional(*given))));
+  const auto refuse = [&](std::string_view got, Notes notes) {
+    add(expression.span(),
+        EvaluationError::whole(fmt::format("expected {}, got {}", name(wanted), got)),
+        std::move(notes));
+  };
+  if (given.exports != nullptr && refuses_objects(wanted))
+    return refuse("object", hint_at_exports(given.exports));
+  if (given.type == nullptr) return;
+  const MemberType& exported = without_optional(*given.type);
+  if (!are_compatible(wanted, exported)) refuse(name(exported), hint_at_export(wanted, exported));
 }
 
-bool StrictChecker::check_attribute(const FoundField& found,
-                                    const syntax::AttributeStatement& attribute) {
-  if (has_mistake_in(attribute.span())) return false;
+StrictChecker::Knowledge StrictChecker::check_attribute(
+    const FoundField& found, const syntax::AttributeStatement& attribute) {
+  if (has_mistake_in(attribute.span())) return Knowledge::wrong;
   if (!check_parts(*attribute.value)) {
     check_types(*found.field->type, *attribute.value);
-    return false;
+    return has_mistake_in(attribute.span()) ? Knowledge::wrong : Knowledge::unknown;
   }
   const Evaluation evaluation{.scope = no_variables(), .file = file_};
   const auto value = evaluate(*attribute.value, evaluation);
   const auto decoded = decode_value(*found.field->type, *value, found.member());
-  if (decoded) return true;
-  add(attribute.value->span(), locate(*attribute.value, *value, decoded.error(), evaluation));
-  return false;
+  if (decoded) return Knowledge::known;
+  add(attribute.value->span(), locate(*attribute.value, *value, decoded.error(), evaluation),
+      hint_at_value(*found.field->type, decoded.error().part));
+  return Knowledge::wrong;
 }
 
-bool StrictChecker::check_map(const syntax::BlockStatement& block) {
-  bool is_right = true;
+// `object` holds the value of the attribute. Go takes a zero for the default, so that is accepted.
+void StrictChecker::check_refused(const Schema& schema, const void* object,
+                                  const syntax::AttributeStatement& attribute) {
+  const std::string_view name = attribute.name.name;
+  const std::shared_ptr<void> defaults = schema.create();
+  const FoundField usual = find_field(schema, defaults.get(), name);
+  const Field& field = *usual.field;
+  const void* given = find_field(schema, const_cast<void*>(object), name).member();
+  const bool is_switch = without_optional(*field.type).kind == MemberKind::boolean;
+  if (equal_members(*field.type, given, usual.member())) return;
+  if (!is_switch && is_zero(*field.type, given)) return;
+  add(attribute.span(), EvaluationError::whole(unsupported_message(field, name)));
+}
+
+void StrictChecker::check_map(const syntax::BlockStatement& block) {
   for (const syntax::Statement* statement : block.body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
-    const bool is_checked = attribute != nullptr && !has_mistake_in(attribute->span());
-    is_right = is_checked && check_parts(*attribute->value) && is_right;
+    if (attribute != nullptr && !has_mistake_in(attribute->span())) check_parts(*attribute->value);
   }
-  return is_right;
 }
 
 // A block within another one.
-bool StrictChecker::check_block(const Schema& outer, const syntax::BlockStatement& block) {
+void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatement& block) {
   const FoundField found = find_field(outer, nullptr, block.name);
-  if (!found || found.field->kind == FieldKind::attribute) return false;
-  const MemberType* type = found.alternative != nullptr             ? found.alternative->type
-                           : found.field->kind == FieldKind::blocks ? found.field->type->element
-                                                                    : found.field->type;
-  while (type->kind == MemberKind::optional) type = type->element;
-  if (type->kind == MemberKind::map) return check_map(block);
-  const Schema& schema = type->schema();
-  const std::shared_ptr<void> object = schema.create();
-  if (!check_content(schema, block, object.get()) || has_mistake_in(block.span())) return false;
-  const Evaluation evaluation{.scope = no_variables(), .file = file_};
-  const auto decoded = decode_into(schema, block, evaluation, object.get());
-  if (!decoded) add(block.header_span(), decoded.error());
-  return decoded.has_value();
+  if (!found || found.field->kind == FieldKind::attribute) return;
+  const Field& field = found.alternative != nullptr ? *found.alternative : *found.field;
+  if (field.support == Support::refused && !block.body.empty())
+    return add(block.header_span(), EvaluationError::whole(unsupported_message(field, block.name)));
+  const Schema* schema = schema_inside(field);
+  if (schema == nullptr) return check_map(block);
+  // Grafana Alloy only looks at labels when it runs.
+  const bool needs_label = static_cast<bool>(find_label(*schema, nullptr));
+  if (block.label.empty() == needs_label) {
+    const Evaluation evaluation{.scope = no_variables(), .file = file_};
+    const auto decoded = decode_into(*schema, block, evaluation, schema->create().get());
+    if (!decoded) return add(block.header_span(), decoded.error());
+  }
+  check_content(*schema, block);
 }
 
-bool StrictChecker::check_content(const Schema& schema, const syntax::BlockStatement& block,
-                                  void* object) {
-  bool attributes_are_right = true;
-  bool blocks_are_right = true;
+void StrictChecker::check_content(const Schema& schema, const syntax::BlockStatement& block) {
+  const std::shared_ptr<void> object = schema.create();
+  bool are_settings_known = true;
   for (const syntax::Statement* statement : block.body) {
     if (const auto* inner = syntax::as<syntax::BlockStatement>(*statement)) {
-      blocks_are_right = check_block(schema, *inner) && blocks_are_right;
+      check_block(schema, *inner);
       continue;
     }
     const auto& attribute = static_cast<const syntax::AttributeStatement&>(*statement);
-    const FoundField found = find_field(schema, object, attribute.name.name);
-    const bool is_right =
-        found && found.field->kind == FieldKind::attribute && check_attribute(found, attribute);
-    attributes_are_right = is_right && attributes_are_right;
+    const FoundField found = find_field(schema, object.get(), attribute.name.name);
+    const bool is_attribute = found && found.field->kind == FieldKind::attribute;
+    const Knowledge knowledge = is_attribute ? check_attribute(found, attribute) : Knowledge::wrong;
+    if (knowledge == Knowledge::known && found.field->support == Support::refused)
+      check_refused(schema, object.get(), attribute);
+    if (knowledge == Knowledge::wrong ||
+        (knowledge == Knowledge::unknown && !is_wiring(*found.field->type)))
+      are_settings_known = false;
   }
-  if (attributes_are_right) ask_strictly(schema, block, object);
-  return attributes_are_right && blocks_are_right;
+  if (are_settings_known) ask_strictly(schema, block, object.get());
+  if (has_mistake_in(block.span())) return;
+  const auto mistake =
+      find_certain_mistake(schema, block.body, {.scope = no_variables(), .file = file_},
+                           [this](const syntax::Expression& value) { return is_known(value); });
+  if (mistake) add(block.header_span(), *mistake);
 }
 
 void StrictChecker::ask_strictly(const Schema& schema, const syntax::BlockStatement& block,
@@ -209,11 +247,8 @@ void StrictChecker::ask_strictly(const Schema& schema, const syntax::BlockStatem
 }
 
 void StrictChecker::check(const Schema& schema, const syntax::BlockStatement& block) {
-  const std::shared_ptr<void> object = schema.create();
-  if (!check_content(schema, block, object.get()) || has_mistake_in(block.span())) return;
-  const Evaluation evaluation{.scope = no_variables(), .file = file_};
-  const auto decoded = decode_into(schema, block.body, evaluation, object.get());
-  if (!decoded) add(block.header_span(), decoded.error());
+  check_content(schema, block);
+  found_.merge(find_warnings(schema, block.body, file_));
 }
 
 }  // namespace alloy

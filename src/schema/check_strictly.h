@@ -6,6 +6,7 @@
 
 #include "schema/fields.h"
 #include "schema/find_field.h"
+#include "schema/hints.h"
 #include "syntax/ast.h"
 #include "syntax/diagnostics.h"
 #include "values/evaluate.h"
@@ -17,25 +18,36 @@ class StrictChecker {
  public:
   // Tells whether a reference has the same value on every machine, as the standard library does.
   using IsKnown = std::function<bool(const Reference&)>;
-  // The type of what a reference as a whole will give; null if that is not known.
-  using TypeOf = std::function<const MemberType*(const Reference&)>;
+  // Describes what a reference as a whole will give. Both are null if that is not known.
+  struct Referent {
+    const MemberType* type = nullptr;  // It names an export of this type.
+    const Schema* exports = nullptr;   // It names a component with these exports.
+  };
+  using TypeOf = std::function<Referent(const Reference&)>;
 
   // Adds to `found` what is not reported there yet.
   StrictChecker(std::string_view file, IsKnown is_known, TypeOf type_of, syntax::Diagnostics& found)
       : file_(file), is_known_(std::move(is_known)), type_of_(std::move(type_of)), found_(found) {}
 
-  // Expressions that can't be evaluated, values that don't fit, and structs that are refused by
-  // their own validate() or check_strictly(). The block's own label is not looked at.
+  // Expressions that can't be evaluated, values that don't fit, refused and ignored fields, and
+  // structs that are refused by their own validate() or check_strictly(). The block's own label is
+  // not looked at.
   void check(const Schema& schema, const syntax::BlockStatement& block);
   // Checks an expression that may have any type: can it be evaluated?
   void check(const syntax::Expression& expression) { check_parts(expression); }
 
  private:
-  // All of these say whether everything below is known and right.
-  bool check_content(const Schema& schema, const syntax::BlockStatement& block, void* object);
-  bool check_block(const Schema& schema, const syntax::BlockStatement& block);
-  bool check_map(const syntax::BlockStatement& block);
-  bool check_attribute(const FoundField& found, const syntax::AttributeStatement& attribute);
+  // Says how much is known of an attribute's value.
+  enum class Knowledge : unsigned char { known, unknown, wrong };
+
+  // Checks the statements, and then the rules of the struct.
+  void check_content(const Schema& schema, const syntax::BlockStatement& block);
+  void check_block(const Schema& outer, const syntax::BlockStatement& block);
+  void check_map(const syntax::BlockStatement& block);
+  Knowledge check_attribute(const FoundField& found, const syntax::AttributeStatement& attribute);
+  void check_refused(const Schema& schema, const void* object,
+                     const syntax::AttributeStatement& attribute);
+  // Returns whether the whole expression is known and right.
   bool check_parts(const syntax::Expression& expression);
   // Checks whether references provide the type that the attribute, or the elements of its list,
   // need.
@@ -44,7 +56,7 @@ class StrictChecker {
   void ask_strictly(const Schema& schema, const syntax::BlockStatement& block, const void* object);
   bool is_known(const syntax::Expression& expression) const;
   bool has_mistake_in(syntax::Span span) const;
-  void add(syntax::Span span, const EvaluationError& error);
+  void add(syntax::Span span, const EvaluationError& error, Notes notes = {});
 
   std::string_view file_;
   IsKnown is_known_;

@@ -19,11 +19,26 @@ std::unexpected<EvaluationError> fail_at(const Evaluation& evaluation, syntax::S
                            .message = std::move(message)}));
 }
 
+struct Decoding : Evaluation {
+  const StandIn* stand_in = nullptr;
+
+  Evaluated<Value> value_of(const syntax::AttributeStatement& attribute,
+                            const MemberType& type) const {
+    if (stand_in != nullptr) {
+      if (std::optional<Value> value = (*stand_in)(attribute, type)) return *std::move(value);
+    }
+    return evaluate(*attribute.value, *this);
+  }
+};
+
+Evaluated<void> decode_labelled(const Schema& schema, const syntax::BlockStatement& block,
+                                const Decoding& decoding, void* into);
+
 // The statements of one body on their way into one struct.
 class BodyDecoder {
  public:
-  BodyDecoder(const Schema& schema, syntax::Body body, const Evaluation& evaluation, void* into)
-      : schema_(schema), body_(body), evaluation_(evaluation), into_(into) {}
+  BodyDecoder(const Schema& schema, syntax::Body body, const Decoding& decoding, void* into)
+      : schema_(schema), body_(body), decoding_(decoding), into_(into) {}
 
   Evaluated<void> run() {
     for (const syntax::Statement* statement : body_) {
@@ -46,7 +61,7 @@ class BodyDecoder {
 
   const Schema& schema_;
   syntax::Body body_;
-  const Evaluation& evaluation_;
+  const Decoding& decoding_;
   void* into_;
   std::vector<const Field*> seen_;
   std::vector<std::string_view> attributes_;
@@ -56,26 +71,29 @@ class BodyDecoder {
 Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& attribute) {
   std::string_view name = attribute.name.name;
   if (std::ranges::find(attributes_, name) != attributes_.end()) {
-    return fail_at(evaluation_, attribute.span(),
+    return fail_at(decoding_, attribute.span(),
                    fmt::format("attribute \"{}\" may only be provided once", name));
   }
   attributes_.push_back(name);
   FoundField found = find_field(schema_, into_, name);
   if (!found) {
-    return fail_at(evaluation_, attribute.span(),
+    return fail_at(decoding_, attribute.span(),
                    fmt::format("unrecognized attribute name \"{}\"", name));
   }
   if (found.field->kind != FieldKind::attribute) {
-    return fail_at(evaluation_, attribute.span(),
+    return fail_at(decoding_, attribute.span(),
                    fmt::format("\"{}\" must be a block, but is used as an attribute", name));
   }
   seen_.push_back(found.field);
-  auto value = evaluate(*attribute.value, evaluation_);
+  auto value = decoding_.value_of(attribute, *found.field->type);
   if (!value) return std::unexpected(std::move(value).error());
   auto decoded = decode_value(*found.field->type, *value, found.member());
   if (!decoded) {
-    return std::unexpected(locate(*attribute.value, *value, decoded.error(), evaluation_));
+    return std::unexpected(locate(*attribute.value, *value, decoded.error(), decoding_));
   }
+  // A guard that is written as null is written all the same.
+  if (found.field->is_guard && value->is_null() && found.field->type->kind == MemberKind::optional)
+    found.field->type->optional->emplace(found.member());
   return {};
 }
 
@@ -89,13 +107,13 @@ size_t BodyDecoder::count_blocks(const Field& field) const {
 Evaluated<void> BodyDecoder::decode_statement(const syntax::BlockStatement& block) {
   FoundField found = find_field(schema_, into_, block.name);
   if (!found) {
-    return fail_at(evaluation_, block.span(),
+    return fail_at(decoding_, block.span(),
                    fmt::format("unrecognized block name \"{}\"", block.name));
   }
   switch (found.field->kind) {
     case FieldKind::attribute:
       return fail_at(
-          evaluation_, block.span(),
+          decoding_, block.span(),
           fmt::format("\"{}\" must be an attribute, but is used as a block", block.name));
     case FieldKind::block:
       return decode_single(found, block);
@@ -106,22 +124,22 @@ Evaluated<void> BodyDecoder::decode_statement(const syntax::BlockStatement& bloc
 
 // Decodes a map of whatever attributes the block has.
 Evaluated<void> decode_map_block(const MemberType& type, const syntax::BlockStatement& block,
-                                 const Evaluation& evaluation, void* member) {
+                                 const Decoding& decoding, void* member) {
   if (!block.label.empty()) {
-    return fail_at(evaluation, block.header_span(),
+    return fail_at(decoding, block.header_span(),
                    fmt::format("block \"{}\" requires empty label", block.name));
   }
   for (const syntax::Statement* statement : block.body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
     if (attribute == nullptr) {
-      return fail_at(evaluation, statement->span(), "nested blocks not supported here");
+      return fail_at(decoding, statement->span(), "nested blocks not supported here");
     }
-    auto value = evaluate(*attribute->value, evaluation);
+    auto value = decoding.value_of(*attribute, *type.element);
     if (!value) return std::unexpected(std::move(value).error());
     void* element = type.map->insert(member, std::string(attribute->name.name));
     auto decoded = decode_value(*type.element, *value, element);
     if (!decoded) {
-      return std::unexpected(locate(*attribute->value, *value, decoded.error(), evaluation));
+      return std::unexpected(locate(*attribute->value, *value, decoded.error(), decoding));
     }
   }
   return {};
@@ -129,25 +147,25 @@ Evaluated<void> decode_map_block(const MemberType& type, const syntax::BlockStat
 
 // Decodes a block into a member of a struct type, an optional of one, or a map.
 Evaluated<void> decode_block(const MemberType& type, const syntax::BlockStatement& block,
-                             const Evaluation& evaluation, void* member) {
+                             const Decoding& decoding, void* member) {
   switch (type.kind) {
     case MemberKind::optional:
-      return decode_block(*type.element, block, evaluation, type.optional->emplace(member));
+      return decode_block(*type.element, block, decoding, type.optional->emplace(member));
     case MemberKind::map:
-      return decode_map_block(type, block, evaluation, member);
+      return decode_map_block(type, block, decoding, member);
     default:
-      return decode_into(type.schema(), block, evaluation, member);
+      return decode_labelled(type.schema(), block, decoding, member);
   }
 }
 
 Evaluated<void> BodyDecoder::decode_single(const FoundField& found,
                                            const syntax::BlockStatement& block) {
   if (count_blocks(*found.field) > 1) {
-    return fail_at(evaluation_, block.span(),
+    return fail_at(decoding_, block.span(),
                    fmt::format("block \"{}\" may only be specified once", block.name));
   }
   seen_.push_back(found.field);
-  return decode_block(*found.field->type, block, evaluation_, found.member());
+  return decode_block(*found.field->type, block, decoding_, found.member());
 }
 
 Evaluated<void> BodyDecoder::decode_next(const FoundField& found,
@@ -160,9 +178,9 @@ Evaluated<void> BodyDecoder::decode_next(const FoundField& found,
   }
   void* element = list.element(found.member(), next->second++);
   if (found.alternative == nullptr) {
-    return decode_block(*found.field->type->element, block, evaluation_, element);
+    return decode_block(*found.field->type->element, block, decoding_, element);
   }
-  return decode_block(*found.alternative->type, block, evaluation_,
+  return decode_block(*found.alternative->type, block, decoding_,
                       found.alternative->member(element));
 }
 
@@ -184,21 +202,21 @@ Evaluated<void> BodyDecoder::check_required(const Schema& schema) {
 
 // Gives the struct the block's label, or explains that it may have none or must have one.
 Evaluated<void> decode_label(const Schema& schema, const syntax::BlockStatement& block,
-                             const Evaluation& evaluation, void* into) {
+                             const Decoding& decoding, void* into) {
   FoundField label = find_label(schema, into);
   if (block.label.empty() == !label) {
     if (label) as_member<std::string>(label.member()) = block.label;
     return {};
   }
-  return fail_at(evaluation, block.header_span(),
+  return fail_at(decoding, block.header_span(),
                  label
                      ? fmt::format("block \"{}\" requires non-empty label", block.name)
                      : fmt::format("block \"{}\" does not support specifying labels", block.name));
 }
 
-Evaluated<void> decode_body(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
+Evaluated<void> decode_body(const Schema& schema, syntax::Body body, const Decoding& decoding,
                             void* into) {
-  auto decoded = BodyDecoder(schema, body, evaluation, into).run();
+  auto decoded = BodyDecoder(schema, body, decoding, into).run();
   if (!decoded || schema.validate == nullptr) return decoded;
   if (auto valid = schema.validate(into); !valid) {
     return std::unexpected(EvaluationError::whole(valid.error().message()));
@@ -206,26 +224,36 @@ Evaluated<void> decode_body(const Schema& schema, syntax::Body body, const Evalu
   return {};
 }
 
+Evaluated<void> decode_labelled(const Schema& schema, const syntax::BlockStatement& block,
+                                const Decoding& decoding, void* into) {
+  schema.reset(into);
+  auto labelled = decode_label(schema, block, decoding, into);
+  if (!labelled) return labelled;
+  return decode_body(schema, block.body, decoding, into);
+}
+
 }  // namespace
 
 Evaluated<void> decode_into(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                             void* into) {
   schema.reset(into);
-  return decode_body(schema, body, evaluation, into);
+  return decode_body(schema, body, {evaluation}, into);
 }
 
 Evaluated<void> decode_into(const Schema& schema, const syntax::BlockStatement& block,
                             const Evaluation& evaluation, void* into) {
-  schema.reset(into);
-  auto labelled = decode_label(schema, block, evaluation, into);
-  if (!labelled) return labelled;
-  return decode_body(schema, block.body, evaluation, into);
+  return decode_labelled(schema, block, {evaluation}, into);
+}
+
+Evaluated<void> decode_with_stand_ins(const Schema& schema, syntax::Body body,
+                                      const Evaluation& evaluation, const StandIn& stand_in) {
+  return decode_body(schema, body, {evaluation, &stand_in}, schema.create().get());
 }
 
 Evaluated<std::shared_ptr<void>> decode(const Schema& schema, syntax::Body body,
                                         const Evaluation& evaluation) {
   std::shared_ptr<void> object = schema.create();
-  auto decoded = decode_body(schema, body, evaluation, object.get());
+  auto decoded = decode_body(schema, body, {evaluation}, object.get());
   if (!decoded) return std::unexpected(std::move(decoded).error());
   return object;
 }

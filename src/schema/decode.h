@@ -1,7 +1,9 @@
 // Blocks and values to structs.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 
 #include "schema/fields.h"
 #include "syntax/ast.h"
@@ -21,6 +23,14 @@ Evaluated<void> decode_into(const Schema& schema, const syntax::BlockStatement& 
 // A new struct of the type that the schema describes.
 Evaluated<std::shared_ptr<void>> decode(const Schema& schema, syntax::Body body,
                                         const Evaluation& evaluation);
+
+// Returns the value to take instead of an attribute's expression, or nothing to evaluate it.
+using StandIn = std::function<std::optional<Value>(const syntax::AttributeStatement& attribute,
+                                                   const MemberType& type)>;
+
+// Decodes a body only to see whether it can be decoded.
+Evaluated<void> decode_with_stand_ins(const Schema& schema, syntax::Body body,
+                                      const Evaluation& evaluation, const StandIn& stand_in);
 
 template <Structure T>
 Evaluated<T> decode(syntax::Body body, const Evaluation& evaluation) {

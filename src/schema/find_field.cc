@@ -39,6 +39,22 @@ FoundField find_field(const Schema& schema, void* object, std::string_view name)
   return {};
 }
 
+const MemberType& element_or_self(const MemberType& type) {
+  const MemberType* inner = &type;
+  while (inner->kind == MemberKind::optional || inner->kind == MemberKind::list)
+    inner = inner->element;
+  return *inner;
+}
+
+const Schema* schema_inside(const Field& field) {
+  const MemberType& type = element_or_self(*field.type);
+  return type.kind == MemberKind::structure ? &type.schema() : nullptr;
+}
+
+bool is_capsule_type(const MemberType& type) {
+  return type.kind == MemberKind::custom && type.value_type == ValueType::capsule;
+}
+
 FoundField find_label(const Schema& schema, void* object) {
   for (const Field& field : schema.fields) {
     if (field.kind == FieldKind::label) return {&field, object};

@@ -27,4 +27,13 @@ FoundField find_field(const Schema& schema, void* object, std::string_view name)
 // The field for the label; none if the block takes no label.
 FoundField find_label(const Schema& schema, void* object);
 
+// Returns the schema of the struct, or of the structs, that a field holds; null if it holds none.
+const Schema* schema_inside(const Field& field);
+
+// Returns the type of a list's elements, or the type itself, without optionals.
+const MemberType& element_or_self(const MemberType& type);
+
+// Tells whether only a component can provide a value of the type, such as a receiver.
+bool is_capsule_type(const MemberType& type);
+
 }  // namespace alloy

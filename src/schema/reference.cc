@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "schema/encode.h"
 #include "schema/member_access.h"
+#include "schema/unsupported.h"
 #include "values/secret.h"
 
 namespace alloy {
@@ -36,7 +37,8 @@ class ReferenceWriter {
     write_tables(schema, "");
     for (size_t i = 0; i < pending_.size(); ++i) {
       Section section = pending_[i];
-      out_ += fmt::format("\n{} `{}`\n\n{}\n\n", heading_, section.path, section.field->doc);
+      out_ += fmt::format("\n{} `{}`\n\n{}\n\n", heading_, section.path,
+                          full_description(*section.field));
       const Schema& inner = section.type->schema();
       write_tables(inner, section.path);
     }
@@ -90,7 +92,7 @@ void ReferenceWriter::write_attributes(const Schema& schema, const void* default
     std::string text = default_text(field, defaults);
     if (!text.empty()) text = fmt::format("`{}`", text);
     out_ += fmt::format("| `{}` | `{}` | {} | {} | {} |\n", field.name, type_text(*field.type),
-                        cell(field.doc), cell(text), is_required ? "yes" : "no");
+                        cell(full_description(field)), cell(text), is_required ? "yes" : "no");
   }
 }
 
@@ -128,7 +130,7 @@ void ReferenceWriter::write_block(const Field& field, std::string name, const Me
     out_ += "| Block | Description | How many |\n| --- | --- | --- |\n";
   }
   std::string full = path.empty() ? name : fmt::format("{} > {}", path, name);
-  out_ += fmt::format("| `{}` | {} | {} |\n", name, cell(field.doc), count);
+  out_ += fmt::format("| `{}` | {} | {} |\n", name, cell(full_description(field)), count);
   if (type.kind == MemberKind::map) return;
   // A block inside itself is described once, where it is first met.
   for (const Section& section : pending_) {
@@ -197,7 +199,12 @@ std::string default_text(const Field& field, const void* defaults) {
   if (field.presence == Presence::required) return "";
   const void* member = field.member_of(defaults);
   if (!is_zero(*field.type, member)) return spelled(encode_value(*field.type, member));
-  return field.type->kind == MemberKind::boolean ? "false" : "";
+  if (field.type->kind == MemberKind::boolean) return "false";
+  if (field.type->kind != MemberKind::enumeration && field.type->kind != MemberKind::custom)
+    return "";
+  // The zero value of these types can have a meaning, such as "gzip".
+  const Value zero = encode_value(*field.type, member);
+  return zero.is_string() && !zero.as_string().empty() ? spelled(zero) : "";
 }
 
 std::string type_text(const MemberType& type) {

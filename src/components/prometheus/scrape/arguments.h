@@ -8,6 +8,7 @@
 #include "base/stability.h"
 #include "components/shared/clustering_arguments.h"
 #include "components/shared/http_client_arguments.h"
+#include "components/shared/target_addresses.h"
 #include "schema/fields.h"
 #include "signals/metrics_receiver.h"
 #include "signals/targets.h"
@@ -124,6 +125,7 @@ struct Arguments {
   }
   // Also fills in what depends on other arguments.
   Result<> validate();
+  std::vector<FieldMistake> check_strictly() const { return check_addresses(targets); }
 
   // Checks that the stability level allows the arguments.
   Result<> check_stability(Stability allowed) const;

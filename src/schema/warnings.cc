@@ -1,0 +1,112 @@
+#include "schema/warnings.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "schema/find_field.h"
+#include "schema/unsupported.h"
+
+namespace alloy {
+namespace {
+
+// Returns NAME of the first "${NAME}" or "${env:NAME}" that looks like a variable of the
+// environment, or an empty text.
+std::string_view variable_in(std::string_view text) {
+  for (size_t at = text.find("${"); at != std::string_view::npos; at = text.find("${", at + 2)) {
+    std::string_view rest = text.substr(at + 2);
+    if (rest.starts_with("env:")) rest.remove_prefix(4);
+    const auto end = std::ranges::find_if(
+        rest, [](char c) { return !ascii::is_upper(c) && !ascii::is_digit(c) && c != '_'; });
+    const std::string_view name(rest.begin(), end);
+    const bool is_closed = end != rest.end() && (*end == '}' || *end == ':');
+    if (is_closed && std::ranges::any_of(name, ascii::is_upper) && !ascii::is_digit(name.front()))
+      return name;
+  }
+  return {};
+}
+
+// In these attributes, "${NAME}" is a group of a regular expression or part of another language.
+bool has_own_variables(std::string_view attribute) {
+  constexpr std::array<std::string_view, 9> endings = {"replace",  "replacement", "target_label",
+                                                       "template", "statements",  "content",
+                                                       "config",   "regex",       "expression"};
+  return std::ranges::any_of(endings, [&](std::string_view e) { return attribute.ends_with(e); });
+}
+
+class WarningFinder {
+ public:
+  explicit WarningFinder(std::string_view file) : file_(file) {}
+
+  syntax::Diagnostics take() { return std::move(found_); }
+
+  void visit(const Schema& schema, syntax::Body body) {
+    for (const syntax::Statement* statement : body)
+      syntax::visit(*statement, [&](const auto& node) { visit(schema, node); });
+  }
+
+ private:
+  void visit(const Schema& schema, const syntax::AttributeStatement& attribute) {
+    const std::string_view name = attribute.name.name;
+    const FoundField found = find_field(schema, nullptr, name);
+    if (!found) return;
+    if (found.field->support == Support::ignored)
+      return warn(attribute.span(), unsupported_message(*found.field, name));
+    if (!has_own_variables(name)) find_variables(*attribute.value);
+  }
+
+  void visit(const Schema& schema, const syntax::BlockStatement& block) {
+    const FoundField found = find_field(schema, nullptr, block.name);
+    if (!found) return;
+    const Field& field = found.alternative != nullptr ? *found.alternative : *found.field;
+    if (field.support == Support::ignored)
+      return warn(block.header_span(), unsupported_message(field, block.name));
+    if (const Schema* inner = schema_inside(field)) visit(*inner, block.body);
+  }
+
+  // Looks only at texts that reach the component as they are: a function may replace the variable.
+  void find_variables(const syntax::Expression& expression) {
+    if (const auto* array = syntax::as<syntax::ArrayExpression>(expression)) {
+      for (const auto* element : array->elements) find_variables(*element);
+    } else if (const auto* object = syntax::as<syntax::ObjectExpression>(expression)) {
+      for (const auto& field : object->fields)
+        if (!has_own_variables(field.name.name)) find_variables(*field.value);
+    } else if (const auto* literal = syntax::as<syntax::LiteralExpression>(expression)) {
+      const std::string_view name = variable_in(literal->text);
+      if (name.empty()) return;
+      warn(expression.span(), fmt::format("${{{}}} is not expanded in a text", name),
+           {fmt::format("write sys.env(\"{}\"), and join texts with +", name)});
+    }
+  }
+
+  void warn(syntax::Span span, std::string message, std::vector<std::string> notes = {}) {
+    found_.add({.severity = syntax::Severity::warning,
+                .range = {std::string(file_), span.start, span.end},
+                .message = std::move(message),
+                .notes = std::move(notes)});
+  }
+
+  std::string_view file_;  // The caller of find_warnings() owns it.
+  syntax::Diagnostics found_;
+};
+
+}  // namespace
+
+syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file) {
+  WarningFinder finder(file);
+  finder.visit(schema, body);
+  return finder.take();
+}
+
+void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
+                  const Logger& logger) {
+  for (const syntax::Diagnostic& warning : find_warnings(schema, body, file)) {
+    std::string message = warning.message;
+    for (const std::string& note : warning.notes) message += "; " + note;
+    logger.warn(message, {{"position", syntax::to_string(file, warning.range.start)}});
+  }
+}
+
+}  // namespace alloy

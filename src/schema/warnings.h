@@ -1,0 +1,21 @@
+// Finds what a block is allowed to say but doesn't do what its writer means. `validate --strict`
+// reports these warnings, and `run` logs them.
+#pragma once
+
+#include <string_view>
+
+#include "base/log.h"
+#include "schema/fields.h"
+#include "syntax/ast.h"
+#include "syntax/diagnostics.h"
+
+namespace alloy {
+
+// Warns of fields that are marked as ignored, and of texts like "${NAME}", which nothing expands.
+// It evaluates nothing.
+syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file);
+
+void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
+                  const Logger& logger);
+
+}  // namespace alloy
