@@ -82,13 +82,17 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   }
 
   Outcome outcome;
-  std::map<std::string, int> copies;
+  std::vector<std::string> fingerprints;
+  for (const Value& item : arguments->collection)
+    fingerprints.push_back(
+        item_fingerprint(identity_of(item, arguments->id, logger_), arguments->hash_string_id));
+  take_over_former_folders(environment_.options.storage_path + "/" + module_id_, fingerprints,
+                           logger_);
+  const std::vector<std::string> names = child_names(fingerprints);
   std::vector<std::shared_ptr<Module>> added;
-  for (const Value& item : arguments->collection) {
-    std::string name =
-        item_fingerprint(identity_of(item, arguments->id, logger_), arguments->hash_string_id);
-    const int copy = ++copies[name];
-    name = fmt::format("foreach_{}_{}", name, copy);
+  for (size_t i = 0; i < names.size(); ++i) {
+    const Value& item = arguments->collection[i];
+    const std::string& name = names[i];
     if (!syntax::is_identifier(name)) {
       outcome = failed(fmt::format(
           "creating custom component: customComponent ID \"{}\" is not a valid identifier", name));

@@ -62,5 +62,12 @@ class ForeachNode final : public Node {
 
 // Returns the part of a child's name that represents its item. Equal items have equal parts.
 std::string item_fingerprint(const Value& item, bool hash_strings);
+// Numbers the items that have the same fingerprint: "foreach_a_1", "foreach_a_2".
+std::vector<std::string> child_names(std::span<const std::string> fingerprints);
+
+// Format 1 of the stored data named a child's folder without the letters outside of ASCII. This
+// renames such folders below `folder`, given the fingerprints of the items in their order.
+void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
+                              const Logger& logger);
 
 }  // namespace alloy::runtime
