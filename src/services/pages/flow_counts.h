@@ -1,4 +1,4 @@
-// Maps the components' counters to data that came in, went out, waits or was lost. The pages use
+// Adds up the components' counters by the meaning that they declare (base/flow.h). The pages use
 // these numbers, so they agree with /metrics.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace alloy::pages {
 
-enum class Signal : unsigned char { metrics, logs, traces, profiles };
+using Signal = FlowMeaning::Signal;
 inline constexpr size_t signals_count = 4;
 std::string_view name_of(Signal signal);
 
@@ -22,12 +22,13 @@ enum class Part : unsigned char {
   waiting,   // In a queue, right now.
   lost,      // Dropped although it was needed.
   left_out,  // Dropped by the configuration.
+  refused,   // Not taken; the sender still has it.
 };
 
 struct Flow {
   Signal signal = Signal::metrics;
   Part part = Part::in;
-  std::string reason;  // The reason why it was lost or left out.
+  std::string reason;  // The reason why it was lost, left out or refused.
   double total = 0;    // Since the component began; of `waiting`: now.
 
   bool is_same(const Flow& other) const {
@@ -35,12 +36,16 @@ struct Flow {
   }
 };
 
-// The key is the component's global id. Contains only flows that have been counted.
+// The key is the component's global id.
 using FlowsByComponent = std::map<std::string, std::vector<Flow>, std::less<>>;
 
 // Takes every metric of the components and keeps what flows.
 class FlowSink final : public MetricSink {
  public:
+  // Decides about flows in which nothing has been counted.
+  enum class Zeros : unsigned char { skipped, kept };
+
+  explicit FlowSink(Zeros zeros = Zeros::skipped) : zeros_(zeros) {}
   using MetricSink::add;
   void add(const MetricView& metric) override;
   FlowsByComponent take();
@@ -48,6 +53,7 @@ class FlowSink final : public MetricSink {
  private:
   std::vector<Flow>& flows_of(const MetricView& metric);
 
+  const Zeros zeros_;
   FlowsByComponent flows_;
   std::string id_;
 };

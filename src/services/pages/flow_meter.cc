@@ -26,11 +26,9 @@ void FlowMeter::count() {
 RatesByComponent FlowMeter::measure() {
   count();
   const std::lock_guard lock(mutex_);
-  const Duration since_step = clock_.steady() - started_ - step_ * history_step;
-  const double seconds = seconds_in(since_step + std::min(step_, rate_steps - 1) * history_step);
   RatesByComponent rates;
   for (const auto& [id, meters] : meters_)
-    for (const Meter& meter : meters) rates[id].push_back(rate_of(meter, std::max(seconds, 1.0)));
+    for (const Meter& meter : meters) rates[id].push_back(rate_of(meter));
   return rates;
 }
 
@@ -43,8 +41,25 @@ void FlowMeter::go_to(int64_t step) {
   step_ = std::max(step_, step);
 }
 
+// Spreads an increase evenly over the time since the last reading. Readings don't keep to the
+// steps, so booking it where it was read would show spikes that didn't happen.
+void FlowMeter::book(Meter& meter, double added, Duration now) const {
+  if (now <= last_read_) {
+    meter.counted[place_of(step_)] += static_cast<float>(added);
+    return;
+  }
+  const int64_t oldest = step_ - static_cast<int64_t>(history_steps) + 1;
+  for (int64_t step = std::max(last_read_ / history_step, oldest); step <= step_; ++step) {
+    const Duration overlap =
+        std::min(now, (step + 1) * history_step) - std::max(last_read_, step * history_step);
+    meter.counted[place_of(step)] +=
+        static_cast<float>(added * seconds_in(overlap) / seconds_in(now - last_read_));
+  }
+}
+
 void FlowMeter::take(FlowsByComponent flows) {
-  go_to((clock_.steady() - started_) / history_step);
+  const Duration elapsed = clock_.steady() - started_;
+  go_to(elapsed / history_step);
   std::erase_if(meters_, [&](const auto& entry) { return !flows.contains(entry.first); });
   for (auto& [id, now] : flows) {
     std::vector<Meter>& meters = meters_[id];
@@ -58,9 +73,10 @@ void FlowMeter::take(FlowsByComponent flows) {
       const double before = meter->flow.total;
       // The counters of a component that was created again start at 0.
       const double added = flow.total >= before ? flow.total - before : flow.total;
-      float& counted = meter->counted[place_of(step_)];
-      counted = flow.part == Part::waiting ? static_cast<float>(flow.total)
-                                           : counted + static_cast<float>(added);
+      if (flow.part == Part::waiting)
+        meter->counted[place_of(step_)] = static_cast<float>(flow.total);
+      else
+        book(*meter, added, elapsed);
       meter->flow.total = flow.total;
     }
     // A queue that is empty is not mentioned any more.
@@ -72,24 +88,31 @@ void FlowMeter::take(FlowsByComponent flows) {
       meter.counted[place_of(step_)] = 0;
     }
   }
+  last_read_ = elapsed;
 }
 
-FlowRate FlowMeter::rate_of(const Meter& meter, double seconds) const {
+FlowRate FlowMeter::rate_of(const Meter& meter) const {
+  const auto rate_over = [&](int64_t steps) {
+    const int64_t first = std::max<int64_t>(0, step_ - steps + 1);
+    double counted = 0;
+    for (int64_t step = first; step <= step_; ++step)
+      counted += static_cast<double>(meter.counted[place_of(step)]);
+    return counted / std::max(seconds_in(last_read_ - first * history_step), 1.0);
+  };
   FlowRate rate{.signal = meter.flow.signal,
                 .part = meter.flow.part,
                 .reason = meter.flow.reason,
                 .total = meter.flow.total};
   const bool is_level = meter.flow.part == Part::waiting;
-  double counted = 0;
-  for (int64_t step = std::max<int64_t>(0, step_ - rate_steps + 1); step <= step_; ++step)
-    counted += static_cast<double>(meter.counted[place_of(step)]);
-  rate.rate = is_level ? meter.flow.total : counted / seconds;
+  rate.rate = is_level ? meter.flow.total : rate_over(rate_steps);
   const auto step_seconds = static_cast<float>(seconds_in(history_step));
   for (size_t i = 0; i < history_steps; ++i) {
     const int64_t step = step_ - static_cast<int64_t>(history_steps - 1 - i);
     if (step < 0) continue;
     rate.history[i] = meter.counted[place_of(step)] / (is_level ? 1 : step_seconds);
   }
+  // The present step may have only just begun, so the one before it counts too.
+  if (!is_level) rate.history.back() = static_cast<float>(rate_over(2));
   return rate;
 }
 

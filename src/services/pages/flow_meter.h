@@ -52,13 +52,15 @@ class FlowMeter {
 
   void take(FlowsByComponent flows);
   void go_to(int64_t step);
-  FlowRate rate_of(const Meter& meter, double seconds) const;
+  void book(Meter& meter, double added, Duration now) const;
+  FlowRate rate_of(const Meter& meter) const;
 
   Clock& clock_;
   const std::function<void(MetricSink&)> collect_;
   const SteadyTime started_;
-  std::mutex mutex_;  // Guards everything below.
-  int64_t step_ = 0;  // The present one, since `started_`.
+  std::mutex mutex_;      // Guards everything below.
+  int64_t step_ = 0;      // The present one, since `started_`.
+  Duration last_read_{};  // Since `started_`.
   std::map<std::string, std::vector<Meter>, std::less<>> meters_;
 };
 

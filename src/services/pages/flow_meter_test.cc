@@ -24,7 +24,8 @@ struct MeterFixture {
 
 TEST_CASE("rates are what the component's counters grew by in the last two minutes") {
   MeterFixture f;
-  Counter& sent = f.registry.counter("loki_write_sent_entries_total", "", {{"host", "h"}});
+  Counter& sent = f.registry.counter("loki_write_sent_entries_total", "", flow::out(flow::logs),
+                                     {{"host", "h"}});
   CHECK(f.flows().empty());
   for (int i = 0; i < 6; ++i) {
     f.clock.advance(20s);
@@ -32,28 +33,48 @@ TEST_CASE("rates are what the component's counters grew by in the last two minut
     f.meter.measure();
   }
   f.clock.advance(19s);
-  const FlowRate flow = f.flow(Part::out);
-  CHECK(flow.signal == Signal::logs);
-  CHECK(flow.rate == doctest::Approx(240.0 / 119));
-  CHECK(flow.total == 240);
-  CHECK(flow.history.back() == 2);
-  CHECK(flow.history[history_steps - 7] == 0);
+  const FlowRate out = f.flow(Part::out);
+  CHECK(out.signal == Signal::logs);
+  CHECK(out.rate == doctest::Approx(200.0 / 119));  // The first step is too long ago.
+  CHECK(out.total == 240);
+  CHECK(out.history[history_steps - 2] == 2);
+  CHECK(out.history[history_steps - 7] == 2);
+  CHECK(out.history[history_steps - 8] == 0);
   f.clock.advance(3min);
   CHECK(f.flow(Part::out).rate == 0);
   f.clock.advance(10min);
   CHECK(std::ranges::all_of(f.flow(Part::out).history, [](float value) { return value == 0; }));
 }
 
+TEST_CASE("a steady flow is a level line, whenever its counter is read") {
+  MeterFixture f;
+  Counter& sent = f.registry.counter("sent", "", flow::out(flow::logs));
+  for (const int seconds : {19, 20, 2, 18, 3, 37, 2}) {
+    f.clock.advance(std::chrono::seconds(seconds));
+    sent.add(5 * seconds);
+    f.meter.count();
+  }
+  const History history = f.flow(Part::out).history;
+  for (const float rate : std::span(history).last(6)) CHECK(rate == doctest::Approx(5));
+}
+
 TEST_CASE("what is lost has its reason, and what relabelling drops is no loss") {
   MeterFixture f;
-  f.registry.counter("loki_write_dropped_entries_total", "", {{"reason", "rate_limited"}}).add(30);
-  f.registry.counter("loki_write_dropped_entries_total", "", {{"reason", "line_too_long"}});
   f.registry
-      .counter("prometheus_remote_storage_samples_dropped_total", "",
+      .counter("loki_write_dropped_entries_total", "", flow::lost(flow::logs),
+               {{"reason", "rate_limited"}})
+      .add(30);
+  f.registry.counter("loki_write_dropped_entries_total", "", flow::lost(flow::logs),
+                     {{"reason", "line_too_long"}});
+  f.registry
+      .counter("prometheus_remote_storage_samples_dropped_total", "", flow::lost(flow::metrics),
                {{"reason", "dropped_series"}})
       .add(5);
-  f.registry.counter("alloy_prometheus_relabel_metrics_processed", "").add(10);
-  f.registry.counter("alloy_prometheus_relabel_metrics_written", "").add(7);
+  f.registry
+      .counter("alloy_prometheus_relabel_metrics_processed", "", flow::examined(flow::metrics))
+      .add(10);
+  f.registry.counter("alloy_prometheus_relabel_metrics_written", "", flow::kept(flow::metrics))
+      .add(7);
   f.clock.advance(10s);
   CHECK(f.flow(Part::lost, "rate_limited").rate == 3);
   CHECK(f.flow(Part::lost, "line_too_long").rate == -1);
@@ -64,8 +85,11 @@ TEST_CASE("what is lost has its reason, and what relabelling drops is no loss") 
 
 TEST_CASE("components of OpenTelemetry count each signal by itself") {
   MeterFixture f;
-  f.registry.counter("otelcol_exporter_sent_spans_total", "").add(20);
-  f.registry.counter("otelcol_exporter_enqueue_failed_log_records_total", "").add(10);
+  f.registry.counter("otelcol_exporter_sent_spans_total", "", flow::out(flow::traces)).add(20);
+  f.registry
+      .counter("otelcol_exporter_enqueue_failed_log_records_total", "",
+               flow::lost(flow::logs, "queue_is_full"))
+      .add(10);
   f.clock.advance(10s);
   CHECK(f.flow(Part::out).signal == Signal::traces);
   CHECK(f.flow(Part::lost, "queue_is_full").signal == Signal::logs);
@@ -73,22 +97,23 @@ TEST_CASE("components of OpenTelemetry count each signal by itself") {
 
 TEST_CASE("what waits is a level, and gone when the queue is empty") {
   MeterFixture f;
-  Gauge& waiting = f.registry.gauge("loki_write_queue_pending_entries", "");
+  Gauge& waiting =
+      f.registry.gauge("loki_write_queue_pending_entries", "", flow::waiting(flow::logs));
   waiting.set(12);
   f.clock.advance(40s);
   CHECK(f.flow(Part::waiting).rate == 12);
   waiting.set(0);
-  f.registry.counter("loki_write_sent_entries_total", "").add(1);
+  f.registry.counter("loki_write_sent_entries_total", "", flow::out(flow::logs)).add(1);
   CHECK(f.flow(Part::waiting).rate == 0);
 }
 
 TEST_CASE("a component that was built anew counts from nothing") {
   MeterFixture f;
-  f.registry.counter("loki_write_sent_entries_total", "").add(100);
+  f.registry.counter("loki_write_sent_entries_total", "", flow::out(flow::logs)).add(100);
   f.clock.advance(10s);
   CHECK(f.flow(Part::out).rate == 10);
   f.registry.remove("loki_write_sent_entries_total", {});
-  f.registry.counter("loki_write_sent_entries_total", "").add(20);
+  f.registry.counter("loki_write_sent_entries_total", "", flow::out(flow::logs)).add(20);
   CHECK(f.flow(Part::out).rate == 12);
 }
 

@@ -33,7 +33,8 @@ constexpr std::array parts = {std::pair{Part::in, std::string_view("in")},
                               std::pair{Part::out, std::string_view("out")},
                               std::pair{Part::waiting, std::string_view("waiting")},
                               std::pair{Part::lost, std::string_view("lost")},
-                              std::pair{Part::left_out, std::string_view("left_out")}};
+                              std::pair{Part::left_out, std::string_view("left_out")},
+                              std::pair{Part::refused, std::string_view("refused")}};
 
 void write_history(JsonWriter& json, const History& history) {
   json.open('[');
@@ -213,7 +214,8 @@ ServerResponse components_answer(const PagesApi& api, const ServerRequest& reque
       return more != 0 ? more > 0 : a->id < b->id;
     });
   } else if (order != "concern") {
-    return error_answer(400, "sort must be concern, id, in, out, waiting, lost or left_out");
+    return error_answer(400,
+                        "sort must be concern, id, in, out, waiting, lost, left_out or refused");
   }
   JsonWriter json;
   write_list(

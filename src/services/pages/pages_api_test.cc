@@ -25,8 +25,11 @@ struct SmallProgram final : ComponentDirectory {
     add("loki.process", "p", {"loki.write.broken"});
     add("loki.write", "broken", {});
     add("discovery.relabel", "d", {});
-    source.counter("loki_source_file_read_lines_total", "").add(100);
-    broken.counter("loki_write_dropped_entries_total", "", {{"reason", "rate_limited"}}).add(40);
+    source.counter("loki_source_file_read_lines_total", "", flow::in(flow::logs)).add(100);
+    broken
+        .counter("loki_write_dropped_entries_total", "", flow::lost(flow::logs),
+                 {{"reason", "rate_limited"}})
+        .add(40);
   }
   void add(std::string name, std::string label, std::vector<std::string> to) {
     components.push_back({.name = name,
@@ -134,6 +137,31 @@ struct PagesApiFixture {
     return *std::move(document);
   }
 };
+
+TEST_CASE(
+    "rules that drop everything, and scrapes and patterns that find nothing, need attention") {
+  PagesApiFixture f;
+  const auto with = [](std::string name, std::vector<Value> list) {
+    return Value::object(Object::sorted({{std::move(name), Value::array(std::move(list))}}));
+  };
+  f.program.add("prometheus.scrape", "none", {});
+  f.program.add("local.file_match", "none", {});
+  f.program.add("local.file_match", "some", {});
+  f.program.values["prometheus.scrape.none"].arguments = with("targets", {});
+  f.program.values["local.file_match.none"].exports = with("targets", {});
+  f.program.values["local.file_match.some"].exports = with("targets", {Value()});
+  f.program.values["discovery.relabel.d"] = {with("targets", {Value()}), with("output", {})};
+  f.program.source.counter("examined", "", flow::examined(flow::logs)).add(7);
+  f.program.source.remove("loki_source_file_read_lines_total", {});
+  std::map<std::string, std::string> why;
+  for (const ComponentState& component : f.watch.look()->components)
+    if (component.concern == Concern::warning) why[component.id] = component.why;
+  CHECK(why ==
+        std::map<std::string, std::string>{{"discovery.relabel.d", "its rules drop every target"},
+                                           {"local.file_match.none", "its patterns match no file"},
+                                           {"loki.source.file.a", "its rules drop everything"},
+                                           {"prometheus.scrape.none", "it has no targets"}});
+}
 
 TEST_CASE("the overview names what is lost, where and why") {
   PagesApiFixture f;

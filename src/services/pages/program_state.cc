@@ -71,6 +71,37 @@ bool is_stuck(const ComponentState& component) {
          component.rate(Part::out) <= 0;
 }
 
+// Tells whether rules have let nothing through in the last minutes.
+bool drops_everything(const ComponentState& component) {
+  const double in = component.rate(Part::in);
+  // The rates are sums of floats, which don't come out exactly equal.
+  return in > 0 && component.rate(Part::left_out) >= in * (1 - 1e-6);
+}
+
+bool has_empty_list(const Value& values, std::string_view name) {
+  const Value* list = values.is_object() ? values.as_object()->find(name) : nullptr;
+  return list != nullptr && list->is_array() && list->as_array()->size() == 0;
+}
+
+// A scrape without targets is normal on a node of a cluster, so its arguments decide.
+bool finds_nothing(const ProgramSources& sources, const ComponentState& component) {
+  const std::string& name = component.info.name;
+  const bool scrapes = name.ends_with(".scrape") && component.targets.all() == 0;
+  if (!scrapes && name != "local.file_match" && name != "discovery.relabel") return false;
+  const ComponentDirectory* directory = sources.directory_of(component.id);
+  const auto values = directory == nullptr ? std::nullopt : directory->values_of(component.id);
+  if (!values) return false;
+  if (name == "discovery.relabel")
+    return has_empty_list(values->exports, "output") &&
+           !has_empty_list(values->arguments, "targets");
+  return has_empty_list(scrapes ? values->arguments : values->exports, "targets");
+}
+
+std::string_view nothing_found_text(std::string_view name) {
+  if (name == "discovery.relabel") return "its rules drop every target";
+  return name.ends_with(".scrape") ? "it has no targets" : "its patterns match no file";
+}
+
 void judge(ComponentState& component) {
   const Health& health = component.info.health;
   const auto say = [&](Concern concern, std::string why) {
@@ -85,9 +116,15 @@ void judge(ComponentState& component) {
   if (is_stuck(component))
     return say(Concern::warning, fmt::format("{:.0f} wait, and nothing gets through{}",
                                              component.rate(Part::waiting), cause));
+  if (component.rate(Part::refused) > 0)
+    return say(Concern::warning, "senders are refused and have to try again" + cause);
   if (const TargetCounts& targets = component.targets; targets.down > 0)
-    return say(Concern::warning, fmt::format("{} of {} targets down: {}", targets.down,
-                                             targets.all(), targets.error));
+    return say(Concern::warning,
+               fmt::format("{} of {} targets down{}: {}", targets.down, targets.all(),
+                           targets.down > 1 ? ", one of them with" : "", targets.error));
+  if (drops_everything(component)) return say(Concern::warning, "its rules drop everything");
+  if (component.finds_nothing)
+    return say(Concern::warning, std::string(nothing_found_text(component.info.name)));
   if (!component.problem) return;
   say(component.problem->level == LogLevel::error ? Concern::warning : Concern::notice,
       summary_of(component.problem->text));
@@ -149,6 +186,7 @@ ProgramState ProgramWatch::find_state() {
       component.flows = std::move(found->second);
     if (const auto found = problems.find(component.id); found != problems.end())
       component.problem = std::move(found->second);
+    component.finds_nothing = finds_nothing(sources_, component);
     judge(component);
   }
   std::ranges::sort(state.components, [](const ComponentState& a, const ComponentState& b) {

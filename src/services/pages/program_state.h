@@ -28,6 +28,7 @@ struct ComponentState {
   std::vector<FlowRate> flows;
   std::optional<LogLine> problem;  // The last warning or error it logged.
   TargetCounts targets;            // The targets that it scrapes.
+  bool finds_nothing = false;      // It looks for targets or files, and has none.
   Concern concern = Concern::none;
   std::string why;  // One sentence about the concern.
 

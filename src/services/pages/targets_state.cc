@@ -72,6 +72,7 @@ TargetsState find_targets(const ProgramSources& sources) {
   std::set<std::string> scrapers;
   sources.targets->each([&](const std::string& id, const ScrapeSource& source) {
     scrapers.insert(id);
+    state.counts.try_emplace(id);  // A component without targets is shown too.
     for (ScrapedTarget& target : source.scraped_targets())
       state.targets.push_back({id, "", std::move(target)});
   });
