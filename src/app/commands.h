@@ -18,5 +18,6 @@ Command graphql_command();
 Command lsp_command();
 Command test_command();
 Command tools_command();
+Command storage_command();
 
 }  // namespace alloy::app

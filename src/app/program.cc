@@ -15,11 +15,13 @@
 #include "app/masked_source.h"
 #include "app/pages/configuration_api.h"
 #include "app/pages/trial_api.h"
+#include "app/peer_list.h"
 #include "app/process_setup.h"
 #include "app/remotecfg/service.h"
 #include "app/seed.h"
 #include "app/service_blocks.h"
 #include "app/signals.h"
+#include "app/storage/unowned_folders.h"
 #include "app/storage_lock.h"
 #include "app/version.h"
 #include "base/memory_limit.h"
@@ -28,7 +30,9 @@
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
+#include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/sending_threads.h"
+#include "components/shared/outgoing/sync_demand.h"
 #include "components/shared/shared_http_clients.h"
 #include "runtime/blocks.h"
 #include "runtime/controller.h"
@@ -38,6 +42,7 @@
 #include "services/identity.h"
 #include "services/memory_watch.h"
 #include "services/own_logs.h"
+#include "services/pages/books_sink.h"
 #include "services/pages/page_files.h"
 #include "services/pages/recent_log.h"
 #include "services/program_code.h"
@@ -59,9 +64,11 @@ class Program {
  public:
   Program(const RunOptions& options, std::string config_path, Console& console, Signals& signals,
           std::unique_ptr<Executor> executor,
-          std::shared_ptr<const net::TlsPeerContext> cluster_tls, MemoryLimit memory_limit)
+          std::shared_ptr<const net::TlsPeerContext> cluster_tls, MemoryLimit memory_limit,
+          const Errand* errand)
       : options_(options),
         config_path_(std::move(config_path)),
+        errand_(errand),
         console_(console),
         cluster_tls_(std::move(cluster_tls)),
         memory_limit_(std::move(memory_limit)),
@@ -72,6 +79,8 @@ class Program {
     if (memory_limit_.bytes != 0) memory_watch_.register_metrics(metrics_.registry());
     scrape_gate_.set_metrics(metrics_.registry());
     services_.add<outgoing::SendingThreads>(sending_threads_);
+    services_.add<outgoing::GracePeriod>(grace_period_);
+    services_.add<outgoing::SyncDemand>(sync_demand_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
     services_.add<ComponentHttp>(http_);
@@ -108,7 +117,11 @@ class Program {
                                   .module_path = runtime::module_path_of(config_path_)});
     controller_ = Controller::create(controller_options());
     for (const Controller* controller : {controller_.get(), remote_controller_.get()})
-      metrics_.add_source([=](MetricSink& out) { controller->collect_metrics(out); });
+      metrics_.add_source([=](MetricSink& out) {
+        pages::BooksSink books(out);
+        controller->collect_metrics(books);
+        books.finish();
+      });
     http_.set_components(*controller_, *remote_controller_);
   }
 
@@ -125,14 +138,15 @@ class Program {
   void watch_load(TaskGroup& group, const StopToken& stop);
   Task<bool> load_first();
   Task<> follow_reloads();
+  Task<> finish_errand();
   static Task<Result<>> reload(Program* self);
-  std::vector<Peer> peers() const;
   std::optional<SupportBundleParts> support_bundle();
   const Schema* schema_of_block(std::string_view name) const;
   syntax::Diagnostics judge(const runtime::ConfigSource& source) const;
 
   const RunOptions& options_;
   const std::string config_path_;
+  const Errand* const errand_;
   Console& console_;
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
   const MemoryLimit memory_limit_;
@@ -142,6 +156,8 @@ class Program {
   const std::unique_ptr<Executor> threads_;
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
+  outgoing::GracePeriod grace_period_;
+  outgoing::SyncDemand sync_demand_;
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   MemoryBudget memory_{memory_limit_.bytes, real_clock(), [this] { return used_memory(); }};
@@ -165,7 +181,7 @@ class Program {
   ConfigurationApi configuration_api_{
       real_clock(), executor_.blocking(),
       [this](std::string_view name) { return schema_of_block(name); },
-      [this](const runtime::ConfigSource& source) { return judge(source); }};
+      [this](const runtime::ConfigSource& source) { return judge(source); }, scraped_targets_};
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
   HttpService http_{
@@ -177,7 +193,7 @@ class Program {
        .logger = logger_.with({{"service", "http"}}),
        .metrics = metrics_,
        .reload = [this] { return reload(this); },
-       .peers = [this] { return peers(); },
+       .peers = [this] { return describe_peers(cluster_); },
        .live_debugging = live_debugging_,
        .tracer = &tracer_,
        .cluster_transport =
@@ -201,6 +217,15 @@ class Program {
   std::unique_ptr<Controller> remote_controller_;  // Runs the remote configuration.
   std::unique_ptr<remotecfg::Service> remotecfg_;
   std::unique_ptr<Controller> controller_;
+  UnownedFolders unowned_folders_{{.storage_path = options_.storage_path,
+                                   .has_component =
+                                       [this](const std::string& id) {
+                                         return controller_->has_component(id) ||
+                                                remote_controller_->has_component(id);
+                                       },
+                                   .clock = real_clock(),
+                                   .logger = logger_.with({{"service", "storage"}}),
+                                   .metrics = metrics_.registry()}};
   std::atomic<uint64_t> series_bytes_peak_ = 0;  // The highest value of used_memory().
   StopSource stop_;
   Event reload_requested_;
@@ -210,29 +235,33 @@ class Program {
 runtime::ControllerOptions Program::controller_options() {
   auto services = blocks_.all();
   services.push_back(remotecfg_.get());
-  return {
-      .id = "",
-      .components = built_in_components(),
-      .components_left_out = components_left_out(),
-      .executor = executor_,
-      .log_sink = log_sink_,
-      .services = services_,
-      .configured_services = std::move(services),
-      .storage_path = options_.storage_path,
-      .stability_min = options_.source.stability,
-      .community_enabled = options_.source.community_components,
-      .cluster_name = options_.cluster.name,
-      .shutdown_deadline = options_.shutdown_deadline,
-      .read = [this](const std::string& path) { return read_any_config(options_.source, path); }};
+  return {.id = "",
+          .components = built_in_components(),
+          .components_left_out = components_left_out(),
+          .executor = executor_,
+          .log_sink = log_sink_,
+          .services = services_,
+          .configured_services = std::move(services),
+          .storage_path = options_.storage_path,
+          .stability_min = options_.source.stability,
+          .community_enabled = options_.source.community_components,
+          .cluster_name = options_.cluster.name,
+          .shutdown_deadline = options_.shutdown_deadline,
+          .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
+            if (errand_ != nullptr) return errand_->source;
+            return read_any_config(options_.source, path);
+          }};
 }
 
 // Loads the configuration, and tells the cluster which one is in force afterwards: what was refused
 // is not.
 Task<LoadResult> Program::load(Program* self) {
+  self->configuration_api_.loading();
   LoadResult loaded = co_await self->controller_->load_path(self->config_path_);
   self->configuration_api_.loaded(loaded, self->controller_->sources());
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
+  self->unowned_folders_.configuration_loaded();
   co_return loaded;
 }
 
@@ -312,9 +341,12 @@ Task<> Program::live(Program* self) {
     if (co_await self->load_first()) {
       self->cluster_.become_participant();
       remote_group.spawn(self->remotecfg_->run(self->stop_.get_token()));
-      co_await self->follow_reloads();
+      remote_group.spawn(
+          self->unowned_folders_.run(self->executor_.blocking(), self->stop_.get_token()));
+      co_await (self->errand_ != nullptr ? self->finish_errand() : self->follow_reloads());
     }
   }
+  self->grace_period_.last_until(real_clock().steady() + outgoing::GracePeriod::of_this_process());
   // The others take over our share before we let go of it.
   cluster_stop.request_stop();
   co_await cluster_group.join();
@@ -378,6 +410,11 @@ Task<> Program::follow_reloads() {
   while (co_await reload_requested_.wait(stop) == Wake::notified) (void)co_await reload(this);
 }
 
+Task<> Program::finish_errand() {
+  while (co_await real_clock().sleep(250ms, stop_.get_token()) == Wake::elapsed)
+    if (co_await run_blocking(executor_.blocking(), errand_->is_done)) stop_.request_stop();
+}
+
 Task<Result<>> Program::reload(Program* self) {
   const LoadResult loaded = co_await load(self);
   if (loaded) {
@@ -394,7 +431,7 @@ std::optional<SupportBundleParts> Program::support_bundle() {
   return SupportBundleParts{
       .version = std::string(version().version),
       .components = [this] { return components_json(controller_.get()); },
-      .peers = [this] { return peers_json(peers()); },
+      .peers = [this] { return peers_json(describe_peers(cluster_)); },
       .metrics = [this] { return write_exposition(metrics_.collect()); },
       .runtime_flags = [this] { return describe_flags(options_); },
       .sources =
@@ -434,34 +471,10 @@ syntax::Diagnostics Program::judge(const runtime::ConfigSource& source) const {
                                     .community_enabled = options_.source.community_components});
 }
 
-// Estimates each node's share of the work from some thousand evenly spread keys.
-std::map<std::string, double, std::less<>> shares_of(const cluster::Ring& ring) {
-  constexpr uint64_t keys = 4096;
-  std::map<std::string, double, std::less<>> shares;
-  for (uint64_t i = 0; i < keys; ++i)
-    if (const std::string* owner = ring.owner(i * (UINT64_MAX / keys)))
-      shares[*owner] += 1.0 / keys;
-  return shares;
-}
-
-std::vector<Peer> Program::peers() const {
-  std::vector<Peer> out;
-  const auto shares = shares_of(cluster_.view()->ring);
-  const auto others = cluster_.nodes_with_other_configuration();
-  for (const cluster::Peer& peer : cluster_.peers())
-    out.push_back({.name = peer.name,
-                   .address = cluster::format_address(peer.address),
-                   .is_self = peer.is_self,
-                   .state = std::string(cluster::name_of(peer.role)),
-                   .share = shares.contains(peer.name) ? shares.at(peer.name) : 0,
-                   .has_other_configuration = others.contains(peer.name)});
-  return out;
-}
-
 }  // namespace
 
-Result<int> run_program(const RunOptions& options, const std::string& config_path,
-                        Console& console) {
+Result<int> run_program(const RunOptions& options, const std::string& config_path, Console& console,
+                        const Errand* errand) {
   std::shared_ptr<const net::TlsPeerContext> tls;
   if (const ClusterOptions& o = options.cluster; o.enable_tls) {
     TRY(tls, net::TlsPeerContext::create({.ca_path = o.tls_ca_path,
@@ -474,7 +487,7 @@ Result<int> run_program(const RunOptions& options, const std::string& config_pat
   Signals signals;  // Before any thread, so that all of them have the signals blocked.
   TRY(auto executor, Executor::create());
   return Program(options, config_path, console, signals, std::move(executor), std::move(tls),
-                 std::move(memory_limit))
+                 std::move(memory_limit), errand)
       .run();
 }
 

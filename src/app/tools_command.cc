@@ -182,7 +182,7 @@ Command tools_command() {
       }};
   return {.use = "tools",
           .summary = "Utilities for various components",
-          .subcommands = {std::move(remote_write)}};
+          .subcommands = {std::move(remote_write), storage_command()}};
 }
 
 }  // namespace alloy::app

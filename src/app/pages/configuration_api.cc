@@ -43,11 +43,27 @@ void write_diagnostics(JsonWriter& json, const syntax::Diagnostics& diagnostics)
 
 ConfigurationApi::ConfigurationApi(
     Clock& clock, AnyExecutor blocking, FindSchema find_schema,
-    std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge)
+    std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge,
+    const ScrapedTargets& targets)
     : clock_(clock),
       blocking_(std::move(blocking)),
       find_schema_(std::move(find_schema)),
-      judge_(std::move(judge)) {}
+      judge_(std::move(judge)),
+      targets_(targets) {}
+
+ConfigurationApi::TargetsByComponent ConfigurationApi::count_targets() const {
+  TargetsByComponent counts;
+  targets_.each([&](const std::string& id, const ScrapeSource& source) {
+    counts[id] += source.count_targets().all();
+  });
+  return counts;
+}
+
+void ConfigurationApi::loading() {
+  TargetsByComponent counts = count_targets();
+  const std::lock_guard lock(mutex_);
+  targets_before_load_ = std::move(counts);
+}
 
 void ConfigurationApi::loaded(const runtime::LoadResult& result, Sources in_force) {
   using Stage = runtime::LoadFailure::Stage;
@@ -61,6 +77,21 @@ void ConfigurationApi::loaded(const runtime::LoadResult& result, Sources in_forc
   last_ = std::move(load);
   if (is_same(in_force, in_force_)) return;
   before_ = std::exchange(in_force_, std::move(in_force));
+  targets_before_change_ = targets_before_load_;
+}
+
+void ConfigurationApi::write_changed_targets(JsonWriter& json,
+                                             const TargetsByComponent& before) const {
+  std::map<std::string, std::pair<size_t, size_t>> both;
+  for (const auto& [id, count] : before) both[id].first = count;
+  for (const auto& [id, count] : count_targets()) both[id].second = count;
+  json.key("changed_targets").open('[');
+  for (const auto& [id, counts] : both) {
+    if (counts.first == counts.second) continue;
+    json.open('{').key("component").text(id).key("before").count(counts.first);
+    json.key("now").count(counts.second).close('}');
+  }
+  json.close(']');
 }
 
 std::string ConfigurationApi::summary() const {
@@ -75,11 +106,13 @@ net::ServerResponse ConfigurationApi::show() const {
   Load load;
   Sources in_force;
   Sources before;
+  TargetsByComponent targets_before;
   {
     const std::lock_guard lock(mutex_);
     load = last_;
     in_force = in_force_;
     before = before_;
+    targets_before = targets_before_change_;
   }
   JsonWriter json;
   json.open('{').key("last_load").raw(summary()).key("mistakes");
@@ -96,7 +129,9 @@ net::ServerResponse ConfigurationApi::show() const {
     if (!before.empty())
       changes += unified_diff(source->name, masked_before(source->name), source->name, text);
   }
-  json.close(']').key("changes").text(changes).close('}');
+  json.close(']').key("changes").text(changes);
+  write_changed_targets(json, before.empty() ? count_targets() : targets_before);
+  json.close('}');
   return pages::json_answer(json);
 }
 

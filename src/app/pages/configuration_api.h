@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "base/executor.h"
 #include "runtime/controller.h"
 #include "services/http/http_router.h"
+#include "services/pages/json_writer.h"
+#include "services/scraped_targets.h"
 
 namespace alloy::app {
 
@@ -22,8 +25,11 @@ class ConfigurationApi {
   // `judge` finds mistakes without running anything. It runs on `blocking`: a large text takes
   // long.
   ConfigurationApi(Clock& clock, AnyExecutor blocking, FindSchema find_schema,
-                   std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge);
+                   std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge,
+                   const ScrapedTargets& targets);
 
+  // Notes how many targets each component has, so that the pages can show what a load did to them.
+  void loading();
   // The pages show how the load ended, and the texts that are in force after it.
   void loaded(const runtime::LoadResult& result, Sources in_force);
 
@@ -41,6 +47,10 @@ class ConfigurationApi {
     syntax::Diagnostics diagnostics;
   };
 
+  using TargetsByComponent = std::map<std::string, size_t>;
+
+  TargetsByComponent count_targets() const;
+  void write_changed_targets(pages::JsonWriter& json, const TargetsByComponent& before) const;
   net::ServerResponse show() const;
   Task<net::ServerResponse> check(net::ServerRequest request) const;
 
@@ -48,11 +58,14 @@ class ConfigurationApi {
   const AnyExecutor blocking_;
   const FindSchema find_schema_;
   const std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge_;
+  const ScrapedTargets& targets_;
 
   mutable std::mutex mutex_;  // Guards everything below.
   Load last_;
   Sources in_force_;
   Sources before_;  // The sources that were in force before the last change.
+  TargetsByComponent targets_before_load_;
+  TargetsByComponent targets_before_change_;
 };
 
 }  // namespace alloy::app

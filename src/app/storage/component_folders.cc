@@ -1,0 +1,103 @@
+#include "app/storage/component_folders.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "app/storage_lock.h"
+#include "component/component.h"
+#include "component/registry.h"
+#include "queue/inspect.h"
+
+namespace alloy::app {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The storage path may be shared with other programs, whose folders are none of our business.
+bool may_be_module(std::string_view name) {
+  if (name.starts_with("import.") || name.starts_with('.')) return false;
+  return name.contains('.') || name.starts_with("foreach_") || name == "remotecfg" ||
+         name == sending_folder;
+}
+
+bool is_locked_by_another(const fs::path& folder) {
+  const auto lock = StorageLock::take(folder);
+  return lock && !lock->is_held();
+}
+
+void add_component_folders(const fs::path& storage, const fs::path& below,
+                           std::vector<std::string>& out) {
+  std::error_code problem;
+  for (fs::directory_iterator entry(storage / below, problem), end; !problem && entry != end;
+       entry.increment(problem)) {
+    std::error_code ignored;
+    if (!fs::is_directory(entry->symlink_status(ignored))) continue;
+    const std::string name = entry->path().filename();
+    if (!component_name_of(name).empty())
+      out.push_back(below / name);
+    else if (below == sending_folder ? !is_locked_by_another(*entry) : may_be_module(name))
+      add_component_folders(storage, below / name, out);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> find_component_folders(const std::string& storage_path) {
+  std::vector<std::string> folders;
+  add_component_folders(storage_path, {}, folders);
+  std::ranges::sort(folders);
+  return folders;
+}
+
+std::string_view component_name_of(std::string_view folder) {
+  const std::string_view id = folder.substr(folder.rfind('/') + 1);
+  const std::string_view name = id.substr(0, id.rfind('.'));
+  if (name == id) return {};
+  const bool exists = std::ranges::count(built_in_components(), name, &ComponentType::name) > 0 ||
+                      std::ranges::count(components_left_out(), name) > 0;
+  return exists ? name : std::string_view();
+}
+
+Result<FolderContents> inspect_folder(const std::string& path) {
+  FolderContents contents;
+  std::set<std::string> queues;
+  std::error_code problem;
+  for (fs::recursive_directory_iterator entry(path, problem), end; !problem && entry != end;
+       entry.increment(problem)) {
+    std::error_code gone;
+    if (entry->is_directory(gone)) continue;
+    if (const auto size = entry->file_size(gone); !gone) contents.bytes += size;
+    const std::string name = entry->path().filename();
+    const fs::path parent = entry->path().parent_path();
+    if (queue::is_queue_file_name(name))
+      queues.insert(parent);
+    else if (parent.filename() == "held")
+      ++contents.waiting_items;
+    else if (name != unowned_mark)
+      contents.has_other_files = true;
+  }
+  if (problem) return fail(fmt::format("read {}: {}", path, problem.message()));
+  for (const std::string& folder : queues) {
+    TRY(const uint64_t items, queue::count_waiting_items(queue::real_file_system(), folder));
+    contents.waiting_items += items;
+  }
+  return contents;
+}
+
+Result<> remove_component_folder(const std::string& storage_path, const std::string& folder) {
+  const fs::path storage = storage_path;
+  std::error_code problem;
+  fs::remove_all(storage / folder, problem);
+  if (problem)
+    return fail(fmt::format("remove {}: {}", (storage / folder).string(), problem.message()));
+  for (fs::path module = fs::path(folder).parent_path(); !module.empty();
+       module = module.parent_path()) {
+    if (!fs::remove(storage / module, problem)) break;
+  }
+  return {};
+}
+
+}  // namespace alloy::app

@@ -1,0 +1,40 @@
+// Finds the folders of components below --storage.path, and tells what is stored in them.
+// Everything here blocks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+
+namespace alloy::app {
+
+// `alloy tools storage send` works in folders below this one.
+inline constexpr std::string_view sending_folder = "sending";
+// A running program leaves this file in the folders that none of its components uses.
+inline constexpr std::string_view unowned_mark = "unowned";
+
+// Returns the paths relative to the storage folder, sorted. They equal the components' global ids.
+std::vector<std::string> find_component_folders(const std::string& storage_path);
+
+// Returns "loki.write" for "module.a/loki.write.b", or nothing if no such component exists.
+std::string_view component_name_of(std::string_view folder);
+
+struct FolderContents {
+  uint64_t bytes = 0;
+  // Samples, lines, spans or profiles that haven't been sent. A held batch counts as one.
+  uint64_t waiting_items = 0;
+  // Tells whether it has more than queues, such as read positions or the files of Grafana Alloy.
+  bool has_other_files = false;
+
+  bool is_empty() const { return waiting_items == 0 && !has_other_files; }
+};
+
+Result<FolderContents> inspect_folder(const std::string& path);
+
+// Removes the folder of a component, and those of its modules if nothing else is in them.
+Result<> remove_component_folder(const std::string& storage_path, const std::string& folder);
+
+}  // namespace alloy::app

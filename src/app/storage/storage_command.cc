@@ -1,0 +1,155 @@
+// `alloy tools storage`: lists what components have stored, and sends or deletes the data of
+// components that no longer exist.
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "app/commands.h"
+#include "app/program.h"
+#include "app/storage/component_folders.h"
+#include "app/storage/config_excerpt.h"
+#include "app/storage_lock.h"
+#include "app/text_table.h"
+
+namespace alloy::app {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct StorageOptions {
+  RunOptions run;
+  std::string through;
+};
+
+bool is_marked_unowned(const fs::path& folder) {
+  std::error_code ignored;
+  return fs::exists(folder / unowned_mark, ignored);
+}
+
+Result<> check_storage_exists(const std::string& path) {
+  std::error_code ignored;
+  if (fs::is_directory(path, ignored)) return {};
+  return fail(fmt::format("{} is no folder; name the right one with --storage.path", path));
+}
+
+Result<int> list_folders(const StorageOptions& options, const Invocation& call) {
+  const fs::path storage = options.run.storage_path;
+  TRY(check_storage_exists(storage));
+  TextTable table({"Folder", "Waiting items", "Bytes", "Component"});
+  for (const std::string& folder : find_component_folders(storage)) {
+    TRY(const FolderContents contents, inspect_folder(storage / folder));
+    table.add({folder, fmt::format("{}", contents.waiting_items), fmt::format("{}", contents.bytes),
+               is_marked_unowned(storage / folder) ? "gone" : "in use"});
+  }
+  call.console.out(table.to_string());
+  return 0;
+}
+
+// Makes sure that no running component uses the folder. The lock keeps a program from starting.
+Result<StorageLock> claim_folder(const std::string& storage, const std::string& folder) {
+  TRY(check_storage_exists(storage));
+  if (std::ranges::count(find_component_folders(storage), folder) == 0) {
+    return fail(fmt::format("there is no folder {} in {}; `alloy tools storage list` shows them",
+                            folder, storage));
+  }
+  TRY(StorageLock lock, StorageLock::take(storage));
+  if (!lock.is_held() && !is_marked_unowned(fs::path(storage) / folder))
+    return fail(fmt::format("{} belongs to a component that is running", folder));
+  return lock;
+}
+
+Result<int> delete_folder(const StorageOptions& options, const Invocation& call) {
+  const std::string& storage = options.run.storage_path;
+  const std::string& folder = call.arguments[0];
+  TRY(const StorageLock lock, claim_folder(storage, folder));
+  const auto contents = inspect_folder(fs::path(storage) / folder);
+  TRY(remove_component_folder(storage, folder));
+  call.console.out(
+      contents ? fmt::format("Deleted {} with {} waiting items.\n", folder, contents->waiting_items)
+               : fmt::format("Deleted {}.\n", folder));
+  return 0;
+}
+
+// Makes a storage folder in which the data belongs to the component `id`, and returns its name.
+Result<std::string> move_to_own_storage(const fs::path& storage, const std::string& folder,
+                                        const std::string& id) {
+  TRY(const StorageLock lock, claim_folder(storage, folder));
+  std::error_code problem;
+  fs::create_directory(storage / sending_folder, problem);
+  std::string own = storage / sending_folder / "XXXXXX";
+  if (!problem && ::mkdtemp(own.data()) == nullptr) problem = {errno, std::generic_category()};
+  if (!problem) fs::rename(storage / folder, fs::path(own) / id, problem);
+  if (problem) return fail(fmt::format("move {}: {}", folder, problem.message()));
+  return (fs::path(sending_folder) / fs::path(own).filename()).string();
+}
+
+bool is_all_sent(const std::string& storage) {
+  const auto contents = inspect_folder(storage);
+  return contents && contents->waiting_items == 0;
+}
+
+Result<int> send_folder(StorageOptions options, const Invocation& call) {
+  const fs::path storage = options.run.storage_path;
+  const std::string& folder = call.arguments[0];
+  const std::string& config_path = call.arguments[1];
+  if (component_name_of(options.through) != component_name_of(folder))
+    return fail(fmt::format("{} can't send the data of {}: it is another kind of component",
+                            options.through, folder));
+  if (folder.contains("loki.source."))
+    return fail("only the source itself can send held lines: put it back into the configuration");
+  TRY(auto whole, runtime::read_config(config_path));
+  TRY(auto excerpt, excerpt_for(std::move(whole), options.through));
+  TRY(const std::string own, move_to_own_storage(storage, folder, options.through));
+
+  options.run.storage_path = storage / own;
+  options.run.listen_address = "127.0.0.1:0";
+  const Errand errand{.source = std::move(excerpt),
+                      .is_done = [&] { return is_all_sent(options.run.storage_path); }};
+  const Result<int> status = run_program(options.run, config_path, call.console, &errand);
+  if (!is_all_sent(options.run.storage_path)) {
+    return fail(fmt::format("{}; the data now waits in {}",
+                            status ? "not everything was sent" : status.error().message(), own));
+  }
+  TRY(remove_component_folder(storage, own));
+  call.console.out(fmt::format("Nothing waits in {} any more; the folder is deleted.\n", folder));
+  return 0;
+}
+
+}  // namespace
+
+Command storage_command() {
+  const auto options = std::make_shared<StorageOptions>();
+  const Flag path = {"storage.path", &options->run.storage_path,
+                     "Directory where components keep their data"};
+  FlagSet send_flags = feature_flags(options->run.source);
+  send_flags.add(path);
+  send_flags.add({.name = "through",
+                  .target = &options->through,
+                  .usage = "Id of the component that sends, such as loki.write.default",
+                  .required = true});
+  return {
+      .use = "storage",
+      .summary = "List, send or delete what components have stored",
+      .subcommands = {
+          {.use = "delete [flags] FOLDER",
+           .summary = "Delete the folder of a component with all that waits in it",
+           .flags = {path},
+           .arguments = {1, 1},
+           .run = [=](const Invocation& call) { return delete_folder(*options, call); }},
+          {.use = "list [flags]",
+           .summary = "Show the folders of components and how much waits in them",
+           .flags = {path},
+           .arguments = {0, 0},
+           .run = [=](const Invocation& call) { return list_folders(*options, call); }},
+          {.use = "send [flags] FOLDER CONFIG",
+           .summary = "Send what waits in a folder through a component of a configuration",
+           .description = "Runs one component of the configuration, and those that it refers to, "
+                          "on the data in\nthe folder. It ends when nothing waits any more.",
+           .flags = std::move(send_flags),
+           .arguments = {2, 2},
+           .run = [=](const Invocation& call) { return send_folder(*options, call); }}}};
+}
+
+}  // namespace alloy::app

@@ -1,0 +1,82 @@
+#include "app/storage/unowned_folders.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "app/storage/component_folders.h"
+
+namespace alloy::app {
+namespace {
+
+constexpr Duration look_interval = 1min;
+// A module that is being loaded, or fetched from a server, has folders before it has components.
+constexpr Duration owner_may_come = 50s;
+
+}  // namespace
+
+UnownedFolders::UnownedFolders(Options options)
+    : options_(std::move(options)),
+      started_(options_.clock.steady()),
+      waiting_items_(options_.metrics.gauge(
+          "alloy_storage_unowned_items",
+          "Items that wait on disk in the folders of components that no longer exist.")) {}
+
+Task<> UnownedFolders::run(AnyExecutor blocking, StopToken stop) {
+  do {
+    co_await run_blocking(blocking, [this] { look(); });
+  } while (co_await loaded_.wait(stop, look_interval) != Wake::stopped);
+}
+
+void UnownedFolders::look() {
+  const bool remote_may_come = options_.clock.steady() - started_ < owner_may_come;
+  std::map<std::string, Unowned> found;
+  uint64_t waiting_items = 0;
+  for (const std::string& folder : find_component_folders(options_.storage_path)) {
+    if (options_.has_component(folder)) {
+      std::error_code ignored;
+      std::filesystem::remove(std::filesystem::path(path_of(folder)) / unowned_mark, ignored);
+      continue;
+    }
+    if (remote_may_come && folder.starts_with("remotecfg/")) continue;
+    const auto known = unowned_.find(folder);
+    Unowned unowned = known != unowned_.end() ? known->second : report(folder);
+    if (unowned.is_empty && options_.clock.steady() - unowned.since >= owner_may_come) {
+      // The component may have come back and gone again between two looks.
+      unowned = report(folder);
+      if (unowned.is_empty && !options_.has_component(folder) &&
+          remove_component_folder(options_.storage_path, folder))
+        continue;
+    }
+    waiting_items += unowned.waiting_items;
+    found.emplace(folder, unowned);
+  }
+  unowned_ = std::move(found);
+  waiting_items_.set(static_cast<double>(waiting_items));
+}
+
+UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
+  const std::string path = path_of(folder);
+  Unowned unowned{.since = options_.clock.steady()};
+  const auto contents = inspect_folder(path);
+  if (!contents) {
+    options_.logger.warn("can't tell what is in the folder of a component that no longer exists",
+                         {{"folder", path}, {"err", contents.error()}});
+    return unowned;
+  }
+  unowned.waiting_items = contents->waiting_items;
+  unowned.is_empty = contents->is_empty();
+  const std::ofstream mark(std::filesystem::path(path) / unowned_mark);
+  if (contents->waiting_items > 0) {
+    options_.logger.warn(
+        "data waits in the folder of a component that no longer exists; bring the component back, "
+        "or send or delete the data with `alloy tools storage`",
+        {{"folder", path}, {"items", contents->waiting_items}, {"bytes", contents->bytes}});
+  }
+  return unowned;
+}
+
+std::string UnownedFolders::path_of(const std::string& folder) const {
+  return std::filesystem::path(options_.storage_path) / folder;
+}
+
+}  // namespace alloy::app

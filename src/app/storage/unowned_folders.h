@@ -1,0 +1,54 @@
+// Looks after the folders of components that were renamed or removed. Data that waits in one is
+// reported, because nobody sends it any more, and an empty one is removed.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/clock.h"
+#include "base/executor.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/task.h"
+
+namespace alloy::app {
+
+class UnownedFolders {
+ public:
+  struct Options {
+    std::string storage_path;
+    // Tells whether a component with this global id exists. It is called on any thread.
+    std::function<bool(const std::string& id)> has_component;
+    Clock& clock;
+    Logger logger;
+    MetricRegistry& metrics;
+  };
+
+  explicit UnownedFolders(Options options);
+
+  // Looks at once, after each load, and once a minute for what modules leave behind.
+  Task<> run(AnyExecutor blocking, StopToken stop);
+  void configuration_loaded() { loaded_.notify(); }
+
+  // Looks once. It blocks, and only one thread may call it at a time.
+  void look();
+
+ private:
+  struct Unowned {
+    SteadyTime since;
+    uint64_t waiting_items = 0;
+    bool is_empty = false;
+  };
+
+  Unowned report(const std::string& folder);
+  std::string path_of(const std::string& folder) const;
+
+  const Options options_;
+  const SteadyTime started_;
+  Gauge& waiting_items_;
+  Event loaded_;
+  std::map<std::string, Unowned> unowned_;
+};
+
+}  // namespace alloy::app

@@ -1,0 +1,72 @@
+#include "queue/inspect.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "queue/cursor.h"
+#include "queue/log.h"
+#include "queue/open_batch.h"
+#include "queue/segment.h"
+
+namespace alloy::queue {
+namespace {
+
+// All owners keep their main items in the first count. A record with only others, such as
+// histograms, still waits, so it counts as one.
+uint64_t main_items(const Counts& counts) { return std::max<uint64_t>(counts[0], 1); }
+
+// A reader whose cursor is damaged gets everything again, and so does a queue without readers.
+uint64_t first_waiting_sequence(FileSystem& files, const std::string& folder,
+                                const std::vector<std::string>& names) {
+  std::optional<uint64_t> first;
+  for (const std::string& name : names) {
+    if (!CursorFile::is_file_name(name)) continue;
+    const auto loaded = CursorFile::load(files, folder + "/" + name);
+    const uint64_t sequence = loaded && loaded->cursor ? loaded->cursor->sequence : 0;
+    first = std::min(first.value_or(sequence), sequence);
+  }
+  return first.value_or(0);
+}
+
+Result<uint64_t> count_items_from(File& segment, uint64_t first_sequence) {
+  TRY(const uint64_t size, segment.size());
+  uint64_t items = 0;
+  for (uint64_t offset = 0;;) {
+    TRY(const auto record, find_record(segment, offset, size));
+    if (!record) return items;
+    if (record->header.sequence >= first_sequence) items += main_items(record->header.info.total());
+    offset = record->end();
+  }
+}
+
+}  // namespace
+
+bool is_queue_file_name(std::string_view name) {
+  return parse_segment_file_name(name) || CursorFile::is_file_name(name) ||
+         OpenBatch::is_file_name(name) || name == end_file_name;
+}
+
+Result<uint64_t> count_waiting_items(FileSystem& files, const std::string& folder) {
+  TRY(const auto names, files.list(folder));
+  const uint64_t first_waiting = first_waiting_sequence(files, folder, names);
+  uint64_t items = 0;
+  for (const std::string& name : names) {
+    const auto first_in_file = parse_segment_file_name(name);
+    if (!first_in_file && !OpenBatch::is_file_name(name)) continue;
+    const std::string path = folder + "/" + name;
+    auto file = files.open(path, OpenMode::read_only);
+    if (!file && files.is_missing(path)) continue;  // Its readers have just finished it.
+    if (!file) return std::unexpected(std::move(file).error());
+    if (first_in_file) {
+      // A file that is used again may still end with records of its earlier life.
+      TRY(const uint64_t more, count_items_from(**file, std::max(first_waiting, *first_in_file)));
+      items += more;
+    } else {
+      const Counts open = OpenBatch::peek(**file);
+      if (open != Counts{}) items += main_items(open);
+    }
+  }
+  return items;
+}
+
+}  // namespace alloy::queue
