@@ -1,7 +1,7 @@
 // What the program answers below api/v1/ (docs/http-api.md), and how to ask for it.
 
 export type Signal = 'metrics' | 'logs' | 'traces' | 'profiles';
-export type Part = 'in' | 'out' | 'waiting' | 'lost' | 'left_out';
+export type Part = 'in' | 'out' | 'waiting' | 'lost' | 'left_out' | 'refused';
 export type Concern = 'none' | 'notice' | 'warning' | 'failure';
 export type HealthState = 'healthy' | 'unknown' | 'unhealthy' | 'exited';
 
@@ -169,6 +169,8 @@ export interface Configuration {
   files: { name: string; text: string }[];
   /** As `diff -u` shows them. */
   changes: string;
+  /** The components whose number of targets differs from that before the last change. */
+  changed_targets: { component: string; before: number; now: number }[];
 }
 
 export interface Cluster {
@@ -185,6 +187,8 @@ export interface Cluster {
 
 /** A line behind one of the stages that were tried. */
 export interface TriedStep {
+  /** The stage is a parser, and found nothing in the line. */
+  unmatched?: boolean;
   stage: number;
   line: string;
   time: string;

@@ -199,6 +199,9 @@ function App() {
       const page = pages.find((one) => one.key === event.key);
       if (page) go(page.path || './');
       if (event.key === '?') showKeys(true);
+      // The arrow keys move within a table, and this takes them there.
+      if (event.key === 'ArrowDown' && !(event.target as Element).closest('main'))
+        document.querySelector<HTMLElement>('main tbody :is(a, button)')?.focus();
     };
     addEventListener('keydown', act);
     return () => removeEventListener('keydown', act);

@@ -12,6 +12,7 @@ import {
 import { clock, itemsOf, short, words } from '../format';
 import { useData } from '../live';
 import { Ago, Badge, ComponentLink, Health, Line, State } from '../parts/basics';
+import { Stages } from '../parts/stages';
 import { Body } from '../parts/values';
 
 const names = {
@@ -20,6 +21,7 @@ const names = {
   waiting: 'waiting',
   lost: 'lost',
   left_out: 'left out',
+  refused: 'refused',
 };
 
 function FlowRow({ flow }: { flow: Flow }) {
@@ -163,6 +165,11 @@ export function Component({ id }: { id: string }) {
             </p>
           ))}
         </Panel>
+        {state.name === 'loki.process' && values.data && values.data.details.length > 0 && (
+          <Panel title="Lines in each stage" wide>
+            <Stages details={values.data.details} />
+          </Panel>
+        )}
         {health.length > 0 && (
           <Panel title="How it has been">
             <ol class="log">
@@ -200,7 +207,7 @@ export function Component({ id }: { id: string }) {
           <>
             <Values title="Arguments" of={values.data.arguments} />
             <Values title="Exports" of={values.data.exports} />
-            <Values title="Details" of={values.data.details} />
+            {state.name !== 'loki.process' && <Values title="Details" of={values.data.details} />}
           </>
         )}
       </div>

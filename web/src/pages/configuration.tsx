@@ -1,8 +1,9 @@
 // The configuration as it was loaded, what is wrong with it, what has changed, and trying another text.
 import { useMemo, useState } from 'preact/hooks';
 import { address, ask, type Configuration as Data, type Mistake } from '../api';
-import { useData } from '../live';
-import { Ago, Badge, State } from '../parts/basics';
+import { itemsOf, short } from '../format';
+import { useData, useOverview } from '../live';
+import { Ago, Badge, ComponentLink, State } from '../parts/basics';
 import { Choice } from '../parts/labels';
 import { Changes, componentsOf, Source } from '../parts/source';
 import { usePlace } from '../router';
@@ -10,7 +11,12 @@ import { usePlace } from '../router';
 /** Asks the program to read its configuration again, and says what came of it. */
 async function reload(): Promise<{ isGood: boolean; text: string }> {
   const response = await fetch(address('api/v1/configuration/reload'), { method: 'POST' });
-  return { isGood: response.ok, text: (await response.text()).trim() || response.statusText };
+  // The route answers in the words of Grafana Alloy, which calls every load the initial one.
+  const text = (await response.text()).trim();
+  return {
+    isGood: response.ok,
+    text: text.replace('error during the initial load: ', '') || response.statusText,
+  };
 }
 
 function Check({ start }: { start: string }) {
@@ -61,6 +67,37 @@ function Check({ start }: { start: string }) {
         </ul>
       )}
     </section>
+  );
+}
+
+const stepSeconds = 20;
+const mean = (values: number[]) => values.reduce((sum, one) => sum + one, 0) / values.length;
+
+/** Says what the last change did to targets, and to rates while the history reaches back to it. */
+function Effects({ of }: { of: Data }) {
+  const { overview } = useOverview();
+  const seconds = overview ? (Date.parse(overview.time) - Date.parse(of.last_load.time)) / 1000 : 0;
+  const stepsSince = Math.ceil(seconds / stepSeconds);
+  const rates = (overview?.signals ?? []).flatMap(({ signal, history }) => {
+    // The step in which the load happened belongs to neither side.
+    const before = history.out.slice(0, -stepsSince - 1).slice(-3);
+    const after = history.out.slice(-stepsSince);
+    return stepsSince > 1 && before.length > 0 ? [{ signal, before, after }] : [];
+  });
+  return (
+    <ul class="plain" aria-label="What the change did">
+      {of.changed_targets.map((one) => (
+        <li key={one.component} class={one.now === 0 ? 'warn' : ''}>
+          <ComponentLink id={one.component} /> had {one.before} targets, and has {one.now} now.
+        </li>
+      ))}
+      {rates.map(({ signal, before, after }) => (
+        <li key={signal}>
+          {short(mean(before))} {itemsOf[signal]}/s were sent before the last load, and{' '}
+          {short(mean(after))} since.
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -135,7 +172,10 @@ export function Configuration() {
       )}
       {view === 'changes' &&
         (data.changes ? (
-          <Changes text={data.changes} />
+          <>
+            <Effects of={data} />
+            <Changes text={data.changes} />
+          </>
         ) : (
           <State what="Nothing has changed since the start." />
         ))}

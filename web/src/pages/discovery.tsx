@@ -49,7 +49,20 @@ export function Discovery() {
         </button>
       ),
     },
-    { head: 'Found', class: 'wrap', cell: (one) => <Labels of={one.labels} /> },
+    {
+      head: 'Found',
+      class: 'wrap',
+      cell: (one) => (
+        <>
+          {one.dropped_by && (
+            <span class="warn when-narrow">
+              rule {one.dropped_by.rule}: {one.dropped_by.text}
+            </span>
+          )}
+          <Labels of={one.labels} />
+        </>
+      ),
+    },
     {
       head: 'After the rules',
       class: 'wrap',

@@ -60,7 +60,9 @@ const readLabels = (text: string): LabelSet =>
 function Step({ step, before, name }: { step: TriedStep; before: TriedStep; name: string }) {
   return (
     <li>
-      <h3>{name}</h3>
+      <h3>
+        {name} {step.unmatched && <Badge tone="warn">no match</Badge>}
+      </h3>
       <p class={`mono ${before.line === step.line ? 'muted' : ''}`}>{step.line}</p>
       <p>
         <Labels of={step.labels} before={before.labels} />
@@ -103,7 +105,7 @@ function TriedLine({ text, labels, steps, stages }: TriedLineProperties) {
     <details class="panel">
       <summary>
         <Badge tone={isThrough ? 'good' : 'warn'}>
-          {isThrough ? 'passes' : `ends at ${stages[reached]}`}
+          {isThrough ? 'passes' : `ends at ${stages[reached]} (stage ${reached + 1})`}
         </Badge>{' '}
         <span class="mono">{text}</span> {isThrough && last && <Labels of={last.labels} />}
       </summary>

@@ -53,6 +53,13 @@ function verdict(now: Numbers): Verdict {
       title: 'Data comes in',
       text: 'No destination has taken any in the last two minutes.',
     };
+  const silent = now.signals.filter((sum) => sum.in && sum.out === 0);
+  if (silent.length > 0)
+    return {
+      tone: 'warn',
+      title: 'Only some data arrives',
+      text: `${silent.map((sum) => itemsOf[sum.signal]).join(' and ')} come in, but no destination has taken any in the last two minutes.`,
+    };
   return { tone: 'good', title: 'Data arrives', text: 'Nothing was lost in the last two minutes.' };
 }
 

@@ -39,7 +39,7 @@ function Pools({ pools }: { pools: Data['pools'] }) {
             key={pool.component}
             type="button"
             aria-pressed={isChosen}
-            class={pool.down > 0 ? 'bad' : ''}
+            class={pool.down > 0 ? 'bad' : all + pool.elsewhere === 0 ? 'warn' : ''}
             onClick={() => setParameters({ component: isChosen ? '' : pool.component, offset: '' })}
           >
             <b>
@@ -165,11 +165,16 @@ export function Targets() {
       head: 'Address',
       class: 'address',
       cell: (one) => (
-        <button type="button" class="link" onClick={() => choose(one)}>
-          {one.url}
-        </button>
+        <>
+          <button type="button" class="link" onClick={() => choose(one)}>
+            {one.url}
+          </button>
+          <span class="bad when-narrow">{reason(one.error)}</span>
+        </>
       ),
     },
+    { head: 'Job', class: 'optional', cell: (one) => one.labels.job },
+    { head: 'Instance', class: 'optional', cell: (one) => one.labels.instance },
     {
       head: 'Last error',
       class: 'message',
@@ -232,6 +237,12 @@ export function Targets() {
         columns={columns}
         keyOf={keyOf}
         empty="Nothing is scraped."
+        elsewhere={
+          <p class="muted">
+            A target that a rule has dropped, or that no scrape is given, is listed under{' '}
+            <a href={`discovery${query({ q: parameters.get('q') ?? undefined })}`}>Discovery</a>.
+          </p>
+        }
       />
     </>
   );

@@ -22,6 +22,8 @@ interface Properties<Item> {
   columns: Column<Item>[];
   keyOf: (item: Item) => string;
   empty: string;
+  /** Says where else to look when a search finds nothing. */
+  elsewhere?: ComponentChildren;
   /** The order without a choice. */
   sort?: string;
 }
@@ -38,7 +40,15 @@ function moveFocus(event: KeyboardEvent): void {
   link.focus();
 }
 
-export function Table<Item>({ caption, loaded, columns, keyOf, empty, sort }: Properties<Item>) {
+export function Table<Item>({
+  caption,
+  loaded,
+  columns,
+  keyOf,
+  empty,
+  elsewhere,
+  sort,
+}: Properties<Item>) {
   const { parameters } = usePlace();
   const { data, error } = loaded;
   if (!data) return <State error={error} />;
@@ -91,6 +101,7 @@ export function Table<Item>({ caption, loaded, columns, keyOf, empty, sort }: Pr
           <State what={parameters.get('q') ? 'Nothing matches.' : empty} />
         )}
       </div>
+      {data.items.length === 0 && elsewhere}
       <Pager list={data} />
     </>
   );

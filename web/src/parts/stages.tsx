@@ -1,0 +1,67 @@
+// The stages of a running loki.process: which one drops lines, and which one finds nothing in them.
+import type { LeftOut, Statement } from '../api';
+import { short, words } from '../format';
+
+type Body = (Statement | LeftOut)[];
+
+function attribute(body: Body, name: string): unknown {
+  for (const one of body)
+    if ('type' in one && one.type === 'attr' && one.name === name && 'value' in one.value)
+      return one.value.value;
+  return undefined;
+}
+
+function Stage({ body }: { body: Body }) {
+  const count = (name: string) => Number(attribute(body, name) ?? 0);
+  const [lines, dropped, unmatched] = [
+    count('lines_in'),
+    count('lines_dropped'),
+    count('lines_unmatched'),
+  ];
+  return (
+    <tr>
+      <th scope="row">
+        {String(attribute(body, 'stage'))
+          .replace(/(\d+)\./g, '$1. stage.')
+          .replaceAll('/', ' › ')}
+      </th>
+      <td class="n">{short(lines)}</td>
+      <td class="n">{short(count('lines_out'))}</td>
+      <td class={dropped === lines ? 'warn' : ''}>
+        {dropped > 0 &&
+          `${dropped === lines ? 'all' : short(dropped)}: ${words(String(attribute(body, 'drop_reason') ?? ''))}`}
+      </td>
+      <td class={unmatched === lines ? 'warn' : ''}>
+        {unmatched === lines ? 'never matches' : unmatched > 0 && short(unmatched)}
+      </td>
+    </tr>
+  );
+}
+
+export function Stages({ details }: { details: Body }) {
+  const bodies = details.flatMap((one) =>
+    'type' in one && one.type === 'block' ? [one.body] : [],
+  );
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th scope="col">Stage</th>
+          <th scope="col" class="n">
+            In
+          </th>
+          <th scope="col" class="n">
+            Out
+          </th>
+          <th scope="col">Dropped</th>
+          <th scope="col">Without a match</th>
+        </tr>
+      </thead>
+      <tbody>
+        {bodies.map((body) => (
+          <Stage key={String(attribute(body, 'stage'))} body={body} />
+        ))}
+      </tbody>
+    </table>
+  );
+}
