@@ -15,38 +15,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} components of {{ $labels.instance }} are {{ $labels.health_type }}"
-      - alert: AlloyMetricsLost
-        expr: |
-          sum by (instance, component_id) (rate(prometheus_remote_storage_samples_failed_total[5m])) > 0
-            or sum by (instance, component_id) (rate(prometheus_remote_storage_samples_dropped_total[5m])) > 0
-        for: 10m
+      - alert: AlloyDataLost
+        expr: sum by (instance, component_id, signal, reason) (increase(alloy_data_lost_total[15m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.component_id }} of {{ $labels.instance }} loses metrics"
-      - alert: AlloyLogsLost
-        expr: |
-          sum by (instance, component_id) (rate(loki_write_dropped_entries_total[5m])) > 0
-            or sum by (instance, component_id) (rate(loki_source_file_lost_bytes_total[5m])) > 0
+          summary: "{{ $labels.component_id }} of {{ $labels.instance }} has lost {{ $labels.signal }}: {{ $labels.reason }}"
+      - alert: AlloyDataWaits
+        expr: min_over_time(alloy_data_waiting[10m]) > 2 * max_over_time(alloy_data_waiting[10m] offset 30m) + 1000
+          or (alloy_data_waiting > 0 unless rate(alloy_data_out_total[5m]) > 0)
         for: 10m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.component_id }} of {{ $labels.instance }} loses logs"
-      - alert: AlloyTelemetryLost
-        expr: |
-          sum by (instance, component_id) (rate(otelcol_exporter_send_failed_spans_total[5m])) > 0
-            or sum by (instance, component_id) (rate(otelcol_exporter_send_failed_metric_points_total[5m])) > 0
-            or sum by (instance, component_id) (rate(otelcol_exporter_send_failed_log_records_total[5m])) > 0
+          summary: "{{ $labels.signal }} pile up in {{ $labels.component_id }} of {{ $labels.instance }}"
+      - alert: AlloySendersRefused
+        expr: sum by (instance, component_id, reason) (rate(alloy_data_refused_total[5m])) > 0
         for: 10m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.component_id }} of {{ $labels.instance }} loses OpenTelemetry data"
-      - alert: AlloyProfilesLost
-        expr: |
-          sum by (instance, component_id) (rate(pyroscope_write_dropped_profiles_total[5m])) > 0
-        for: 10m
-        labels: {severity: critical}
+          summary: "{{ $labels.component_id }} of {{ $labels.instance }} refuses senders: {{ $labels.reason }}"
+      - alert: AlloyDataWithoutOwner
+        expr: alloy_storage_unowned_items > 0
+        for: 15m
+        labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.component_id }} of {{ $labels.instance }} loses profiles"
+          summary: "Data of a component that is gone waits on the disk of {{ $labels.instance }}"
       - alert: AlloyMetricsLate
         expr: |
           prometheus_remote_storage_queue_highest_timestamp_seconds
