@@ -176,12 +176,14 @@ def image(archive):
         # The runtime of a container provides these.
         run("mount", "-t", "proc", "proc", root / "proc")
         run("mount", "--rbind", "/sys", root / "sys")
-        user, group = config["User"].split(":")
+        # Charts set no user to read the logs of pods, and call these in their hooks.
+        assert "User" not in config, config
+        run("env", "-i", "/usr/sbin/chroot", root, "/bin/sh", "-c", "/bin/sleep 0 && /usr/bin/alloy --version && "
+            "test -s /usr/lib/ssl/cert.pem && test -f /usr/lib/*/libmariadb3/plugin/caching_sha2_password.so")
         for volume in config["Volumes"]:
-            run("mount", "-t", "tmpfs", "-o", f"uid={user},gid={group},mode=700", "volume",
-                root / volume.lstrip("/"))
+            run("mount", "-t", "tmpfs", "-o", "uid=473,gid=473,mode=700", "volume", root / volume.lstrip("/"))
         command = [*config["Entrypoint"], *config["Cmd"]]
-        with Installed(root, folder, command, config["User"]) as program:
+        with Installed(root, folder, command, "473:473") as program:
             status, metrics = http(f"http://{ADDRESS}/metrics")
             assert status == 200 and "alloy_build_info" in metrics
             assert program.stop() == 0, program.log()[-3000:]
