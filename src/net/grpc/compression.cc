@@ -15,8 +15,10 @@ namespace {
 
 // The cheapest level: links between collectors are fast, processors are not.
 constexpr int zstd_level = 1;
-// A sender may make us keep this much history (RFC 8878, section 3.1.1.1.2, recommends 8 MB).
-constexpr int zstd_window_log_max = 23;
+// This is the history of level 22. Only as much of it as the message fills takes memory.
+constexpr int zstd_window_log_max = 27;
+// A thread doesn't keep a decoder whose history is larger than usual (RFC 8878, 3.1.1.1.2).
+constexpr size_t zstd_kept_bytes_max = 12 << 20;
 constexpr size_t first_guess_min = 4 << 10;
 
 // One member of a gzip file to the end of `out`; takes it from `message`.
@@ -57,11 +59,10 @@ std::string compress_zstd(std::string_view message) {
   return out;
 }
 
-Result<std::string> decompress_zstd(std::string_view message, size_t size_max) {
-  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(ZSTD_createDCtx(),
-                                                                                  ZSTD_freeDCtx);
-  ZSTD_DCtx_reset(context.get(), ZSTD_reset_session_only);
-  ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, zstd_window_log_max);
+Result<std::string> decompress_zstd_with(ZSTD_DCtx* context, std::string_view message,
+                                         size_t size_max) {
+  ZSTD_DCtx_reset(context, ZSTD_reset_session_only);
+  ZSTD_DCtx_setParameter(context, ZSTD_d_windowLogMax, zstd_window_log_max);
   const auto announced = ZSTD_getFrameContentSize(message.data(), message.size());
   const bool is_announced =
       announced != ZSTD_CONTENTSIZE_UNKNOWN && announced != ZSTD_CONTENTSIZE_ERROR;
@@ -76,7 +77,7 @@ Result<std::string> decompress_zstd(std::string_view message, size_t size_max) {
     const size_t before = out.size();
     out.resize_and_overwrite(room, [&](char* data, size_t size) {
       ZSTD_outBuffer buffer{data, size, before};
-      left = ZSTD_decompressStream(context.get(), &buffer, &in);
+      left = ZSTD_decompressStream(context, &buffer, &in);
       is_full = buffer.pos == size;
       return buffer.pos;
     });
@@ -89,6 +90,15 @@ Result<std::string> decompress_zstd(std::string_view message, size_t size_max) {
       return fail("unexpected EOF");
     }
   }
+}
+
+Result<std::string> decompress_zstd(std::string_view message, size_t size_max) {
+  thread_local std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(nullptr, ZSTD_freeDCtx);
+  if (!context) context.reset(ZSTD_createDCtx());
+  if (!context) return fail("zstd: out of memory");
+  auto out = decompress_zstd_with(context.get(), message, size_max);
+  if (ZSTD_sizeof_DCtx(context.get()) > zstd_kept_bytes_max) context.reset();
+  return out;
 }
 
 }  // namespace

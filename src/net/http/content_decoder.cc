@@ -11,8 +11,10 @@ namespace {
 
 // The number of bytes that are decoded at once.
 constexpr size_t step = 32 << 10;
-// A sender may make us keep this much history (RFC 8878, section 3.1.1.1.2, recommends 8 MB).
-constexpr int zstd_window_log_max = 23;
+// Growing costs little below this size.
+constexpr size_t large_body = 1 << 20;
+// This is the history of level 22. Only as much of it as the body fills takes memory.
+constexpr int zstd_window_log_max = 27;
 
 // gzip (RFC 1952): members one after the other.
 class GzipDecoder final : public ContentDecoder {
@@ -157,9 +159,20 @@ Result<> BodySink::count(size_t size) {
   return {};
 }
 
+// A string that grows holds its bytes twice for a moment. So the last step comes at half the limit,
+// and goes beyond it; memory that is never written to costs nothing.
+void BodySink::make_room(std::string& target, size_t size) const {
+  if (target.capacity() - target.size() >= size) return;
+  size_t capacity = std::max(target.size() + size, target.capacity() * 2);
+  if (!receive_ && capacity > std::max<uint64_t>(size_max_ / 2, large_body))
+    capacity = std::max<size_t>(target.size() + size, size_max_ + step);
+  target.reserve(capacity);
+}
+
 Result<> BodySink::write(std::string_view piece) {
   TRY(count(piece.size()));
   if (receive_) return receive_(piece);
+  make_room(*into_, piece.size());
   into_->append(piece);
   return {};
 }
@@ -168,8 +181,8 @@ Result<> BodySink::write_with(size_t size, const std::function<size_t(char*, siz
   std::string& target = receive_ ? scratch_ : *into_;
   if (receive_) scratch_.clear();
   const size_t before = target.size();
-  // Grow by doubling, then use all there is: resizing must not clear bytes nor copy each time.
-  if (target.capacity() < before + size) target.reserve(std::max(before + size, before * 2));
+  // All the room there is gets used: resizing must not clear bytes nor copy each time.
+  make_room(target, size);
   const size_t room = std::min(target.capacity() - before, std::max(size, size_t{256} << 10));
   target.resize_and_overwrite(
       before + room, [&](char* data, size_t) { return before + fill(data + before, room); });

@@ -31,6 +31,7 @@ class BodySink {
  private:
   static size_t limit(size_t size_max) { return size_max == 0 ? SIZE_MAX : size_max; }
   Result<> count(size_t size);
+  void make_room(std::string& target, size_t size) const;
 
   std::string* into_ = nullptr;
   std::function<Result<>(std::string_view)> receive_;
