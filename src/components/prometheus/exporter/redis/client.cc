@@ -15,6 +15,7 @@ constexpr int redirections_max = 5;
 Result<Address> Address::parse(std::string_view text) {
   Address address;
   if (text.starts_with("unix://")) text.remove_prefix(7);
+  if (text.starts_with("tcp://")) text.remove_prefix(6);
   if (text.starts_with('/') || !text.contains("://")) {
     address.place = text;
     return address;

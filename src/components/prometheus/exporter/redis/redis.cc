@@ -105,7 +105,8 @@ struct Arguments {
         optional<&T::export_client_port>("export_client_port",
                                          "Whether to include the ports of clients."),
         optional<&T::redis_metrics_only>("redis_metrics_only",
-                                         "Has no effect: there are no other metrics."),
+                                         "Whether to leave out the metrics of Go's runtime.")
+            .ignored("There are no such metrics."),
         optional<&T::ping_on_connect>("ping_on_connect", "Whether to measure the time of a PING."),
         optional<&T::incl_system_metrics>("incl_system_metrics",
                                           "Whether to export the memory of the machine."),
