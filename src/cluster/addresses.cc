@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
-#include <charconv>
 #include <ifaddrs.h>
 #include <netinet/in.h>
 
 #include <fmt/format.h>
 
+#include "net/address.h"
 #include "net/socket/dns.h"
 
 namespace alloy::cluster {
@@ -28,37 +28,20 @@ bool is_loopback(std::string_view ip) {
 // Lower is better.
 int rank(std::string_view ip) { return (is_link_local(ip) ? 2 : 0) + (ip.size() == 4 ? 0 : 1); }
 
-struct Entry {
-  std::string host;
-  uint16_t port;
-};
-
-// Splits "host:port"; a bare IPv6 address has colons but no port.
-Entry split_port(std::string_view text, uint16_t default_port) {
-  const size_t colon = text.rfind(':');
-  const bool is_bare_v6 = text.find(':') != colon && !text.starts_with('[');
-  if (colon == std::string_view::npos || is_bare_v6) return {std::string(text), default_port};
-  uint16_t port = 0;
-  const std::string_view digits = text.substr(colon + 1);
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (error != std::errc() || end != digits.data() + digits.size())
-    return {std::string(text), default_port};
-  std::string_view host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return {std::string(host), port};
+// What has no valid port is taken for a host as a whole.
+net::HostPort split_port(std::string_view text, uint16_t default_port) {
+  return net::split_host_port(text, default_port)
+      .value_or(net::HostPort{std::string(text), default_port});
 }
 
 void add_ip(std::string_view ip, uint16_t port, std::vector<Address>& out) {
-  const std::string text = ip.find(':') == std::string_view::npos
-                               ? fmt::format("{}:{}", ip, port)
-                               : fmt::format("[{}]:{}", ip, port);
-  const auto address = parse_address(text);
+  const auto address = parse_address(net::join_host_port(ip, port));
   if (address && std::find(out.begin(), out.end(), *address) == out.end()) out.push_back(*address);
 }
 
 // The targets of a service; the port that the DNS names is not the one that counts.
 Task<Result<std::vector<std::string>>> lookup_service(AnyExecutor blocking, std::string name) {
-  CO_TRY(const auto records, co_await net::lookup_srv(blocking, name));
+  CO_TRY(const auto records, co_await net::search_srv(blocking, name));
   std::vector<std::string> ips;
   for (const net::SrvRecord& record : records) {
     const auto found = co_await net::lookup_host(blocking, record.target);
@@ -133,7 +116,7 @@ Task<Result<std::vector<Address>>> resolve_join_addresses(AnyExecutor blocking,
   std::vector<Address> out;
   std::string problems;
   for (const std::string& text : entries) {
-    const Entry entry = split_port(text, default_port);
+    const net::HostPort entry = split_port(text, default_port);
     const auto ips = co_await resolve(blocking, entry.host);
     if (ips) {
       for (const std::string& ip : *ips) add_ip(ip, entry.port, out);

@@ -9,15 +9,16 @@
 
 #include "net/grpc/client.h"
 #include "net/grpc/client_connection.h"
-#include "net/grpc/dial.h"
+#include "net/grpc/resolve.h"
+#include "net/socket/open_stream.h"
 
 namespace alloy::net::grpc {
 
 class Backend : public std::enable_shared_from_this<Backend> {
  public:
-  // The endpoints are tried in turn. `on_change` is called when an attempt has ended, or the
-  // connection has.
-  Backend(std::vector<Endpoint> endpoints, const ClientOptions& options, DialOptions dialling,
+  // The endpoint that answers first is taken. TLS asks for `host`. `on_change` is called when an
+  // attempt has ended, or the connection has.
+  Backend(std::vector<Endpoint> endpoints, const ClientOptions& options, std::string host,
           AnyExecutor strand, Clock& clock, std::function<void()> on_change);
 
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
@@ -40,20 +41,25 @@ class Backend : public std::enable_shared_from_this<Backend> {
   enum class State : uint8_t { idle, connecting, ready, closed };
 
   static Task<> run_attempt(std::shared_ptr<Backend> self);
-  void greeted(const std::shared_ptr<ClientConnection>& connection);
+  Result<OpenOptions> open_options() const;
+  void use(std::shared_ptr<SocketStream> socket);
+  void slow_down_pings();
+  void greeted(const ClientConnection* connection);
   void lost(const ClientConnection* connection);
   void failed(const std::string& why);
 
   std::vector<Endpoint> endpoints_;
   Endpoint endpoint_;  // The destination of the connection.
   const ClientOptions& options_;
-  const DialOptions dialling_;
+  const std::string host_;
+  ClientKeepalive keepalive_;
   const AnyExecutor strand_;
   Clock& clock_;
   std::function<void()> on_change_;
   State state_ = State::idle;
   std::shared_ptr<ClientConnection> connection_;
-  unsigned failures_ = 0;
+  StopSource closing_;
+  Duration pause_{};  // After the last failure.
   SteadyTime retry_at_ = SteadyTime::min();
   Status problem_;
 };

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
 
+#include "net/address.h"
 #include "net/grpc/metadata.h"
 #include "net/grpc/resolve.h"
 
@@ -22,6 +23,13 @@ constexpr unsigned tries_max = 5;
 const Status overdue{Code::deadline_exceeded, "context deadline exceeded"};
 const Status closing{Code::cancelled, "grpc: the client connection is closing"};
 
+// As in Go, the name for TLS is the name of the server in calls, too.
+std::string authority_of(const ClientOptions& options, const Target& target) {
+  if (!options.authority.empty()) return options.authority;
+  if (options.tls && !options.tls->server_name.empty()) return options.tls->server_name;
+  return target.authority;
+}
+
 }  // namespace
 
 Result<Channel::Options> Channel::check(ClientOptions options) {
@@ -35,6 +43,7 @@ Channel::Channel(const AnyExecutor& executor, std::function<AnyExecutor()> block
     : blocking_(std::move(blocking)),
       options_(std::move(options.client)),
       target_(std::move(options.target)),
+      authority_(authority_of(options_, target_)),
       clock_(clock),
       strand_(asio::make_strand(executor)),
       alarm_(strand_, clock, [this] { ring(); }) {}
@@ -81,14 +90,13 @@ void Channel::send(const CallPointer& call, std::shared_ptr<ClientConnection> co
   std::string timeout;
   if (call->deadline != SteadyTime::max())
     timeout = encode_timeout(call->deadline - clock_.steady());
-  std::vector<Field> fields = {
-      {":method", "POST"},
-      {":scheme", options_.tls ? "https" : "http"},
-      {":path", call->method},
-      {":authority", options_.authority.empty() ? target_.authority : options_.authority},
-      {"content-type", "application/grpc"},
-      {"user-agent", options_.user_agent},
-      {"te", "trailers"}};
+  std::vector<Field> fields = {{":method", "POST"},
+                               {":scheme", options_.tls ? "https" : "http"},
+                               {":path", call->method},
+                               {":authority", authority_},
+                               {"content-type", "application/grpc"},
+                               {"user-agent", options_.user_agent},
+                               {"te", "trailers"}};
   if (call->compression != Compression::none)
     fields.push_back({"grpc-encoding", name_of(call->compression)});
   fields.push_back({"grpc-accept-encoding", accepted_compressions()});
@@ -144,8 +152,11 @@ void Channel::cancel(const CallPointer& call, Status why) {
 void Channel::ring() {
   const SteadyTime now = clock_.steady();
   for (const CallPointer& call : std::vector(calls_.begin(), calls_.end())) {
-    if (call->deadline <= now)
-      cancel(call, overdue);
+    if (call->is_over) continue;
+    if (call->deadline <= now && call->stream)
+      call->connection->expire(*call->stream, overdue);
+    else if (call->deadline <= now)
+      finish(call, overdue);
     else if (call->deadline != SteadyTime::max())
       alarm_.set(call->deadline);
   }
@@ -206,10 +217,9 @@ void Channel::use(const std::vector<Endpoint>& endpoints) {
 }
 
 std::shared_ptr<Backend> Channel::make_backend(std::vector<Endpoint> endpoints) {
-  DialOptions dialling{
-      .tls = options_.tls, .server_name = target_.host, .user_agent = options_.user_agent};
-  return std::make_shared<Backend>(std::move(endpoints), options_, std::move(dialling), strand_,
-                                   clock_, [this] { backend_changed(); });
+  return std::make_shared<Backend>(std::move(endpoints), options_,
+                                   std::string(split_at_port(authority_).host), strand_, clock_,
+                                   [this] { backend_changed(); });
 }
 
 void Channel::backend_changed() {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "net/grpc/alarm.h"
 #include "net/grpc/backend.h"
 #include "net/grpc/client.h"
 #include "net/grpc/target.h"
+#include "net/http2/alarm.h"
 
 namespace alloy::net::grpc {
 
@@ -73,9 +73,10 @@ class Channel : public std::enable_shared_from_this<Channel> {
   const std::function<AnyExecutor()> blocking_;
   const ClientOptions options_;
   const Target target_;
+  const std::string authority_;
   Clock& clock_;
   const AnyExecutor strand_;
-  Alarm alarm_;
+  http2::Alarm alarm_;
   bool is_closed_ = false;
   std::list<CallPointer> calls_;  // All that are not over.
 

@@ -27,7 +27,9 @@ namespace alloy::net::grpc {
 
 // Settings for detecting that a server is gone. The names are those of the users' arguments.
 struct ClientKeepalive {
-  Duration ping_wait{};  // Silence after which the server is pinged; 0: never.
+  // Silence after which the server is pinged. With 0, it is pinged during calls, as often as every
+  // server allows.
+  Duration ping_wait{};
   Duration ping_response_timeout = 20s;
   bool ping_without_stream = false;  // Tells whether to ping even without a call in progress.
 };
@@ -43,7 +45,7 @@ struct ClientOptions {
   std::string target;
   std::string address;  // An IP address to connect to in place of the target's host.
   std::optional<TlsClientOptions> tls;  // None: plain.
-  std::string authority;                // In place of the target's host.
+  std::string authority;                // In place of the target's host, also for TLS.
   std::string user_agent = "grpc-c++";
   Headers metadata;  // Sent with every call, before that of the call itself.
   Compression compression = Compression::none;
@@ -73,6 +75,8 @@ struct Response {
   std::string message;
   Headers metadata;  // Headers before and after the message.
   Headers trailers;
+  // The status of an answer that isn't gRPC's, such as the page of a proxy; 0 otherwise.
+  int http_status = 0;
 };
 
 class Client {

@@ -5,11 +5,25 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
+#include "base/text.h"
 #include "net/grpc/metadata.h"
 #include "net/http/http_message.h"
 
 namespace alloy::net::grpc {
 namespace {
+
+// Unless a user says otherwise, a server is pinged after this much silence during a call. Servers
+// of gRPC close a connection at the fourth ping that comes within five minutes of the last one, and
+// only forgive pings when they have something to send.
+constexpr Duration usual_ping_wait = 30s;
+constexpr Duration usual_ping_timeout = 15s;
+constexpr unsigned early_pings_max = 2;
+constexpr Duration permitted_ping_wait = 5min + 10s;
+
+http2::Heartbeat heartbeat_of(const ClientKeepalive& keepalive) {
+  if (keepalive.ping_wait <= Duration::zero()) return {usual_ping_wait, usual_ping_timeout};
+  return {keepalive.ping_wait, keepalive.ping_response_timeout};
+}
 
 int to_number(std::string_view text, int otherwise) {
   int number = 0;
@@ -54,6 +68,11 @@ Code code_of_reset(uint32_t error_code) {
   }
 }
 
+// Tells whether the answer comes from a gRPC server, and not from something in between.
+bool is_grpc_answer(const ClientStream& stream) {
+  return stream.http_status == 200 && is_grpc_content_type(stream.content_type);
+}
+
 // Returns the status of a call from the headers of its response.
 Status judge(const ClientStream& stream) {
   if (stream.code) {
@@ -61,27 +80,29 @@ Status judge(const ClientStream& stream) {
     if (!stream.details.empty()) decode_details(stream.details, status);
     return status;
   }
-  if (is_grpc_content_type(stream.content_type))
+  if (is_grpc_answer(stream))
     return {Code::internal, "server closed the stream without sending trailers"};
   std::string message = fmt::format("unexpected HTTP status code received from server: {} ({})",
                                     stream.http_status, status_text(stream.http_status));
-  message += stream.content_type.empty()
-                 ? "; malformed header: missing HTTP content-type"
-                 : fmt::format("; transport: received unexpected content-type \"{}\"",
-                               stream.content_type);
+  if (stream.content_type.empty()) {
+    message += "; malformed header: missing HTTP content-type";
+  } else if (!is_grpc_content_type(stream.content_type)) {
+    message += fmt::format("; transport: received unexpected content-type {}",
+                           quote_abridged(stream.content_type));
+  }
   return {code_of_http(stream.http_status), message};
 }
 
 }  // namespace
 
-ClientConnection::ClientConnection(std::unique_ptr<Wire> wire, AnyExecutor strand, Clock& clock,
-                                   const ClientOptions& options)
-    : Connection(std::move(wire), std::move(strand), clock,
-                 {.heartbeat = Heartbeat(options.keepalive.ping_wait,
-                                         options.keepalive.ping_response_timeout),
+ClientConnection::ClientConnection(std::shared_ptr<SocketStream> socket, AnyExecutor strand,
+                                   Clock& clock, const ClientOptions& options,
+                                   ClientKeepalive keepalive)
+    : Connection(std::move(socket), std::move(strand), clock,
+                 {.heartbeat = heartbeat_of(keepalive),
                   .read_bytes = options.read_buffer_bytes,
                   .write_bytes = options.write_buffer_bytes}),
-      keepalive_(options.keepalive) {}
+      keepalive_(keepalive) {}
 
 void ClientConnection::start(Duration timeout) {
   greeting_due_ = clock_.steady() + timeout;
@@ -93,36 +114,44 @@ void ClientConnection::receive_settings() {
   if (on_greeted) std::exchange(on_greeted, nullptr)();
 }
 
-bool ClientConnection::takes_calls() const {
-  return is_open() && nghttp2_session_check_request_allowed(session_) != 0;
-}
+bool ClientConnection::takes_calls() const { return may_begin_streams(); }
 
 void ClientConnection::call(const std::shared_ptr<ClientStream>& stream,
                             std::span<const Field> fields) {
   if (stream->request) {
     stream->request->taken = 0;
-    add(*stream, stream->request);
+    stream->add(stream->request);
     stream->is_out_ended = true;
   }
-  if (streams_.empty()) wake_heartbeat();
-  if (!submit_request(stream, fields))
+  if (!submit_request(stream, fields, Follows::body))
     return finish(*stream, {Code::unavailable, "the connection is draining"});
   flush();
 }
 
 void ClientConnection::leave() {
-  if (!is_open()) return;
-  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, nullptr, 0);
+  is_leaving_ = true;
+  go_away();
   flush();
 }
 
-// If the server complains about too many pings, the interval is doubled (gRPC's keep-alive).
 void ClientConnection::receive_goaway(std::string_view why) {
-  if (why == "too_many_pings") slow_down_heartbeat();
+  if (why == "too_many_pings" && on_too_many_pings) on_too_many_pings();
 }
 
+void ClientConnection::receive_ping_answer() {
+  if (keepalive_.ping_wait <= Duration::zero() && ++pings_ == early_pings_max)
+    set_ping_interval(permitted_ping_wait);
+}
+
+void ClientConnection::forget_pings() {
+  if (std::exchange(pings_, 0) >= early_pings_max) set_ping_interval(usual_ping_wait);
+}
+
+// A connection that is left must end even if its last bytes can't be sent.
 bool ClientConnection::wants_heartbeat() const {
-  return keepalive_.ping_without_stream || !streams_.empty();
+  const bool pings_always =
+      keepalive_.ping_without_stream && keepalive_.ping_wait > Duration::zero();
+  return pings_always || !streams_.empty() || is_leaving_;
 }
 
 SteadyTime ClientConnection::look(SteadyTime now) {
@@ -130,10 +159,9 @@ SteadyTime ClientConnection::look(SteadyTime now) {
   return greeting_due_;
 }
 
-void ClientConnection::end_sending(ClientStream& stream) {
-  if (stream.is_closed || std::exchange(stream.is_out_ended, true)) return;
-  resume(stream);
-  flush();
+void ClientConnection::expire(ClientStream& stream, Status why) {
+  if (is_silent_since(stream)) leave();
+  cancel(stream, std::move(why));
 }
 
 void ClientConnection::cancel(ClientStream& stream, Status why) {
@@ -143,7 +171,8 @@ void ClientConnection::cancel(ClientStream& stream, Status why) {
   flush();
 }
 
-void ClientConnection::receive_field(Stream& given, std::string_view name, std::string_view value) {
+void ClientConnection::receive_field(http2::Stream& given, std::string_view name,
+                                     std::string_view value) {
   ClientStream& stream = own(given);
   if (name == ":status") {
     stream.http_status = to_number(value, 0);
@@ -164,13 +193,23 @@ void ClientConnection::receive_field(Stream& given, std::string_view name, std::
   }
 }
 
-bool ClientConnection::receive_head(Stream& given) {
+bool ClientConnection::receive_head(http2::Stream& given) {
   ClientStream& stream = own(given);
   stream.has_trailers = stream.has_head;
+  forget_pings();
   return stream.http_status < 100 || stream.http_status >= 200;
 }
 
-void ClientConnection::receive_end(Stream& given) {
+// The page of a proxy has no messages: its status says all there is to know.
+void ClientConnection::receive_data(http2::Stream& given, std::string_view data) {
+  forget_pings();
+  ClientStream& stream = own(given);
+  if (is_grpc_answer(stream)) return Connection::receive_data(stream, data);
+  consume_connection(data.size());
+  cancel(stream, judge(stream));
+}
+
+void ClientConnection::receive_end(http2::Stream& given) {
   ClientStream& stream = own(given);
   if (!stream.done) return;
   // An answer without a message has but one head, which is what else would follow it.
@@ -181,7 +220,7 @@ void ClientConnection::receive_end(Stream& given) {
 
 void ClientConnection::give_up(Stream& stream, Status why) { cancel(own(stream), std::move(why)); }
 
-void ClientConnection::stream_closed(Stream& given, uint32_t error_code) {
+void ClientConnection::stream_closed(http2::Stream& given, uint32_t error_code) {
   ClientStream& stream = own(given);
   if (!stream.done) return;
   if (!is_open()) return finish(stream, {Code::unavailable, end_reason()});
@@ -195,6 +234,7 @@ void ClientConnection::finish(ClientStream& stream, Status status) {
   stream.is_in_refused = true;
   release(stream, stream.request.get());
   stream.response.status = std::move(status);
+  if (!stream.code && !is_grpc_answer(stream)) stream.response.http_status = stream.http_status;
   std::exchange(stream.done, nullptr)();
 }
 

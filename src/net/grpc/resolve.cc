@@ -1,52 +1,31 @@
 #include "net/grpc/resolve.h"
 
-#include <boost/asio/ip/address.hpp>
-#include <fmt/format.h>
-
-#include "net/http/client/authorization.h"
+#include "net/address.h"
 #include "net/http/client/proxy.h"
 #include "net/socket/dns.h"
 #include "net/url.h"
 
 namespace alloy::net::grpc {
-namespace {
-
-std::string address_text(const Target& target) {
-  return fmt::format(fmt::runtime(target.host.contains(':') ? "[{}]:{}" : "{}:{}"), target.host,
-                     target.port);
-}
-
-Result<uint16_t> port_of(const Url& url) {
-  TRY(const Target parsed, parse_target("proxy:" + port_or_default(url)));
-  return parsed.port;
-}
-
-}  // namespace
 
 Task<Result<std::vector<Endpoint>>> resolve_target(Target target, ClientOptions options,
                                                    std::function<AnyExecutor()> blocking) {
   if (!target.unix_socket.empty())
-    co_return std::vector{Endpoint{.unix_socket = target.unix_socket}};
-  Endpoint found{.port = target.port};
-  std::string host = options.address.empty() ? target.host : options.address;
-  std::string proxy;
-  if (options.uses_proxy && options.address.empty()) {
-    const Url url{.scheme = "https", .host = address_text(target)};
-    proxy = choose_proxy({.from_environment = true}, url);
-  }
+    co_return std::vector{Endpoint{.destination = {.unix_socket = target.unix_socket}}};
+  Endpoint found;
+  HostPort next{options.address.empty() ? target.host : options.address, target.port};
+  const Url server{.scheme = "https", .host = join_host_port(target.host, target.port)};
+  const std::string proxy = options.uses_proxy && options.address.empty()
+                                ? choose_proxy({.from_environment = true}, server)
+                                : "";
   if (!proxy.empty()) {
-    CO_TRY(const Url url, parse_url(proxy.contains("://") ? proxy : "http://" + proxy));
-    CO_TRY(found.port, port_of(url));
-    host = url.host_name();
-    found.behind_proxy = address_text(target);
-    if (url.has_user)
-      found.proxy_authorization = basic_authorization(url.user, url.password.value_or(""));
+    CO_TRY(const Url url, parse_proxy(proxy));
+    CO_TRY(next, split_host_port(url.host, 0));
+    found.behind_proxy = server.host;
+    if (url.has_user) found.proxy_authorization = proxy_authorization(url);
   }
-  std::vector<std::string> addresses = {host};
-  boost::system::error_code is_name;
-  boost::asio::ip::make_address(host, is_name);
-  if (is_name) {
-    auto looked_up = co_await lookup_host(blocking(), host);
+  std::vector<std::string> addresses = {next.host};
+  if (!is_ip_address(next.host)) {
+    auto looked_up = co_await lookup_host(blocking(), next.host);
     if (!looked_up) {
       co_return fail("dns: A record lookup error: " + looked_up.error().message(),
                      looked_up.error().kind());
@@ -55,8 +34,8 @@ Task<Result<std::vector<Endpoint>>> resolve_target(Target target, ClientOptions 
   }
   if (addresses.empty()) co_return fail("produced zero addresses");
   std::vector<Endpoint> endpoints;
-  for (const std::string& address : addresses) {
-    found.address = address;
+  for (Destination& destination : destinations_at(addresses, next.port)) {
+    found.destination = std::move(destination);
     endpoints.push_back(found);
   }
   co_return endpoints;

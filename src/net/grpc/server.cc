@@ -44,7 +44,7 @@ struct Server::State : std::enable_shared_from_this<State> {
   Result<> listen();
   template <class Acceptor>
   Task<> accept(Acceptor* from, TaskGroup* group, StopToken stop);
-  static Task<> serve(std::shared_ptr<State> self, Wire::Socket socket);
+  static Task<> serve(std::shared_ptr<State> self, SocketStream::Socket socket);
 };
 
 Result<> Server::State::listen() {
@@ -86,7 +86,7 @@ Task<> Server::State::accept(Acceptor* from, TaskGroup* group, StopToken stop) {
     });
   });
   while (!stop.stop_requested()) {
-    Wire::Socket socket(from->get_executor());
+    SocketStream::Socket socket(from->get_executor());
     error_code error;
     co_await from->async_accept(socket, asio::redirect_error(asio::use_awaitable, error));
     if (stop.stop_requested()) break;
@@ -104,25 +104,15 @@ Task<> Server::State::accept(Acceptor* from, TaskGroup* group, StopToken stop) {
   from->close(ignored);
 }
 
-Task<> Server::State::serve(std::shared_ptr<State> self, Wire::Socket socket) {
-  // Events of the socket must arrive on the strand that this runs on.
+Task<> Server::State::serve(std::shared_ptr<State> self, SocketStream::Socket socket) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
-  error_code error;
-  const auto endpoint = socket.local_endpoint(error);
-  const int handle = error ? -1 : socket.release(error);
-  Wire::Socket own(strand);
-  if (!error) own.assign(endpoint.protocol(), handle, error);
-  if (error) {
-    --self->context->stats.connections_open;
-    co_return;
-  }
-  auto wire = std::make_unique<Wire>(std::move(own));
+  auto stream = std::make_shared<SocketStream>(strand, std::move(socket));
   Result<> secured;
   if (auto tls = self->tls.current())
-    secured = co_await wire->accept_tls(std::move(tls), handshake_timeout);
+    secured = co_await stream->accept_tls(std::move(tls), handshake_timeout);
   if (secured) {
-    const auto connection =
-        std::make_shared<ServerConnection>(self->context, std::move(wire), strand, self->executor);
+    const auto connection = std::make_shared<ServerConnection>(self->context, std::move(stream),
+                                                               strand, self->executor);
     using Act = void (*)(ServerConnection&);
     const auto when = [&](Act act) {
       return [weak = std::weak_ptr(connection), strand, act] {

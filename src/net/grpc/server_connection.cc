@@ -19,10 +19,10 @@ namespace {
 // A client has this long to notice that it should use another connection.
 constexpr Duration last_call_timeout = 5s;
 
-ConnectionSettings settings_of(const ServerOptions& options) {
+http2::SessionSettings settings_of(const ServerOptions& options) {
   return {.head_bytes_max = options.head_bytes_max,
           .streams_max = options.streams_max,
-          .heartbeat = Heartbeat(options.keepalive.time, options.keepalive.timeout),
+          .heartbeat = http2::Heartbeat(options.keepalive.time, options.keepalive.timeout),
           .read_bytes = options.read_buffer_bytes,
           .write_bytes = options.write_buffer_bytes};
 }
@@ -74,11 +74,13 @@ Status unknown_method(const std::map<std::string, Method, std::less<>>& methods,
 }
 
 ServerConnection::ServerConnection(std::shared_ptr<ServerContext> context,
-                                   std::unique_ptr<Wire> wire, AnyExecutor strand, AnyExecutor pool)
-    : Connection(std::move(wire), std::move(strand), context->clock, settings_of(context->options)),
+                                   std::shared_ptr<SocketStream> socket, AnyExecutor strand,
+                                   AnyExecutor pool)
+    : Connection(std::move(socket), std::move(strand), context->clock,
+                 settings_of(context->options)),
       context_(std::move(context)),
       pool_(std::move(pool)),
-      client_common_name_(wire_->peer_common_name()),
+      client_common_name_(socket_->peer_common_name()),
       lifetime_(context_->options.keepalive, clock_.steady(), random_spread()),
       pings_(context_->options.keepalive) {}
 
@@ -103,9 +105,7 @@ void ServerConnection::drain() {
 
 void ServerConnection::take_no_more() {
   last_call_at_ = SteadyTime::max();
-  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
-                        nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR,
-                        nullptr, 0);
+  go_away();
 }
 
 void ServerConnection::receive_ping_answer() {
@@ -146,7 +146,8 @@ void ServerConnection::begin_stream(int32_t id) {
   lifetime_.busy();
 }
 
-void ServerConnection::receive_field(Stream& given, std::string_view name, std::string_view value) {
+void ServerConnection::receive_field(http2::Stream& given, std::string_view name,
+                                     std::string_view value) {
   ServerStream& stream = own(given);
   if (stream.has_head) return;  // Trailers of a client mean nothing.
   if (name == ":method") {
@@ -174,7 +175,7 @@ void ServerConnection::receive_field(Stream& given, std::string_view name, std::
   }
 }
 
-bool ServerConnection::receive_head(Stream& stream) {
+bool ServerConnection::receive_head(http2::Stream& stream) {
   if (!stream.has_head) begin_call(own(stream));
   return true;
 }
@@ -211,7 +212,7 @@ void ServerConnection::begin_call(ServerStream& stream) {
   if (options.refuse) {
     if (auto status = options.refuse(stream.call.method)) return refuse(stream, *status);
   }
-  stream.call.remote_address = wire_->remote_address();
+  stream.call.remote_address = socket_->remote_address();
   stream.call.client_common_name = client_common_name_;
   stream.call.deadline = stream.deadline;
   stream.call.stop = stream.stop.get_token();
@@ -243,7 +244,7 @@ void ServerConnection::settle(ServerStream& stream) {
   context_->unfinished_bytes -= std::exchange(stream.unfinished_bytes, 0);
 }
 
-void ServerConnection::receive_end(Stream& given) {
+void ServerConnection::receive_end(http2::Stream& given) {
   ServerStream& stream = own(given);
   settle(stream);
   if (stream.is_answered) return;
@@ -335,11 +336,11 @@ void ServerConnection::answer(ServerStream& stream, Reply reply,
     // compressed.
     begin_answer(stream, reply.metadata, *compression_by_name(stream.encoding));
   }
-  if (message) add(stream, std::move(message));
+  if (message) stream.add(std::move(message));
   end_answer(stream, reply.status, reply.trailers);
 }
 
-void ServerConnection::begin_sending(Stream& given) {
+void ServerConnection::begin_sending(http2::Stream& given) {
   pings_.forgive();
   ServerStream& stream = own(given);
   if (!stream.has_answer) begin_answer(stream, {}, *compression_by_name(stream.encoding));
@@ -355,7 +356,7 @@ void ServerConnection::begin_answer(ServerStream& stream, const Headers& metadat
   values.reserve(metadata.size());
   for (const Header& field : metadata)
     fields.push_back({field.name, values.emplace_back(encode_value(field.name, field.value))});
-  submit_answer(stream, fields, Follows::messages);
+  submit_answer(stream, fields, Follows::body);
 }
 
 void ServerConnection::end_answer(ServerStream& stream, const Status& status,
@@ -383,7 +384,7 @@ void ServerConnection::refuse(ServerStream& stream, const Status& status, int ht
   submit_answer(stream, fields, Follows::nothing);
 }
 
-void ServerConnection::stream_closed(Stream& stream, uint32_t) {
+void ServerConnection::stream_closed(http2::Stream& stream, uint32_t) {
   own(stream).stop.request_stop();
   settle(own(stream));
   if (!streams_.empty() || !is_open()) return;

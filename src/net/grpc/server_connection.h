@@ -41,7 +41,7 @@ struct ServerStream final : Stream {
 
 class ServerConnection final : public Connection {
  public:
-  ServerConnection(std::shared_ptr<ServerContext> context, std::unique_ptr<Wire> wire,
+  ServerConnection(std::shared_ptr<ServerContext> context, std::shared_ptr<SocketStream> socket,
                    AnyExecutor strand, AnyExecutor pool);
 
   // Serves until the connection is closed.
@@ -51,16 +51,16 @@ class ServerConnection final : public Connection {
 
  private:
   using StreamPointer = std::shared_ptr<ServerStream>;
-  static ServerStream& own(Stream& stream) { return static_cast<ServerStream&>(stream); }
+  static ServerStream& own(http2::Stream& stream) { return static_cast<ServerStream&>(stream); }
 
   void begin_stream(int32_t id) override;
-  void receive_field(Stream& stream, std::string_view name, std::string_view value) override;
-  bool receive_head(Stream& stream) override;
+  void receive_field(http2::Stream& stream, std::string_view name, std::string_view value) override;
+  bool receive_head(http2::Stream& stream) override;
   void receive_more(Stream& stream, size_t size) override;
-  void receive_end(Stream& stream) override;
+  void receive_end(http2::Stream& stream) override;
   void give_up(Stream& stream, Status why) override;
-  void begin_sending(Stream& stream) override;
-  void stream_closed(Stream& stream, uint32_t error_code) override;
+  void begin_sending(http2::Stream& stream) override;
+  void stream_closed(http2::Stream& stream, uint32_t error_code) override;
   void after_reading() override;
   void closed() override;
   void receive_ping() override;

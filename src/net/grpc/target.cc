@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "net/address.h"
+
 namespace alloy::net::grpc {
 namespace {
 
@@ -20,17 +22,12 @@ Result<uint16_t> parse_port(std::string_view text) {
 Result<Target> parse_endpoint(std::string_view text) {
   if (text.empty()) return fail("dns resolver: missing address", ErrorKind::invalid);
   Target target{.port = port_default, .authority = std::string(text)};
-  const size_t colon = text.rfind(':');
-  const bool is_bare_v6 = text.find(':') != colon && !text.starts_with('[');
-  const bool has_port = colon != text.npos && !is_bare_v6 && !text.ends_with(']');
-  std::string_view host = has_port ? text.substr(0, colon) : text;
+  const auto [host, port, has_port] = split_at_port(text);
   if (has_port) {
-    if (colon + 1 == text.size()) {
+    if (port.empty())
       return fail("dns resolver: missing port after port-separator colon", ErrorKind::invalid);
-    }
-    TRY(target.port, parse_port(text.substr(colon + 1)));
+    TRY(target.port, parse_port(port));
   }
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   target.host = host.empty() ? "localhost" : host;
   if (host.empty()) target.authority = "localhost" + target.authority;
   return target;
@@ -61,7 +58,9 @@ Result<Target> parse_target(std::string_view text) {
     return Target{.unix_socket = std::string(1, '\0') + std::string(name),
                   .authority = "localhost"};
   }
-  if ((scheme == "dns" || scheme == "passthrough") && rest.starts_with('/')) {
+  // "dns:4317" is a port of a host with that name.
+  const bool is_port = rest.find_first_not_of("0123456789") == rest.npos;
+  if ((scheme == "dns" || scheme == "passthrough") && !is_port) {
     std::string_view path = path_of(rest);
     if (path.starts_with('/')) path.remove_prefix(1);
     return parse_endpoint(path);

@@ -16,8 +16,9 @@ struct Target {
   std::string authority;  // The default name of the server.
 };
 
-// "host:port", "dns:///host:port", "dns://server/host", "passthrough:///host:port", "unix:path",
-// "unix:///path", "unix-abstract:name". Without a port it is 443. Kind invalid.
+// "host:port", "dns:host:port", "dns:///host:port", "dns://server/host",
+// "passthrough:///host:port", "unix:path", "unix:///path", "unix-abstract:name". Without a port it
+// is 443. Kind invalid.
 Result<Target> parse_target(std::string_view text);
 
 }  // namespace alloy::net::grpc

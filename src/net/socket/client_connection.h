@@ -11,25 +11,22 @@
 #include "base/error.h"
 #include "base/task.h"
 #include "net/http/client/http_client_options.h"
+#include "net/socket/destination.h"
 #include "net/tls/tls_state.h"
 
 namespace alloy::net {
-
-struct ConnectOptions {
-  std::string address;  // An IP address; see net/socket/dns.h for names.
-  uint16_t port = 0;
-  std::string unix_socket;     // The path to connect to in place of the above.
-  std::string source_address;  // The IP address to come from; empty: the system chooses.
-};
 
 // All calls from the strand of the coroutine that connected; one at a time. Errors read like Go's
 // ("dial tcp 127.0.0.1:1: connect: connection refused"); kinds timeout and stopped.
 class ClientConnection {
  public:
   // `stop` ends whatever is in progress, then and later. Every wait ends at the deadline.
-  static Task<Result<std::unique_ptr<ClientConnection>>> connect(ConnectOptions options,
+  static Task<Result<std::unique_ptr<ClientConnection>>> connect(Destination destination,
                                                                  SteadyTime deadline,
                                                                  StopToken stop);
+  // Takes the first that answers, as open_stream() does.
+  static Task<Result<std::unique_ptr<ClientConnection>>> connect_to_any(
+      std::vector<Destination> destinations, SteadyTime deadline, StopToken stop);
   virtual ~ClientConnection() = default;
 
   // From here on every wait ends at another deadline. A deadline that has passed closes the

@@ -67,13 +67,17 @@ Result<std::vector<std::string>> resolve_host(const std::string& host, AddressFa
   return addresses;
 }
 
-Result<DnsAnswer> query(const std::string& name, int type) {
+enum class Completion : unsigned char { none, search_list };
+
+Result<DnsAnswer> query(const std::string& name, int type,
+                        Completion completion = Completion::none) {
   struct __res_state state{};
   if (res_ninit(&state) != 0) return lookup_error(name, "no resolver", ErrorKind::failed);
   std::string reply(reply_size_max, '\0');
+  const auto ask = completion == Completion::none ? res_nquery : res_nsearch;
   const int size =
-      res_nquery(&state, name.c_str(), ns_c_in, type,
-                 reinterpret_cast<unsigned char*>(reply.data()), static_cast<int>(reply.size()));
+      ask(&state, name.c_str(), ns_c_in, type, reinterpret_cast<unsigned char*>(reply.data()),
+          static_cast<int>(reply.size()));
   const int why = state.res_h_errno;
   res_nclose(&state);
   if (size < 0) {
@@ -265,6 +269,11 @@ Task<Result<std::vector<std::string>>> lookup_host(AnyExecutor blocking, std::st
   co_return co_await run_blocking(std::move(blocking), lookup);
 }
 
+Result<std::vector<std::string>> lookup_host_now(const std::string& host, AddressFamily family) {
+  if (auto address = literal_address(host, family)) return std::vector{*std::move(address)};
+  return resolve_host(host, family);
+}
+
 Task<Result<std::vector<std::string>>> lookup_addresses(AnyExecutor blocking, std::string name,
                                                         AddressFamily family) {
   const auto lookup = [name = std::move(name), family]() -> Result<std::vector<std::string>> {
@@ -293,6 +302,14 @@ Task<Result<std::vector<std::string>>> lookup_names(AnyExecutor blocking, std::s
 Task<Result<std::vector<SrvRecord>>> lookup_srv(AnyExecutor blocking, std::string name) {
   const auto lookup = [name = std::move(name)]() -> Result<std::vector<SrvRecord>> {
     TRY(auto answer, query(name, ns_t_srv));
+    return std::move(answer.srv);
+  };
+  co_return co_await run_blocking(std::move(blocking), lookup);
+}
+
+Task<Result<std::vector<SrvRecord>>> search_srv(AnyExecutor blocking, std::string name) {
+  const auto lookup = [name = std::move(name)]() -> Result<std::vector<SrvRecord>> {
+    TRY(auto answer, query(name, ns_t_srv, Completion::search_list));
     return std::move(answer.srv);
   };
   co_return co_await run_blocking(std::move(blocking), lookup);

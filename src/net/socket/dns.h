@@ -33,6 +33,8 @@ std::string name_server();
 // `blocking` is where the waiting happens (Executor::blocking()). Kind not_found: no such host.
 Task<Result<std::vector<std::string>>> lookup_host(AnyExecutor blocking, std::string host,
                                                    AddressFamily family = AddressFamily::any);
+// The same, but it blocks.
+Result<std::vector<std::string>> lookup_host_now(const std::string& host, AddressFamily family);
 // These ask the DNS only, for the name as it stands. One that exists without such records has an
 // empty answer; kind not_found: there is no such name.
 Task<Result<std::vector<std::string>>> lookup_addresses(AnyExecutor blocking, std::string name,
@@ -41,6 +43,8 @@ Task<Result<std::vector<std::string>>> lookup_addresses(AnyExecutor blocking, st
 // says nothing, the DNS. Those with a dot end with one.
 Task<Result<std::vector<std::string>>> lookup_names(AnyExecutor blocking, std::string address);
 Task<Result<std::vector<SrvRecord>>> lookup_srv(AnyExecutor blocking, std::string name);
+// Like lookup_srv(), but completes the name with the search list of resolv.conf.
+Task<Result<std::vector<SrvRecord>>> search_srv(AnyExecutor blocking, std::string name);
 // The name of this machine as the names of its addresses have it, or its short one.
 Task<std::string> lookup_own_name(AnyExecutor blocking);
 Task<Result<std::vector<MxRecord>>> lookup_mx(AnyExecutor blocking, std::string name);

@@ -1,10 +1,12 @@
 #include "net/socket/listen.h"
 
 #include <charconv>
+#include <netinet/tcp.h>
 
 #include <boost/asio/ip/v6_only.hpp>
 #include <fmt/format.h>
 
+#include "net/address.h"
 #include "net/socket/system_error.h"
 
 namespace alloy::net {
@@ -14,11 +16,6 @@ using asio::ip::udp;
 using boost::system::error_code;
 
 namespace {
-
-struct Address {
-  std::string host;
-  uint16_t port = 0;
-};
 
 template <class Protocol>
 constexpr std::string_view name_of() {
@@ -31,18 +28,14 @@ std::unexpected<Error> listen_error(std::string_view address, std::string_view w
 }
 
 template <class Protocol>
-Result<Address> parse_address(const std::string& text) {
-  const size_t colon = text.rfind(':');
-  if (colon == text.npos)
-    return listen_error<Protocol>("address " + text, "missing port in address");
-  Address address;
-  address.host = text.substr(0, colon);
-  if (address.host.starts_with('[') && address.host.ends_with(']')) {
-    address.host = address.host.substr(1, address.host.size() - 2);
-  } else if (address.host.contains(':')) {
-    return listen_error<Protocol>("address " + text, "too many colons in address");
+Result<HostPort> parse_address(const std::string& text) {
+  const HostPortText parts = split_at_port(text);
+  if (!parts.has_port) {
+    const bool has_colons = text.contains(':') && !text.starts_with('[');
+    return listen_error<Protocol>(
+        "address " + text, has_colons ? "too many colons in address" : "missing port in address");
   }
-  const std::string_view port = std::string_view(text).substr(colon + 1);
+  const std::string_view port = parts.port;
   unsigned number = 0;
   const auto [end, code] = std::from_chars(port.data(), port.data() + port.size(), number);
   if (!port.empty() && (code != std::errc() || end != port.data() + port.size())) {
@@ -51,21 +44,20 @@ Result<Address> parse_address(const std::string& text) {
   if (number > 65535) {
     return fail(fmt::format("listen {}: address {}: invalid port", name_of<Protocol>(), port));
   }
-  address.port = static_cast<uint16_t>(number);
-  return address;
+  return HostPort{.host = std::string(parts.host), .port = static_cast<uint16_t>(number)};
 }
 
 template <class Protocol>
 Result<std::vector<typename Protocol::endpoint>> endpoints_of(const AnyExecutor& executor,
                                                               const std::string& text) {
   using Endpoint = typename Protocol::endpoint;
-  TRY(const Address address, parse_address<Protocol>(text));
-  if (address.host.empty()) {
+  TRY(const HostPort address, parse_address<Protocol>(text));
+  error_code error;
+  const auto literal = asio::ip::make_address(address.host, error);
+  if (address.host.empty() || (!error && literal.is_unspecified())) {
     return std::vector{Endpoint(Protocol::v6(), address.port),
                        Endpoint(Protocol::v4(), address.port)};
   }
-  error_code error;
-  const auto literal = asio::ip::make_address(address.host, error);
   if (!error) return std::vector{Endpoint(literal, address.port)};
   typename Protocol::resolver resolver(executor);
   const auto found = resolver.resolve(address.host, std::to_string(address.port),
@@ -98,6 +90,7 @@ Result<> bind_to(Socket& socket, const typename Protocol::endpoint& endpoint,
   socket.bind(endpoint, error);
   TRY(step("bind"));
   if constexpr (std::is_same_v<Protocol, tcp>) {
+    keep_alive(socket.native_handle());  // Accepted sockets inherit it.
     socket.listen(asio::socket_base::max_listen_connections, error);
     TRY(step("listen"));
   }
@@ -129,9 +122,19 @@ Result<udp::socket> bind_udp(const AnyExecutor& executor, const std::string& add
   return open<udp, udp::socket>(executor, address);
 }
 
+// These are the times of Go's dialers and listeners.
+void keep_alive(int socket) {
+  const int on = 1;
+  const int seconds = 15;
+  ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+  ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+}
+
 std::string endpoint_text(const asio::ip::address& address, uint16_t port) {
-  return fmt::format("{}{}{}:{}", address.is_v6() ? "[" : "", address.to_string(),
-                     address.is_v6() ? "]" : "", port);
+  if (address.is_v6() && address.to_v6().is_v4_mapped())
+    return endpoint_text(asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()), port);
+  return join_host_port(address.to_string(), port);
 }
 
 }  // namespace alloy::net

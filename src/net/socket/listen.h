@@ -12,13 +12,18 @@
 
 namespace alloy::net {
 
-// `address` is host:port; without a host it means every address, of both families.
+// `address` is host:port. As in Go, no host, 0.0.0.0 and [::] all mean every address of both
+// families. Accepted connections are kept alive.
 Result<boost::asio::ip::tcp::acceptor> listen_tcp(const AnyExecutor& executor,
                                                   const std::string& address);
 Result<boost::asio::ip::udp::socket> bind_udp(const AnyExecutor& executor,
                                               const std::string& address);
 
-// "127.0.0.1:80", "[::1]:80"
+// Makes the system notice a peer that has vanished, and keeps the entries of firewalls alive. Every
+// TCP socket needs it.
+void keep_alive(int socket);
+
+// "127.0.0.1:80", "[::1]:80". An IPv4 peer of a socket for both families is shown as what it is.
 std::string endpoint_text(const boost::asio::ip::address& address, uint16_t port);
 
 }  // namespace alloy::net

@@ -16,4 +16,8 @@ Task<Result<std::vector<std::string>>> lookup_host_until(AnyExecutor blocking, s
                                                          AddressFamily family, SteadyTime deadline,
                                                          StopToken stop);
 
+// The same for a caller without threads for blocking calls: the look-up gets one of its own.
+Task<Result<std::vector<std::string>>> lookup_host_until(std::string host, SteadyTime deadline,
+                                                         StopToken stop);
+
 }  // namespace alloy::net

@@ -1,4 +1,4 @@
-// The bytes of one accepted connection, plain or through TLS.
+// An accepted connection, plain or through TLS, on which every wait has a timeout.
 #pragma once
 
 #include <memory>
@@ -12,6 +12,8 @@
 #include "net/tls/tls_context.h"
 
 namespace alloy::net {
+
+class SocketStream;
 
 // All calls on the strand it was made with; at most one read and one write at a time.
 class Transport {
@@ -39,6 +41,8 @@ class Transport {
   virtual void cancel() = 0;
   virtual void close() = 0;
 
+  // For a protocol that does its own waiting, as HTTP/2 does.
+  virtual const std::shared_ptr<SocketStream>& stream() const = 0;
   virtual const std::string& remote_address() const = 0;
   // The local address that the peer has connected to.
   virtual std::string local_address() = 0;

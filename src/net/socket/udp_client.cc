@@ -46,11 +46,12 @@ UdpClient::~UdpClient() {
 Task<Result<std::unique_ptr<UdpClient>>> UdpClient::connect(std::string address,
                                                             uint16_t port_usual,
                                                             AnyExecutor blocking) {
-  CO_TRY(const HostPort place, split_host_port(address, port_usual));
+  CO_TRY(HostPort place, split_host_port(address, port_usual));
+  if (address.starts_with(':') && place.host.empty()) place.host = address_without_host;
   CO_TRY(const auto addresses, co_await lookup_host(std::move(blocking), place.host));
   if (addresses.empty()) co_return fail("no address for " + place.host);
   auto state = std::make_shared<State>(co_await asio::this_coro::executor);
-  state->peer = fmt::format("{}:{}", addresses.front(), place.port);
+  state->peer = join_host_port(addresses.front(), place.port);
   error_code error;
   const auto ip = asio::ip::make_address(addresses.front(), error);
   if (!error) {

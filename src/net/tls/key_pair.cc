@@ -9,17 +9,15 @@
 #include <openssl/pkcs12.h>
 #include <openssl/x509.h>
 
+#include "net/tls/openssl_values.h"
+
 namespace alloy::net {
 namespace {
 
-template <class T, auto free_it>
-struct Free {
-  void operator()(T* object) const { free_it(object); }
-};
-using PairBio = std::unique_ptr<BIO, Free<BIO, BIO_free>>;
-using PairKey = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY, EVP_PKEY_free>>;
-using PairCertificate = std::unique_ptr<X509, Free<X509, X509_free>>;
-using Bundle = std::unique_ptr<PKCS12, Free<PKCS12, PKCS12_free>>;
+using PairBio = Owned<BIO, BIO_free>;
+using PairKey = Owned<EVP_PKEY, EVP_PKEY_free>;
+using PairCertificate = Owned<X509, X509_free>;
+using Bundle = Owned<PKCS12, PKCS12_free>;
 
 PairBio bio_of(std::string_view text) {
   return PairBio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));

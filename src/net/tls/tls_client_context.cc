@@ -1,115 +1,111 @@
 #include "net/tls/tls_client_context.h"
 
-#include <memory>
-
 #include <fmt/format.h>
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
+#include "base/text.h"
+#include "net/address.h"
 #include "net/tls/openssl_values.h"
-#include "net/tls/tls_material.h"
 
 namespace alloy::net {
 namespace {
-
-using Bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
-
-Bio read_only(const std::string& text) {
-  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
-}
 
 // Describes the origin of a certificate or key in messages.
 std::string place_of(const std::string& text, const std::string& file) {
   return text.empty() ? "file " + file : "inline";
 }
 
-Result<> use_authorities(SSL_CTX* context, const std::string& pem,
-                         const TlsClientOptions& options) {
-  if (pem.empty()) {
-    SSL_CTX_set_default_verify_paths(context);
-    return {};
-  }
-  const Bio bio = read_only(pem);
-  int count = 0;
-  while (X509* next = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)) {
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), next);
-    X509_free(next);
-    ++count;
-  }
-  ERR_clear_error();  // The end of the input counts as an error.
-  if (count == 0)
-    return fail("unable to use specified CA cert " + place_of(options.ca_pem, options.ca_file),
-                ErrorKind::invalid);
-  return {};
+Result<> expect_server(X509_VERIFY_PARAM* parameters, std::string_view name) {
+  if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
+  if (name.size() <= TLSEXT_MAXLEN_host_name && expect_name(parameters, name)) return {};
+  return fail("tls: unusable server name " + quote_abridged(name), ErrorKind::invalid);
 }
 
-Result<> use_certificate(SSL_CTX* context, const TlsMaterial& material,
-                         const TlsClientOptions& options) {
-  if (material.cert.empty()) return {};
-  const Bio bio = read_only(material.cert);
-  bool ok = true;
-  for (int i = 0; ok; ++i) {
-    const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-        PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr), X509_free);
-    if (!certificate) {
-      ok = i > 0;
-      break;
-    }
-    ok = i == 0 ? SSL_CTX_use_certificate(context, certificate.get()) == 1
-                : SSL_CTX_add1_chain_cert(context, certificate.get()) == 1;
-  }
-  const Bio key_bio = read_only(material.key);
-  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
-      PEM_read_bio_PrivateKey(key_bio.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
-  ok = ok && key && SSL_CTX_use_PrivateKey(context, key.get()) == 1 &&
-       SSL_CTX_check_private_key(context) == 1;
-  if (!ok)
-    return fail(fmt::format("unable to use specified client cert ({}) & key ({}): {}",
-                            place_of(options.cert_pem, options.cert_file),
-                            place_of(options.key_pem, options.key_file), last_openssl_error()),
-                ErrorKind::invalid);
-  ERR_clear_error();
-  return {};
+// Asks the server for the name that is expected of it. The handshake begins after a library has
+// chosen a name, so this one wins. It has no final dot, and is no address (RFC 6066, section 3).
+void indicate_name(const SSL* connection, int event, int) {
+  if ((event & SSL_CB_HANDSHAKE_START) == 0) return;
+  SSL* const ssl = const_cast<SSL*>(connection);
+  const char* expected = X509_VERIFY_PARAM_get0_host(SSL_get0_param(ssl), 0);
+  std::string name = expected == nullptr ? "" : expected;
+  if (name.ends_with('.')) name.pop_back();
+  char* const indicated = name.empty() || is_ip_address(name) ? nullptr : name.data();
+  SSL_set_tlsext_host_name(ssl, indicated);
 }
 
 }  // namespace
 
-Result<void*> make_client_context(const TlsClientOptions& options) {
+TlsClientContext::TlsClientContext(TlsClientOptions options, TlsMaterial material,
+                                   std::shared_ptr<const Authorities> authorities)
+    : options_(std::move(options)),
+      material_(std::move(material)),
+      verifier_({.peer = Verifier::Peer::server,
+                 .authorities = authorities,
+                 .trusts_system = !authorities || options_.includes_system_authorities}) {}
+
+TlsClientContext::~TlsClientContext() { SSL_CTX_free(static_cast<SSL_CTX*>(context_)); }
+
+Result<std::shared_ptr<const TlsClientContext>> TlsClientContext::create(
+    const TlsClientOptions& options) {
   FileCache files;
-  TRY(const TlsMaterial material, read_tls_material(options, files));
-  std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()),
-                                                            SSL_CTX_free);
-  if (!context) return fail("tls: " + last_openssl_error());
-  SSL_CTX_set_min_proto_version(context.get(), version_number(options.min_version, TLS1_2_VERSION));
-  SSL_CTX_set_max_proto_version(context.get(), version_number(options.max_version, 0));
-  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_verify(context.get(),
-                     options.insecure_skip_verify ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
-  if (!options.insecure_skip_verify) TRY(use_authorities(context.get(), material.ca, options));
-  TRY(use_certificate(context.get(), material, options));
-  return static_cast<void*>(context.release());
+  TRY(TlsMaterial material, read_tls_material(options, files));
+  return create(options, std::move(material));
+}
+
+Result<std::shared_ptr<const TlsClientContext>> TlsClientContext::create(
+    const TlsClientOptions& options, TlsMaterial material) {
+  std::shared_ptr<const Authorities> authorities;
+  if (!material.ca.empty() || !options.ca_file.empty())
+    authorities = std::make_shared<Authorities>(material.ca);
+  // An empty file may be filled in a moment. Until then it makes nobody trusted.
+  const bool is_unusable = !material.ca.empty() && authorities->is_empty();
+  if (is_unusable && !options.insecure_skip_verify && !options.includes_system_authorities) {
+    return fail("unable to use specified CA cert " + place_of(options.ca_pem, options.ca_file),
+                ErrorKind::invalid);
+  }
+  std::shared_ptr<TlsClientContext> made(
+      new TlsClientContext(options, std::move(material), std::move(authorities)));
+  made->context_ = SSL_CTX_new(TLS_client_method());
+  if (made->context_ == nullptr) return fail("tls: " + last_openssl_error());
+  TRY(made->configure(made->context_));
+  return made;
+}
+
+Result<> TlsClientContext::configure(void* native) const {
+  auto* const context = static_cast<SSL_CTX*>(native);
+  TRY(set_protocol(context, {options_.min_version, options_.max_version, options_.cipher_suites,
+                             options_.curve_preferences}));
+  // Like Go, it talks to servers that don't know secure renegotiation (RFC 5746).
+  SSL_CTX_set_options(context, SSL_OP_LEGACY_SERVER_CONNECT);
+  SSL_CTX_set_info_callback(context, indicate_name);
+  SSL_CTX_set_verify(context, verifies() ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  if (verifies()) verifier_.install(context);
+  if (material_.cert.empty()) return {};
+  auto presented = present_certificate(context, {.chain = material_.cert, .key = material_.key});
+  if (presented) return {};
+  return std::unexpected(std::move(presented).error().with_context(
+      fmt::format("unable to use specified client cert ({}) & key ({})",
+                  place_of(options_.cert_pem, options_.cert_file),
+                  place_of(options_.key_pem, options_.key_file))));
+}
+
+Result<void*> TlsClientContext::make_connection(const std::string& name) const {
+  Owned<SSL, SSL_free> ssl(SSL_new(static_cast<SSL_CTX*>(context_)));
+  if (!ssl) return fail("tls: " + last_openssl_error());
+  if (verifies() || !name.empty()) TRY(expect_server(SSL_get0_param(ssl.get()), name));
+  SSL_set_connect_state(ssl.get());
+  return static_cast<void*>(ssl.release());
+}
+
+Result<> TlsClientContext::configure_foreign(void* context, const std::string& name) const {
+  TRY(expect_server(SSL_CTX_get0_param(static_cast<SSL_CTX*>(context)), name));
+  return configure(context);
 }
 
 Result<> check_client_tls(const TlsClientOptions& options) {
   const bool names_nothing = options.ca_pem.empty() && options.ca_file.empty() &&
                              options.cert_pem.empty() && options.cert_file.empty();
-  if (names_nothing) return {};
-  TRY(void* context, make_client_context(options));
-  SSL_CTX_free(static_cast<SSL_CTX*>(context));
-  return {};
-}
-
-Result<> set_server_name(void* native, const std::string& name, bool is_verified) {
-  auto* ssl = static_cast<SSL*>(native);
-  if (name.empty()) return {};
-  // A name for the certificate may be an address, too; SNI may not.
-  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name.c_str()) == 1) return {};
-  ERR_clear_error();
-  const bool ok = SSL_set_tlsext_host_name(ssl, name.c_str()) == 1 &&
-                  (!is_verified || SSL_set1_host(ssl, name.c_str()) == 1);
-  if (!ok) return fail("tls: unusable server name: " + last_openssl_error(), ErrorKind::invalid);
+  if (!names_nothing) TRY(TlsClientContext::create(options));
   return {};
 }
 

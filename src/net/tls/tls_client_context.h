@@ -1,20 +1,51 @@
-// OpenSSL's settings for a connection we open, from the options that all clients have.
+// OpenSSL's settings for the connections that we open, from the options that all clients have.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "base/error.h"
 #include "net/http/client/http_client_options.h"
+#include "net/tls/tls_material.h"
+#include "net/tls/verifier.h"
 
 namespace alloy::net {
 
-// Reads the files that the options name. An SSL_CTX*, which the caller owns.
-Result<void*> make_client_context(const TlsClientOptions& options);
+// It never changes, and must outlive its connections.
+class TlsClientContext {
+ public:
+  // Reads the files that the options name.
+  static Result<std::shared_ptr<const TlsClientContext>> create(const TlsClientOptions& options);
+  static Result<std::shared_ptr<const TlsClientContext>> create(const TlsClientOptions& options,
+                                                                TlsMaterial material);
+  ~TlsClientContext();
+  TlsClientContext(const TlsClientContext&) = delete;
+  TlsClientContext& operator=(const TlsClientContext&) = delete;
 
-// Tells whether the options are valid.
+  const TlsMaterial& material() const { return material_; }
+  bool verifies() const { return !options_.insecure_skip_verify; }
+  // Returns the name to ask for and to verify at a host, which `server_name` replaces.
+  const std::string& name_for(const std::string& host) const {
+    return options_.server_name.empty() ? host : options_.server_name;
+  }
+
+  // Returns an SSL* for a connection to the server of this name. The caller owns it.
+  Result<void*> make_connection(const std::string& name) const;
+  // Gives the same settings to the SSL_CTX* that a library has made for one such connection.
+  Result<> configure_foreign(void* context, const std::string& name) const;
+
+ private:
+  TlsClientContext(TlsClientOptions options, TlsMaterial material,
+                   std::shared_ptr<const Authorities> authorities);
+  Result<> configure(void* context) const;
+
+  const TlsClientOptions options_;
+  const TlsMaterial material_;
+  const Verifier verifier_;
+  void* context_ = nullptr;
+};
+
+// Tells whether the certificates and keys of the options can be used.
 Result<> check_client_tls(const TlsClientOptions& options);
-
-// The expected peer of an SSL*: a host name or an IP address; empty accepts any peer.
-Result<> set_server_name(void* ssl, const std::string& name, bool is_verified);
 
 }  // namespace alloy::net

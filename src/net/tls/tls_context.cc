@@ -5,42 +5,18 @@
 
 #include <fmt/format.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include "base/text.h"
 #include "net/tls/openssl_values.h"
 #include "net/tls/tls_material.h"
 #include "net/tls/tls_names.h"
+#include "net/tls/verifier.h"
 
 namespace alloy::net {
 namespace {
 
-std::unexpected<Error> openssl_error(std::string_view what) {
-  const unsigned long code = ERR_get_error();
-  ERR_clear_error();
-  const char* reason = ERR_reason_error_string(code);
-  return fail(fmt::format("{}: {}", what, reason ? reason : "unknown error"), ErrorKind::invalid);
-}
-
 SSL_CTX* server_ctx(void* context) { return static_cast<SSL_CTX*>(context); }
-
-struct FreeKeyBio {
-  void operator()(BIO* bio) const { BIO_free(bio); }
-};
-struct FreeX509 {
-  void operator()(X509* certificate) const { X509_free(certificate); }
-};
-struct FreeKey {
-  void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
-};
-using KeyBio = std::unique_ptr<BIO, FreeKeyBio>;
-using Certificate = std::unique_ptr<X509, FreeX509>;
-using Key = std::unique_ptr<EVP_PKEY, FreeKey>;
-
-KeyBio memory_bio(const std::string& text) {
-  return KeyBio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
 
 // Prefers HTTP/2 where the client offers it.
 int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
@@ -52,9 +28,6 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
   *out = chosen;
   return code == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
-
-// For policies that want a certificate but do not check it.
-int accept_any(int, X509_STORE_CTX*) { return 1; }
 
 std::pair<int64_t, int64_t> stamp(const std::string& path) {
   struct stat info{};
@@ -106,15 +79,15 @@ Result<> TlsContext::open() {
     if (!path->empty()) files_[*path] = stamp(*path);
   }
   context_ = SSL_CTX_new(TLS_server_method());
-  if (!context_) return openssl_error("tls");
+  if (!context_) return fail("tls: " + last_openssl_error());
   SSL_CTX_set_options(server_ctx(context_), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-  SSL_CTX_set_mode(server_ctx(context_), SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_alpn_select_cb(server_ctx(context_), choose_protocol, nullptr);
   static constexpr unsigned char session_context[] = "alloy";
   SSL_CTX_set_session_id_context(server_ctx(context_), session_context, sizeof session_context - 1);
+  TRY(set_protocol(context_, {options_.min_version, options_.max_version, options_.cipher_suites,
+                              options_.curve_preferences}));
   TRY(use_certificate());
-  TRY(use_client_ca());
-  return use_versions_and_ciphers();
+  return use_client_ca();
 }
 
 Result<> TlsContext::use_certificate() {
@@ -126,68 +99,39 @@ Result<> TlsContext::use_certificate() {
   if (!options_.key_file.empty()) {
     TRY(key, read_file(options_.key_file));
   }
-  const KeyBio cert_bio = memory_bio(cert);
-  const Certificate leaf(PEM_read_bio_X509(cert_bio.get(), nullptr, nullptr, nullptr));
-  if (!leaf || SSL_CTX_use_certificate(server_ctx(context_), leaf.get()) != 1) {
-    return openssl_error("tls: failed to find any PEM data in certificate input");
-  }
-  while (X509* next = PEM_read_bio_X509(cert_bio.get(), nullptr, nullptr, nullptr)) {
-    if (SSL_CTX_add0_chain_cert(server_ctx(context_), next) != 1) {
-      X509_free(next);
-      return openssl_error("tls: failed to use the certificate chain");
-    }
-  }
-  ERR_clear_error();  // The end of the input counts as an error.
-  const KeyBio key_bio = memory_bio(key);
-  const Key private_key(PEM_read_bio_PrivateKey(key_bio.get(), nullptr, nullptr, nullptr));
-  if (!private_key) return openssl_error("tls: failed to find any PEM data in key input");
-  if (SSL_CTX_use_PrivateKey(server_ctx(context_), private_key.get()) != 1) {
-    return openssl_error("tls: private key does not match public key");
-  }
-  return {};
+  return present_certificate(context_, {.chain = cert, .key = key});
 }
 
 Result<> TlsContext::use_client_ca() {
-  const bool verifies = options_.client_auth == ClientAuth::verify_client_cert_if_given ||
-                        options_.client_auth == ClientAuth::require_and_verify_client_cert;
-  const bool requires_one = options_.client_auth == ClientAuth::require_any_client_cert ||
-                            options_.client_auth == ClientAuth::require_and_verify_client_cert;
-  if (options_.client_auth != ClientAuth::no_client_cert) {
-    SSL_CTX_set_verify(server_ctx(context_),
-                       SSL_VERIFY_PEER | (requires_one ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                       verifies ? nullptr : accept_any);
-  }
+  using enum ClientAuth;
+  const ClientAuth policy = options_.client_auth;
+  if (policy == no_client_cert) return {};
   std::string ca = options_.client_ca_pem;
   if (!options_.client_ca_file.empty()) {
     TRY(ca, read_file(options_.client_ca_file));
   }
-  if (ca.empty()) {
-    if (verifies) SSL_CTX_set_default_verify_paths(server_ctx(context_));
-    return {};
-  }
-  const KeyBio bio = memory_bio(ca);
-  int count = 0;
-  while (X509* next = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)) {
-    const Certificate certificate(next);
-    X509_STORE_add_cert(SSL_CTX_get_cert_store(server_ctx(context_)), next);
-    SSL_CTX_add_client_CA(server_ctx(context_), next);
-    ++count;
+  const auto authorities = std::make_shared<const Authorities>(ca);
+  if (!ca.empty() && authorities->is_empty())
+    return fail("failed to append client CA certificates", ErrorKind::invalid);
+  // Clients choose their certificate by these names.
+  for (const std::string_view der : authorities->all()) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+    const Owned<X509, X509_free> parsed(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
+    if (parsed) SSL_CTX_add_client_CA(server_ctx(context_), parsed.get());
   }
   ERR_clear_error();
-  if (count == 0) return fail("failed to append client CA certificates", ErrorKind::invalid);
-  return {};
-}
-
-Result<> TlsContext::use_versions_and_ciphers() {
-  SSL_CTX_set_min_proto_version(server_ctx(context_),
-                                version_number(options_.min_version, TLS1_2_VERSION));
-  SSL_CTX_set_max_proto_version(server_ctx(context_), version_number(options_.max_version, 0));
-  TRY(const std::string ciphers, cipher_list(options_.cipher_suites));
-  if (!ciphers.empty() && SSL_CTX_set_cipher_list(server_ctx(context_), ciphers.c_str()) != 1)
-    return openssl_error("tls: cipher_suites");
-  TRY(const std::string curves, curve_list(options_.curve_preferences));
-  if (!curves.empty() && SSL_CTX_set1_groups_list(server_ctx(context_), curves.c_str()) != 1)
-    return openssl_error("tls: curve_preferences");
+  // A file that is empty lets nobody in, instead of everybody with a public certificate.
+  const bool names_none = ca.empty() && options_.client_ca_file.empty();
+  verifier_ = std::make_shared<const Verifier>(Verifier::Options{
+      .peer = Verifier::Peer::client,
+      .authorities = authorities,
+      .trusts_system = names_none && policy != refuse_all,
+      .only_reports = policy == request_client_cert || policy == require_any_client_cert});
+  verifier_->install(context_);
+  const bool is_optional = policy == request_client_cert || policy == verify_client_cert_if_given;
+  SSL_CTX_set_verify(server_ctx(context_),
+                     SSL_VERIFY_PEER | (is_optional ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+                     nullptr);
   return {};
 }
 

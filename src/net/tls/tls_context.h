@@ -10,6 +10,9 @@
 
 namespace alloy::net {
 
+class Verifier;
+
+// It must outlive its connections.
 class TlsContext {
  public:
   // Reads the files that the options name.
@@ -29,10 +32,10 @@ class TlsContext {
   Result<> open();
   Result<> use_certificate();
   Result<> use_client_ca();
-  Result<> use_versions_and_ciphers();
 
   TlsServerOptions options_;
   void* context_ = nullptr;
+  std::shared_ptr<const Verifier> verifier_;
   std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Path: time and size.
 };
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "net/http/client/exchange.h"
+#include "net/http/client/http_client_options.h"
 
 namespace alloy::net {
 
@@ -27,6 +27,14 @@ class FileCache {
     std::string content;
   };
   std::map<std::string, Entry> entries_;
+};
+
+// Certificates as text, read from wherever the options say.
+struct TlsMaterial {
+  std::string ca;
+  std::string cert;
+  std::string key;
+  bool operator==(const TlsMaterial&) const = default;
 };
 
 Result<TlsMaterial> read_tls_material(const TlsClientOptions& options, FileCache& files);

@@ -1,9 +1,7 @@
 #include "net/tls/tls_names.h"
 
 #include <algorithm>
-#include <cstdlib>
 
-#include "base/file.h"
 #include "base/text.h"
 
 namespace alloy::net {
@@ -68,16 +66,6 @@ Result<std::string> curve_list(const std::vector<std::string>& names) {
 bool is_weak_cipher(std::string_view name) {
   const auto* found = std::ranges::find(go_ciphers, name, &GoName::go);
   return found != std::end(go_ciphers) && found->is_weak;
-}
-
-std::string system_authorities() {
-  const char* named = std::getenv("SSL_CERT_FILE");
-  if (named != nullptr && *named != '\0') return alloy::read_file(named).value_or("");
-  for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (auto content = alloy::read_file(path)) return *std::move(content);
-  }
-  return "";
 }
 
 }  // namespace alloy::net

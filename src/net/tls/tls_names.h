@@ -1,11 +1,11 @@
-// Maps Go's names of cipher suites and curves to OpenSSL's, and finds the same certificate
-// authorities as Go.
+// Maps Go's names of cipher suites and curves to OpenSSL's.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "base/error.h"
+#include "net/tls/authorities.h"
 
 namespace alloy::net {
 
@@ -17,9 +17,5 @@ Result<std::string> curve_list(const std::vector<std::string>& names);
 
 // Suites that Go has for old peers only: without forward secrecy, or with CBC and SHA-256.
 bool is_weak_cipher(std::string_view name);
-
-// The certificates (PEM) of the authorities that the system trusts, from where distributions keep
-// them; empty: none were found.
-std::string system_authorities();
 
 }  // namespace alloy::net

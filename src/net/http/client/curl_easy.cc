@@ -1,7 +1,6 @@
 #include "net/http/client/curl_easy.h"
 
-#include <arpa/inet.h>
-#include <cstdlib>
+#include <cstring>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -9,8 +8,11 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include "net/address.h"
 #include "net/http/client/curl_library.h"
 #include "net/http/client/exchange_trace.h"
+#include "net/socket/listen.h"
+#include "net/tls/tls_client_context.h"
 
 namespace alloy::net {
 namespace {
@@ -36,19 +38,12 @@ const Functions& curl() {
   return bound;
 }
 
-std::string address_text(const sockaddr* address) {
-  char text[INET6_ADDRSTRLEN] = "";
-  if (address->sa_family == AF_INET) {
-    const auto* in = reinterpret_cast<const sockaddr_in*>(address);
-    inet_ntop(AF_INET, &in->sin_addr, text, sizeof text);
-    return fmt::format("{}:{}", text, ntohs(in->sin_port));
-  }
-  if (address->sa_family == AF_INET6) {
-    const auto* in6 = reinterpret_cast<const sockaddr_in6*>(address);
-    inet_ntop(AF_INET6, &in6->sin6_addr, text, sizeof text);
-    return fmt::format("[{}]:{}", text, ntohs(in6->sin6_port));
-  }
-  return "";
+std::string address_text(const curl_sockaddr& address) {
+  boost::asio::ip::tcp::endpoint endpoint;
+  if (address.family != AF_INET && address.family != AF_INET6) return "";
+  std::memcpy(endpoint.data(), &address.addr,
+              std::min<size_t>(address.addrlen, endpoint.capacity()));
+  return endpoint_text(endpoint.address(), endpoint.port());
 }
 
 size_t on_header(char* data, size_t size, size_t count, void* user) {
@@ -78,10 +73,11 @@ int on_connected(void* user, char*, char*, int, int) {
 // Remembers the first address tried: what an error message names.
 curl_socket_t on_open_socket(void* user, curlsocktype, curl_sockaddr* address) {
   auto& exchange = *static_cast<Exchange*>(user);
-  if (exchange.peer_address.empty()) exchange.peer_address = address_text(&address->addr);
+  if (exchange.peer_address.empty()) exchange.peer_address = address_text(*address);
   int opened = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
   if (opened >= 0 && exchange.on_socket) opened = exchange.on_socket(opened);
   exchange.socket_error = opened < 0 ? errno : 0;
+  if (opened >= 0) keep_alive(opened);
   return opened;
 }
 
@@ -102,53 +98,32 @@ void set(void* easy, CURLoption option, T value) {
   curl().setopt(easy, option, value);
 }
 
-void set_blob(void* easy, CURLoption option, const std::string& content) {
-  if (content.empty()) return;
-  curl_blob blob{const_cast<char*>(content.data()), content.size(), CURL_BLOB_NOCOPY};
-  set(easy, option, &blob);
+// Called with OpenSSL's settings for each connection, before its handshake. The first one of a
+// request is the proxy's, if that has TLS.
+CURLcode on_tls_context(CURL*, void* context, void* user) {
+  auto& exchange = *static_cast<Exchange*>(user);
+  const bool is_proxy =
+      ++exchange.handshakes == 1 && exchange.proxy && exchange.proxy->scheme == "https";
+  const auto configured = exchange.tls->configure_foreign(
+      context, is_proxy ? exchange.proxy->host_name() : exchange.tls->name_for(exchange.host));
+  return configured ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
-long version_flag(TlsVersion version) {
-  switch (version) {
-    case TlsVersion::tls10:
-      return CURL_SSLVERSION_TLSv1_0;
-    case TlsVersion::tls11:
-      return CURL_SSLVERSION_TLSv1_1;
-    case TlsVersion::tls13:
-      return CURL_SSLVERSION_TLSv1_3;
-    case TlsVersion::tls12:
-    case TlsVersion::unspecified:
-      break;
+// Our context does all the checking. A libcurl with another library than OpenSSL can't use it, and
+// must not connect without the settings.
+void set_tls(void* easy, Exchange& exchange) {
+  if (!exchange.tls) return;
+  if (curl().setopt(easy, CURLOPT_SSL_CTX_FUNCTION, &on_tls_context) != CURLE_OK) {
+    set(easy, CURLOPT_PROTOCOLS_STR, "http");
+    return;
   }
-  return CURL_SSLVERSION_TLSv1_2;
-}
-
-void set_tls(void* easy, const Exchange& exchange) {
-  const TlsClientOptions& tls = *exchange.tls;
-  if (!exchange.material.ca.empty()) {
-    set_blob(easy, CURLOPT_CAINFO_BLOB, exchange.material.ca);
-    set_blob(easy, CURLOPT_PROXY_CAINFO_BLOB, exchange.material.ca);
-    // Otherwise the system's authorities would be trusted as well.
-    set<const char*>(easy, CURLOPT_CAPATH, nullptr);
-    set<const char*>(easy, CURLOPT_PROXY_CAPATH, nullptr);
-  } else if (const char* file = std::getenv("SSL_CERT_FILE"); file != nullptr && *file != '\0') {
-    // OpenSSL and Go honour this variable; libcurl itself only knows the path that it was built
-    // with.
-    set<const char*>(easy, CURLOPT_CAINFO, file);
-    set<const char*>(easy, CURLOPT_PROXY_CAINFO, file);
-  }
-  set_blob(easy, CURLOPT_SSLCERT_BLOB, exchange.material.cert);
-  set_blob(easy, CURLOPT_SSLKEY_BLOB, exchange.material.key);
-  const long highest = tls.max_version == TlsVersion::unspecified
-                           ? long{CURL_SSLVERSION_MAX_DEFAULT}
-                           : version_flag(tls.max_version) << 16;
-  set(easy, CURLOPT_SSLVERSION, version_flag(tls.min_version) | highest);
-  if (tls.insecure_skip_verify) {
-    set(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-    set(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-    set(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
-    set(easy, CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
-  }
+  set(easy, CURLOPT_SSL_CTX_DATA, &exchange);
+  for (const CURLoption check : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST,
+                                 CURLOPT_PROXY_SSL_VERIFYPEER, CURLOPT_PROXY_SSL_VERIFYHOST})
+    set(easy, check, 0L);
+  for (const CURLoption place :
+       {CURLOPT_CAINFO, CURLOPT_CAPATH, CURLOPT_PROXY_CAINFO, CURLOPT_PROXY_CAPATH})
+    set<const char*>(easy, place, nullptr);
 }
 
 // libcurl copies a body piece by piece, and waits for the socket before each. For long ones, larger
@@ -160,8 +135,7 @@ void set_method_and_body(void* easy, const Exchange& exchange) {
   if (exchange.body.size() >= long_body_min) set(easy, CURLOPT_UPLOAD_BUFFERSIZE, long_body_piece);
   if (exchange.method == "HEAD") {
     set(easy, CURLOPT_NOBODY, 1L);
-  } else if (!exchange.body.empty() || exchange.method == "POST" || exchange.method == "PUT" ||
-             exchange.method == "PATCH") {
+  } else if (exchange.has_body()) {
     set(easy, CURLOPT_POST, 1L);
     set(easy, CURLOPT_POSTFIELDS, exchange.body.empty() ? "" : exchange.body.data());
     set(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(exchange.body.size()));
@@ -183,27 +157,23 @@ void set_headers(void* easy, const Exchange& exchange, CurlLists& lists) {
 
 void set_route(void* easy, const Exchange& exchange, CurlLists& lists) {
   // An empty text, unlike none, keeps libcurl from looking into the environment.
-  set(easy, CURLOPT_PROXY, exchange.proxy.c_str());
+  set(easy, CURLOPT_PROXY, exchange.proxy ? exchange.proxy->to_string().c_str() : "");
   set(easy, CURLOPT_NOPROXY, "");
   if (!exchange.connect_headers.empty()) {
     append_headers(lists.connect_headers, exchange.connect_headers);
     set(easy, CURLOPT_PROXYHEADER, static_cast<curl_slist*>(lists.connect_headers));
     set(easy, CURLOPT_HEADEROPT, static_cast<long>(CURLHEADER_SEPARATE));
   }
-  if (!exchange.connect_to.empty()) {
-    append(lists.connect_to, exchange.connect_to);
+  if (!exchange.address.empty()) {
+    const std::string& address = exchange.address;
+    append(lists.connect_to, address.contains(':') ? "::[" + address + "]:" : "::" + address + ":");
     set(easy, CURLOPT_CONNECT_TO, static_cast<curl_slist*>(lists.connect_to));
   }
 }
 
-long http_version(const Exchange& exchange) {
-  if (exchange.http2_prior_knowledge) return CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
-  return exchange.allow_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1;
-}
-
 void set_trace(void* easy, Exchange& exchange) {
   if (exchange.trace == nullptr) return;
-  *exchange.trace = {.easy = easy, .is_verified = !exchange.tls->insecure_skip_verify};
+  *exchange.trace = {.easy = easy, .is_verified = exchange.tls && exchange.tls->verifies()};
   set(easy, CURLOPT_FRESH_CONNECT, 1L);
   set(easy, CURLOPT_FORBID_REUSE, 1L);
   set(easy, CURLOPT_PREREQFUNCTION, &on_connected);
@@ -242,8 +212,7 @@ std::string endpoint(void* easy, CURLINFO ip_info, CURLINFO port_info) {
   curl().getinfo(easy, ip_info, &ip);
   curl().getinfo(easy, port_info, &port);
   if (!ip || !*ip) return "";
-  return std::string_view(ip).contains(':') ? fmt::format("[{}]:{}", ip, port)
-                                            : fmt::format("{}:{}", ip, port);
+  return join_host_port(ip, static_cast<uint16_t>(port));
 }
 
 }  // namespace
@@ -263,18 +232,16 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_PATH_AS_IS, 1L);
   set(easy, CURLOPT_NOSIGNAL, 1L);
   set(easy, CURLOPT_NOPROGRESS, 1L);
-  set(easy, CURLOPT_TCP_KEEPALIVE, 1L);
   // Without it, giving up on a slow name lookup would wait for the lookup's thread.
   set(easy, CURLOPT_QUICK_EXIT, 1L);
   set(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-  set(easy, CURLOPT_MAXAGE_CONN, 300L);
+  set(easy, CURLOPT_MAXAGE_CONN, (milliseconds_up(exchange.idle_timeout) + 999) / 1000);
   set(easy, CURLOPT_BUFFERSIZE, 128L << 10);
   set(easy, CURLOPT_ERRORBUFFER, error_buffer);
-  set(easy, CURLOPT_HTTP_VERSION, http_version(exchange));
-  // libcurl 7.88 fails every further request on such a connection (CURLE_HTTP2). Whoever wants the
-  // peer's address wants today's, not that of a connection from earlier.
-  if (exchange.http2_prior_knowledge || exchange.wants_peer_address)
-    set(easy, CURLOPT_FORBID_REUSE, 1L);
+  set<long>(easy, CURLOPT_HTTP_VERSION,
+            exchange.allows_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1);
+  // Whoever wants the peer's address wants today's, not that of a connection from earlier.
+  if (exchange.wants_peer_address) set(easy, CURLOPT_FORBID_REUSE, 1L);
   set(easy, CURLOPT_CONNECTTIMEOUT_MS, 30'000L);
   if (exchange.timeout > Duration::zero()) {
     set(easy, CURLOPT_TIMEOUT_MS, milliseconds_up(exchange.timeout));
@@ -305,6 +272,9 @@ void read_outcome(void* easy, int code, const char* error_buffer, Exchange& exch
   curl().getinfo(easy, CURLINFO_OS_ERRNO, &os_error);
   exchange.os_error = static_cast<int>(os_error);
   curl().getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &exchange.verify_result);
+  if (exchange.proxy && exchange.proxy->scheme == "https" && exchange.handshakes == 1)
+    curl().getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &exchange.verify_result);
+  curl().getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &exchange.proxy_status);
   exchange.local_address = endpoint(easy, CURLINFO_LOCAL_IP, CURLINFO_LOCAL_PORT);
   if (exchange.peer_address.empty()) {  // A connection kept alive.
     exchange.peer_address = endpoint(easy, CURLINFO_PRIMARY_IP, CURLINFO_PRIMARY_PORT);

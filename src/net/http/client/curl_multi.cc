@@ -1,6 +1,8 @@
 #include "net/http/client/curl_multi.h"
 
+#include <algorithm>
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include <unordered_map>
 #include <unordered_set>
@@ -69,6 +71,11 @@ constexpr std::chrono::seconds overtime_max{10};
 // Idle connections kept alive, like Go's Prometheus clients.
 constexpr long connections_max = 20'000;
 
+// Returns a URL up to its path.
+std::string server_of(const std::string& url) {
+  return url.substr(0, url.find('/', std::string_view("https://").size()));
+}
+
 // A socket that libcurl wants to watch. The descriptor is a copy: libcurl 7.88 closes a socket that
 // failed to connect before it reports this, and the number may then already belong to another
 // socket, which would be removed by mistake.
@@ -117,6 +124,7 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
  private:
   static int on_timer(CURLM*, long milliseconds, void* user);
   static int on_socket(CURL*, curl_socket_t socket, int wanted, void* user, void*);
+  static int on_close_socket(void* user, curl_socket_t socket);
   void start_timer();
 
   Result<> open();
@@ -125,6 +133,7 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
   CURL* take_easy();
   void give_back(CURL* easy);
   int with_free_number(int socket) const;
+  void spoil_idle_connections(const std::string& server);
   void resume_when_open(const std::shared_ptr<Transfer>& transfer);
   void watch(curl_socket_t socket, int wanted);
   void forget(curl_socket_t socket);
@@ -147,7 +156,10 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
   std::vector<std::pair<curl_socket_t, std::shared_ptr<Watch>>> resting_;
   std::vector<std::pair<curl_socket_t, std::shared_ptr<Watch>>> uncopied_;
   std::unordered_map<curl_socket_t, std::shared_ptr<Watch>> watches_;
+  std::unordered_map<curl_socket_t, std::string> servers_;  // Where the open sockets lead.
   std::vector<CURL*> idle_;
+  // libcurl's connections use it, and may outlive their exchanges.
+  std::shared_ptr<const TlsClientContext> tls_;
   // Transfers that libcurl is working on.
   std::unordered_set<std::shared_ptr<Transfer>> transfers_;
 };
@@ -195,6 +207,22 @@ int Multi::with_free_number(int socket) const {
   return socket;
 }
 
+int Multi::on_close_socket(void* user, curl_socket_t socket) {
+  static_cast<Multi*>(user)->servers_.erase(socket);
+  return ::close(socket);
+}
+
+// After a timeout, the other connections to a server may be just as dead, and each would cost
+// another one. libcurl finds them closed when it looks for one to use. It watches all others but
+// those of throttled requests.
+void Multi::spoil_idle_connections(const std::string& server) {
+  const auto is_throttled = [](const auto& each) { return each->exchange->throttle != nullptr; };
+  if (std::ranges::any_of(transfers_, is_throttled)) return;
+  for (const auto& [socket, its_server] : servers_) {
+    if (its_server == server && !watches_.contains(socket)) ::shutdown(socket, SHUT_RDWR);
+  }
+}
+
 // An open throttle lets the transfer go on, which libcurl has put aside.
 void Multi::resume_when_open(const std::shared_ptr<Transfer>& transfer) {
   transfer->exchange->throttle->set_resume(
@@ -212,11 +240,18 @@ void Multi::resume_when_open(const std::shared_ptr<Transfer>& transfer) {
 Task<Result<>> Multi::perform(std::shared_ptr<Exchange> exchange, StopToken stop) {
   CO_TRY(open());
   const auto transfer = std::make_shared<Transfer>(strand_, exchange);
-  exchange->on_socket = [this](int socket) { return with_free_number(socket); };
+  if (exchange->tls) tls_ = exchange->tls;
+  exchange->on_socket = [this, url = &exchange->url](int socket) {
+    socket = with_free_number(socket);
+    if (socket >= 0) servers_[socket] = server_of(*url);
+    return socket;
+  };
   CURL* easy = take_easy();
   if (!easy) co_return fail("out of memory");
   prepare_easy(easy, *exchange, transfer->lists, transfer->error_buffer);
   multi_curl().setopt(easy, CURLOPT_PRIVATE, transfer.get());
+  multi_curl().setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, &on_close_socket);
+  multi_curl().setopt(easy, CURLOPT_CLOSESOCKETDATA, this);
   transfer->easy = easy;
   if (const CURLMcode code = multi_curl().add_handle(multi_, easy); code != CURLM_OK) {
     multi_curl().easy_cleanup(easy);
@@ -232,6 +267,7 @@ Task<Result<>> Multi::perform(std::shared_ptr<Exchange> exchange, StopToken stop
     multi_curl().remove_handle(multi_, easy);
   }
   transfers_.erase(transfer);
+  if (exchange->timed_out) spoil_idle_connections(server_of(exchange->url));
   // The handle still points to the exchange's texts; the next user resets it.
   give_back(easy);
   co_return Result<>{};

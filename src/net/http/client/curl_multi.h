@@ -20,6 +20,7 @@ class CurlMulti {
   virtual ~CurlMulti() = default;
 
   // Runs one exchange to its end and fills in how it ended. Fails only when libcurl can't be used.
+  // All exchanges with TLS must have the same context.
   virtual Task<Result<>> perform(std::shared_ptr<Exchange> exchange, StopToken stop) = 0;
 };
 

@@ -29,7 +29,6 @@ Task<ServerResponse> hello(ServerRequest) {
 
 // One request after the other with the same libcurl handle; says what each got.
 Task<std::vector<std::string>> ask(CurlMulti* multi, std::string url, int times) {
-  const TlsClientOptions tls;
   std::vector<std::string> answers;
   for (int i = 0; i < times; ++i) {
     Body body;
@@ -37,7 +36,6 @@ Task<std::vector<std::string>> ask(CurlMulti* multi, std::string url, int times)
     exchange->method = "GET";
     exchange->url = url;
     exchange->timeout = 20s;
-    exchange->tls = &tls;
     exchange->receiver = &body;
     const auto performed = co_await multi->perform(exchange, StopToken{});
     answers.push_back(!performed                 ? performed.error().message()

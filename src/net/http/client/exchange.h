@@ -1,9 +1,10 @@
-// One request and its answer on the wire: what http_client.cc and the libcurl wrapper tell each
+// One request and its answer on the wire: what http_client.cc and the clients behind it tell each
 // other.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,10 +12,12 @@
 #include "net/http/client/http_client_options.h"
 #include "net/http/http_message.h"
 #include "net/socket/throttle.h"
+#include "net/url.h"
 
 namespace alloy::net {
 
 struct ExchangeTrace;
+class TlsClientContext;
 
 // Gets the answer piece by piece. Returning false ends the exchange.
 class Receiver {
@@ -32,29 +35,27 @@ class Receiver {
   virtual bool is_held() const { return false; }
 };
 
-// Certificates as text, read from wherever the options say.
-struct TlsMaterial {
-  std::string ca;
-  std::string cert;
-  std::string key;
-};
-
 struct Exchange {
+  // Tells whether the request announces a body, if only an empty one.
+  bool has_body() const {
+    return !body.empty() || method == "POST" || method == "PUT" || method == "PATCH";
+  }
+
   // The request.
   std::string method;
   std::string url;          // Without user and password.
+  std::string host;         // Its host, without port and brackets.
   std::string target;       // Its path and query.
   std::string address;      // To connect to in place of the URL's host; empty: none.
-  std::string connect_to;   // "host:port:host:port" when TLS talks of another server name.
   std::string unix_socket;  // The path to connect to in place of the URL's host; empty: none.
   Headers headers;
   std::string_view body;
-  Duration timeout{};  // 0: none.
-  bool allow_http2 = true;
-  bool http2_prior_knowledge = false;
-  const TlsClientOptions* tls = nullptr;
-  TlsMaterial material;
-  std::string proxy;  // Empty: none.
+  Duration timeout{};                                       // 0: none.
+  Duration idle_timeout = KeepAliveOptions().idle_timeout;  // For the connection, afterwards.
+  bool allows_http2 = false;  // For libcurl, whose connection is then used only once.
+  std::shared_ptr<const TlsClientContext>
+      tls;  // For the server or the proxy; null if neither has it.
+  std::optional<Url> proxy;
   Headers connect_headers;
   Receiver* receiver = nullptr;
   ExchangeTrace* trace = nullptr;      // Null if no trace is needed.
@@ -66,6 +67,8 @@ struct Exchange {
   // The result.
   int curl_code = 0;
   int os_error = 0;
+  long proxy_status = 0;   // The answer to CONNECT.
+  int handshakes = 0;      // The number of those that have begun.
   int socket_error = 0;    // The errno of a socket that could not be had.
   long verify_result = 0;  // OpenSSL's X509_V_ERR_*.
   bool timed_out = false;  // The whole exchange, not just connecting.

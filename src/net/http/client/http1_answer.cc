@@ -8,6 +8,9 @@
 namespace alloy::net {
 namespace {
 
+// libcurl has the same limit.
+constexpr size_t head_line_bytes_max = 100 << 10;
+
 std::unexpected<Error> broken_answer(std::string_view why) {
   return fail("net/http: HTTP/1.x transport connection broken: " + std::string(why));
 }
@@ -24,6 +27,8 @@ Result<> Http1Answer::take(std::string_view& data) {
   has_begun_ = has_begun_ || !data.empty();
   while (state_ == State::status || state_ == State::fields) {
     const size_t end = data.find('\n');
+    if (std::min(end, data.size()) > head_line_bytes_max)
+      return fail("a header of the answer is longer than 100 KiB", ErrorKind::full);
     if (end == data.npos) return {};
     std::string_view line = data.substr(0, end);
     data.remove_prefix(end + 1);

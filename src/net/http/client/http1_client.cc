@@ -22,7 +22,6 @@ using TimePoint = asio::steady_timer::time_point;
 constexpr std::chrono::seconds connect_timeout{30};
 // If a name belongs to another address by now, nobody may answer at the old one.
 constexpr std::chrono::seconds connect_timeout_by_name{3};
-constexpr auto idle_max = KeptConnection::idle_max;
 constexpr size_t idle_connections_max = 32;  // To each server.
 constexpr size_t head_size_usual = 768;
 // A buffer is small until an answer fills it.
@@ -52,7 +51,8 @@ struct Buffer {
 
 class Client final : public Http1Client {
  public:
-  explicit Client(AnyExecutor strand) : strand_(std::move(strand)) {}
+  Client(AnyExecutor strand, Duration idle_timeout)
+      : strand_(std::move(strand)), idle_timeout_(idle_timeout) {}
 
   Task<Result<>> perform(std::shared_ptr<Exchange> exchange, Http1Request* request,
                          StopToken stop) override;
@@ -64,6 +64,7 @@ class Client final : public Http1Client {
   void give_back(Buffer buffer);
 
   const AnyExecutor strand_;
+  const Duration idle_timeout_;
   const std::shared_ptr<RequestDeadlines> deadlines_ = std::make_shared<RequestDeadlines>(strand_);
   std::map<tcp::endpoint, std::vector<std::shared_ptr<KeptConnection>>> idle_;
   TimePoint last_cleaning_ = steady_now();
@@ -76,7 +77,7 @@ std::shared_ptr<KeptConnection> Client::take_idle(const tcp::endpoint& peer) {
   while (!found->second.empty()) {
     auto connection = std::move(found->second.back());
     found->second.pop_back();
-    if (connection->is_usable()) return connection;
+    if (connection->is_usable(idle_timeout_)) return connection;
   }
   return nullptr;
 }
@@ -85,12 +86,12 @@ void Client::keep(std::shared_ptr<KeptConnection> connection) {
   const TimePoint time = connection->idle_since;
   auto& idle = idle_[connection->peer()];
   if (idle.size() < idle_connections_max) idle.push_back(std::move(connection));
-  if (time - last_cleaning_ < idle_max) return;
+  if (time - last_cleaning_ < idle_timeout_) return;
   last_cleaning_ = time;
   // Servers that nobody asks any more.
   for (auto of_peer = idle_.begin(); of_peer != idle_.end();) {
     std::erase_if(of_peer->second,
-                  [time](const auto& idle) { return time - idle->idle_since > idle_max; });
+                  [&](const auto& each) { return time - each->idle_since > idle_timeout_; });
     of_peer = of_peer->second.empty() ? idle_.erase(of_peer) : std::next(of_peer);
   }
 }
@@ -140,8 +141,6 @@ Task<Result<>> talk(KeptConnection* connection, std::string_view head, std::stri
     filled = data.size();
     if (filled > 0) std::memmove(buffer->data.get(), data.data(), filled);
     if (got == space && got_in_place == 0) {
-      if (filled == buffer_size_max)
-        co_return fail("a header of the answer is longer than 128 KiB", ErrorKind::full);
       if (buffer->size < buffer_size_max) buffer->grow(buffer_size_max, filled);
       continue;
     }
@@ -179,6 +178,9 @@ Task<Result<>> Client::perform(std::shared_ptr<Exchange> exchange, Http1Request*
     }
     connection->end();
     if (result && answer.keeps_connection()) keep(std::move(connection));
+    // The other idle connections may be just as dead, and each would cost another timeout.
+    if (!result && result.error().kind() == ErrorKind::timeout && !answer.has_begun())
+      idle_.erase(request->server);
     // The server may close an idle connection at the moment when the request is sent.
     const bool was_closed = !result && result.error().kind() == ErrorKind::failed;
     if (is_new || !was_closed || answer.has_begun()) co_return result;
@@ -195,9 +197,8 @@ bool is_plain(const Exchange& exchange, const Url& url) {
   // Whoever sets these means another way to send the body.
   const bool is_framed =
       exchange.headers.contains("Content-Length") || exchange.headers.contains("Transfer-Encoding");
-  return url.scheme == "http" && is_known && !is_framed && exchange.proxy.empty() &&
-         exchange.unix_socket.empty() && !exchange.http2_prior_knowledge && !exchange.throttle &&
-         exchange.trace == nullptr;
+  return url.scheme == "http" && is_known && !is_framed && !exchange.proxy &&
+         exchange.unix_socket.empty() && !exchange.throttle && exchange.trace == nullptr;
 }
 
 std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& url,
@@ -234,8 +235,8 @@ std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& u
   return request;
 }
 
-std::unique_ptr<Http1Client> Http1Client::create(AnyExecutor strand) {
-  return std::make_unique<Client>(std::move(strand));
+std::unique_ptr<Http1Client> Http1Client::create(AnyExecutor strand, Duration idle_timeout) {
+  return std::make_unique<Client>(std::move(strand), idle_timeout);
 }
 
 }  // namespace alloy::net

@@ -36,7 +36,7 @@ std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& u
 class Http1Client {
  public:
   // Everything happens on `strand`; call perform() from a coroutine that runs there.
-  static std::unique_ptr<Http1Client> create(AnyExecutor strand);
+  static std::unique_ptr<Http1Client> create(AnyExecutor strand, Duration idle_timeout);
   virtual ~Http1Client() = default;
 
   // Sends the request, which must outlive the task, and gives the answer to the exchange's

@@ -10,12 +10,14 @@
 #include "base/clock.h"
 #include "base/strand.h"
 #include "base/text.h"
+#include "net/address.h"
 #include "net/http/client/answer_receiver.h"
 #include "net/http/client/authorization.h"
 #include "net/http/client/curl_multi.h"
 #include "net/http/client/exchange.h"
 #include "net/http/client/exchange_error.h"
 #include "net/http/client/http1_client.h"
+#include "net/http/client/http2_client.h"
 #include "net/http/client/in_memory.h"
 #include "net/http/client/oauth2.h"
 #include "net/http/client/proxy.h"
@@ -99,6 +101,7 @@ struct Chain {
   std::optional<Url> first_url;  // If there was a redirect.
   std::string method;
   std::string_view body;
+  int body_lost_at = 0;
   SteadyTime deadline = SteadyTime::max();
 
   bool is_trusted() const { return !first_url || is_trusted_with(url, *first_url); }
@@ -119,6 +122,7 @@ Result<> follow(Chain& chain, const Response& response) {
   }
   if (response.status <= 303) {
     if (chain.method != "GET" && chain.method != "HEAD") chain.method = "GET";
+    if (!chain.body.empty()) chain.body_lost_at = response.status;
     chain.body = {};
     chain.request.headers.remove("Content-Type");
     chain.request.headers.remove("Content-Encoding");
@@ -134,7 +138,10 @@ struct HttpClient::State {
   AnyExecutor executor;
   AnyExecutor strand;  // Everything below is used on it.
   HttpClientOptions options;
+  // These three are replaced together when a certificate changes. Requests in progress keep theirs.
+  std::shared_ptr<const TlsClientContext> tls;
   std::shared_ptr<CurlMulti> multi;
+  std::shared_ptr<Http2Client> http2;
   std::unique_ptr<Http1Client> http1;
   KnownServers servers;
   FileCache files;
@@ -148,8 +155,9 @@ struct HttpClient::State {
   Task<Result<std::string>> authorization(const Chain* chain, StopToken stop);
   Result<std::shared_ptr<Exchange>> make_exchange(const Chain& chain, std::string authorization);
   void add_headers(Exchange& exchange, const Chain& chain) const;
-  Result<> set_route(Exchange& exchange, const Url& url);
-  std::string curl_url(const Url& url) const;
+  Result<> set_route(Exchange& exchange, const Chain& chain);
+  Result<> refresh_tls();
+  bool may_use_http2(const Exchange& exchange, const Url& url) const;
   Task<Result<>> perform(const Chain* chain, std::shared_ptr<Exchange> exchange, StopToken stop);
 };
 
@@ -182,32 +190,40 @@ Task<Result<std::string>> HttpClient::State::authorization(const Chain* chain, S
   co_return "";
 }
 
-Result<> HttpClient::State::set_route(Exchange& exchange, const Url& url) {
-  exchange.proxy = choose_proxy(options.proxy, url);
-  if (url.scheme == "https") {
-    TRY(exchange.material, read_tls_material(options.tls, files));
-    // CONNECT is the only request that carries these.
-    if (!exchange.proxy.empty()) exchange.connect_headers = options.proxy.connect_headers;
-    if (!options.tls.server_name.empty()) {
-      // The URL for libcurl names the other host, and the connection goes to this one all the same.
-      const std::string port = port_or_default(url);
-      const std::string name = url.host_name();
-      exchange.connect_to = fmt::format("{}:{}:{}:{}", options.tls.server_name, port,
-                                        name.contains(':') ? "[" + name + "]" : name, port);
-      if (!exchange.headers.contains("Host")) exchange.headers.add("Host", url.host_field());
-    }
-  }
-  exchange.target = url.target();
+Result<> HttpClient::State::refresh_tls() {
+  TRY(TlsMaterial material, read_tls_material(options.tls, files));
+  if (tls && tls->material() == material) return {};
+  TRY(auto renewed, TlsClientContext::create(options.tls, std::move(material)));
+  if (!std::exchange(tls, std::move(renewed))) return {};
+  multi = CurlMulti::create(strand);
+  http2 = nullptr;
   return {};
 }
 
-// Returns the URL for libcurl, which takes the name to ask for and to verify from it.
-std::string HttpClient::State::curl_url(const Url& url) const {
-  const bool has_other_name = url.scheme == "https" && !options.tls.server_name.empty();
-  const std::string host = has_other_name
-                               ? fmt::format("{}:{}", options.tls.server_name, port_or_default(url))
-                               : url.host;
-  return fmt::format("{}://{}{}", url.scheme, host, url.target());
+Result<> HttpClient::State::set_route(Exchange& exchange, const Chain& chain) {
+  const Url& url = chain.url;
+  exchange.target = url.target();
+  const std::string proxy = options.unix_socket.empty() ? choose_proxy(options.proxy, url) : "";
+  if (!proxy.empty()) {
+    TRY(exchange.proxy, parse_proxy(proxy));
+    // CONNECT is the only request that carries these.
+    if (url.scheme == "https") exchange.connect_headers = options.proxy.connect_headers;
+  } else if (!chain.request.address.empty() && chain.is_at_first_host()) {
+    exchange.address = chain.request.address;
+  } else if (url.host.starts_with(':')) {
+    exchange.address = address_without_host;
+  }
+  if (url.scheme != "https" && (!exchange.proxy || exchange.proxy->scheme != "https")) return {};
+  TRY(refresh_tls());
+  exchange.tls = tls;
+  return {};
+}
+
+// A trace needs libcurl, and so do proxies that speak TLS or SOCKS.
+bool HttpClient::State::may_use_http2(const Exchange& exchange, const Url& url) const {
+  if (exchange.trace != nullptr) return false;
+  if (url.scheme != "https") return options.http2_prior_knowledge && !exchange.proxy;
+  return options.enable_http2 && (!exchange.proxy || exchange.proxy->scheme == "http");
 }
 
 Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& chain,
@@ -215,9 +231,8 @@ Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& 
   auto exchange = std::make_shared<Exchange>();
   exchange->method = chain.method;
   exchange->body = chain.body;
-  exchange->allow_http2 = options.enable_http2;
-  exchange->http2_prior_knowledge = options.http2_prior_knowledge;
-  exchange->tls = &options.tls;
+  exchange->idle_timeout = options.keep_alive.idle_timeout;
+  exchange->allows_http2 = options.enable_http2 && chain.request.trace != nullptr;
   exchange->unix_socket = options.unix_socket;
   exchange->throttle = chain.request.throttle;
   exchange->trace = chain.request.trace;
@@ -235,22 +250,24 @@ Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& 
                           chain.request.decoding == Decoding::gzip_zstd ? "zstd, gzip" : "gzip");
   }
   TRY(check_headers(exchange->headers));
-  TRY(set_route(*exchange, chain.url));
-  const std::string& address = chain.request.address;
-  if (!address.empty() && chain.is_at_first_host() && exchange->proxy.empty()) {
-    exchange->address = address;
-    exchange->connect_to =
-        fmt::format("::{}:", address.contains(':') ? fmt::format("[{}]", address) : address);
-  }
-  if (!options.unix_socket.empty()) exchange->proxy.clear();
+  TRY(set_route(*exchange, chain));
   exchange->timeout = chain.time_left();  // Getting a token may have taken some.
   return exchange;
 }
 
-// By itself if the request is plain and the server's address known, otherwise through libcurl.
+// By itself if the server speaks HTTP/2, or if the request is plain and the server's address known;
+// otherwise through libcurl.
 Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Exchange> exchange,
                                           StopToken stop) {
   const std::string& host = chain->url.host;
+  const std::shared_ptr<CurlMulti> curl = multi;  // It goes with the exchange's certificates.
+  if (may_use_http2(*exchange, chain->url)) {
+    if (!http2) http2 = Http2Client::create(strand, options.keep_alive);
+    const std::shared_ptr<Http2Client> client = http2;
+    CO_TRY(const auto done, co_await client->perform(exchange, &chain->url, stop));
+    if (done == Http2Client::Done::answered) co_return Result<>();
+    exchange->timeout = chain->time_left();
+  }
   exchange->wants_peer_address = is_plain(*exchange, chain->url);
   if (exchange->wants_peer_address) {
     if (auto request = http1_request(*exchange, chain->url, servers)) {
@@ -264,8 +281,11 @@ Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Ex
       exchange->timeout = chain->time_left();
     }
   }
-  exchange->url = curl_url(chain->url);
-  auto done = co_await multi->perform(exchange, std::move(stop));
+  // libcurl refuses a URL without a host.
+  exchange->url = fmt::format("{}://{}{}{}", chain->url.scheme,
+                              host.starts_with(':') ? "localhost" : "", host, exchange->target);
+  exchange->host = chain->url.host_name();
+  auto done = co_await curl->perform(exchange, std::move(stop));
   if (exchange->wants_peer_address && exchange->curl_code == 0)
     servers.learn(host, exchange->peer_address);
   co_return done;
@@ -330,6 +350,7 @@ Task<Result<Response>> HttpClient::State::run(std::shared_ptr<State> self, Reque
       if (receiver.has_head()) co_return std::unexpected(std::move(result).error());
       co_return url_error(chain.request.method, shown_url(), std::move(result).error());
     }
+    response.body_lost_at = chain.body_lost_at;
     if (!receiver.is_redirect()) co_return response;
     if (redirects == redirects_max) {
       const auto next = parse_url(response.headers.get("Location"));
@@ -361,7 +382,7 @@ Result<std::unique_ptr<HttpClient>> HttpClient::create(AnyExecutor executor,
   state->executor = executor;
   state->strand = strand_on(executor);
   state->multi = CurlMulti::create(state->strand);
-  state->http1 = Http1Client::create(state->strand);
+  state->http1 = Http1Client::create(state->strand, options.keep_alive.idle_timeout);
   if (options.oauth2) {
     TRY(parse_url(options.oauth2->token_url));
     state->tokens =

@@ -1,7 +1,7 @@
 // The client for all outgoing HTTP. One instance for one set of options: it keeps its connections
 // alive, runs any number of requests side by side without a thread each, and speaks HTTP/1.1 and
-// (over TLS) HTTP/2. Plain requests go their own short way (net/http/client/http1_client), all
-// others through libcurl, which is loaded when the first of them needs it.
+// (over TLS) HTTP/2. Plain requests go their own short way (http1_client.h), and so does HTTP/2
+// (http2_client.h). All others go through libcurl, which is loaded when the first of them needs it.
 #pragma once
 
 #include <map>
@@ -27,6 +27,9 @@ struct Response {
   Headers headers;
   std::string body;        // Decoded. Empty when the request says where the body goes.
   uint64_t wire_size = 0;  // The size of the body as it came, before decoding.
+  // The status of a redirect after which the request went on as GET, without its body; 0 if there
+  // was none.
+  int body_lost_at = 0;
 
   bool is_success() const { return status >= 200 && status < 300; }
 };

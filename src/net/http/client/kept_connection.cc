@@ -16,7 +16,6 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr std::chrono::seconds keep_alive_interval{60};
 // The system makes room for this much during a pause.
 constexpr int collected_bytes_max = 1 << 20;
 
@@ -103,11 +102,7 @@ Result<> KeptConnection::open_socket() {
   const int on = 1;
   // The end of a large body doesn't wait until the server has confirmed the rest.
   ::setsockopt(opened, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  // Keeps the entry of a firewall alive between two scrapes.
-  const int seconds = static_cast<int>(keep_alive_interval.count());
-  ::setsockopt(opened, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  ::setsockopt(opened, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
-  ::setsockopt(opened, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+  keep_alive(opened);
   return adopt(opened);
 }
 
@@ -183,7 +178,7 @@ Task<> KeptConnection::pause(Duration duration, StopToken stop) {
                               asio::redirect_error(asio::use_awaitable, ignored));
 }
 
-bool KeptConnection::is_usable() {
+bool KeptConnection::is_usable(Duration idle_max) {
   char byte = 0;
   if (!check() || TimePoint::clock::now() - idle_since > idle_max) return false;
   return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;

@@ -44,9 +44,6 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   using TimePoint = RequestDeadlines::TimePoint;
   using Endpoint = boost::asio::ip::tcp::endpoint;
 
-  // Servers and firewalls forget idle connections after some minutes.
-  static constexpr std::chrono::minutes idle_max{5};
-
   KeptConnection(const AnyExecutor& strand, Endpoint peer,
                  std::shared_ptr<RequestDeadlines> deadlines)
       : strand_(strand),
@@ -84,7 +81,7 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   Task<> pause(Duration duration, StopToken stop);
 
   // Tells whether an idle connection is still open, and silent as it should be.
-  bool is_usable();
+  bool is_usable(Duration idle_max);
   TimePoint idle_since;
 
  private:

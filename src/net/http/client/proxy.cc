@@ -7,6 +7,8 @@
 #include <boost/asio/ip/network_v6.hpp>
 
 #include "base/text.h"
+#include "net/address.h"
+#include "net/http/client/authorization.h"
 
 namespace alloy::net {
 namespace ip = boost::asio::ip;
@@ -40,22 +42,6 @@ bool is_domain_match(std::string_view rule, std::string_view host) {
                           host[host.size() - rule.size() - 1] == '.');
 }
 
-// "host:port" taken apart; a bare IPv6 address has no port.
-std::pair<std::string, std::string> split_port(std::string_view rule) {
-  if (rule.starts_with('[')) {
-    const size_t bracket = rule.find(']');
-    if (bracket == std::string_view::npos) return {std::string(rule), ""};
-    std::string_view port = rule.substr(bracket + 1);
-    if (port.starts_with(':')) port.remove_prefix(1);
-    return {std::string(rule.substr(1, bracket - 1)), std::string(port)};
-  }
-  const size_t colon = rule.find(':');
-  if (colon == std::string_view::npos || rule.find(':', colon + 1) != std::string_view::npos) {
-    return {std::string(rule), ""};
-  }
-  return {std::string(rule.substr(0, colon)), std::string(rule.substr(colon + 1))};
-}
-
 std::string environment(std::initializer_list<const char*> names) {
   for (const char* name : names) {
     if (const char* value = std::getenv(name); value && *value) return value;
@@ -67,6 +53,13 @@ std::string environment(std::initializer_list<const char*> names) {
 std::string with_remote_lookup(std::string url) {
   if (url.starts_with("socks5://")) url.insert(6, "h");
   return url;
+}
+
+// People rarely escape a password in a variable, so what is no valid escape stays as it is.
+std::string unescape_credential(std::string_view text) {
+  std::string spelled;
+  for (const char c : text) spelled += c == '+' ? "%2B" : std::string(1, c);
+  return unescape_query(spelled).value_or(std::string(text));
 }
 
 }  // namespace
@@ -85,7 +78,7 @@ bool bypasses_proxy(std::string_view no_proxy, std::string_view host_name, std::
       if (!no_address && network_contains(rule, address)) return true;
       continue;
     }
-    const auto [name, rule_port] = split_port(rule);
+    const auto [name, rule_port, has_port] = split_at_port(rule);
     if (!rule_port.empty() && rule_port != port) continue;
     boost::system::error_code not_an_address;
     const ip::address rule_address = ip::make_address(name, not_an_address);
@@ -96,6 +89,33 @@ bool bypasses_proxy(std::string_view no_proxy, std::string_view host_name, std::
     }
   }
   return false;
+}
+
+Result<Url> parse_proxy(std::string_view text) {
+  const size_t scheme_end = text.find("://");
+  const std::string_view scheme = scheme_end == text.npos ? "http" : text.substr(0, scheme_end);
+  if (scheme_end != text.npos) text.remove_prefix(scheme_end + 3);
+  const size_t at = text.rfind('@');
+  const std::string_view place = at == text.npos ? text : text.substr(at + 1);
+  const auto parsed = parse_url(std::string(scheme) + "://" + std::string(place));
+  if (!parsed || parsed->host.empty())
+    return fail("invalid proxy address " + quote_abridged(place), ErrorKind::invalid);
+  Url proxy{.scheme = parsed->scheme, .has_user = at != text.npos, .host = parsed->host};
+  if (parsed->port().empty()) {
+    const uint16_t port = proxy.scheme == "http" ? 80 : proxy.scheme == "https" ? 443 : 1080;
+    proxy.host = join_host_port(parsed->host_name(), port);
+  }
+  if (!proxy.has_user) return proxy;
+  const std::string_view credentials = text.substr(0, at);
+  const size_t colon = credentials.find(':');
+  proxy.user = unescape_credential(credentials.substr(0, colon));
+  if (colon != credentials.npos)
+    proxy.password = unescape_credential(credentials.substr(colon + 1));
+  return proxy;
+}
+
+std::string proxy_authorization(const Url& proxy) {
+  return basic_authorization(proxy.user, proxy.password.value_or(""));
 }
 
 std::string port_or_default(const Url& url) {

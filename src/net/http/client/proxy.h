@@ -16,6 +16,12 @@ bool bypasses_proxy(std::string_view no_proxy, std::string_view host_name, std::
 // Returns the URL of the proxy for a request, or an empty text.
 std::string choose_proxy(const ProxyOptions& options, const Url& url);
 
+// Reads what choose_proxy() has returned, which may lack a scheme. The result has a port. As in Go,
+// the last "@" ends the credentials; the error doesn't show them.
+Result<Url> parse_proxy(std::string_view text);
+// Returns the value of Proxy-Authorization for a proxy with a user.
+std::string proxy_authorization(const Url& proxy);
+
 // The port of a URL, or the usual one of its scheme.
 std::string port_or_default(const Url& url);
 

@@ -66,11 +66,6 @@ Http2Stream::Received Http2Stream::receive(std::string_view piece) {
   return result;
 }
 
-bool Http2Stream::is_body_complete() const {
-  std::lock_guard lock(mutex_);
-  return is_in_ended_;
-}
-
 void Http2Stream::abandon_body() {
   size_t unread = 0;
   {
@@ -106,37 +101,18 @@ void Http2Stream::close(std::string reason) {
   stop.request_stop();
 }
 
-Http2Stream::Piece Http2Stream::take(char* out, size_t size) {
-  Piece piece;
-  bool has_room = false;
+void Http2Stream::sent(size_t size) {
   {
     std::lock_guard lock(mutex_);
-    piece.size = std::min(size, out_.size() - out_begin_);
-    std::copy_n(out_.data() + out_begin_, piece.size, out);
-    out_begin_ += piece.size;
-    sent_ += piece.size;
-    if (out_begin_ == out_.size()) {
-      out_.clear();
-      out_begin_ = 0;
-    }
-    const bool is_empty = out_.empty();
-    piece.is_broken = is_empty && is_out_broken_;
-    piece.is_end = is_empty && is_out_ended_;
-    piece.has_trailers = !out_trailers_.empty();
-    has_room = out_.size() - out_begin_ < out_bytes_max;
+    sent_ += size;
+    if (sent_ + out_bytes_max <= written_) return;
   }
-  if (has_room && piece.size > 0) writable_.notify();
-  return piece;
+  writable_.notify();
 }
 
-Headers Http2Stream::take_trailers() {
+uint64_t Http2Stream::written_bytes() const {
   std::lock_guard lock(mutex_);
-  return std::exchange(out_trailers_, {});
-}
-
-uint64_t Http2Stream::sent_bytes() const {
-  std::lock_guard lock(mutex_);
-  return sent_;
+  return written_;
 }
 
 Task<Result<std::string>> Http2Stream::read() {
@@ -168,28 +144,18 @@ Task<Result<>> Http2Stream::write(std::string chunk) {
   {
     std::lock_guard lock(mutex_);
     if (closed_) co_return fail(*closed_);
-    if (out_.empty()) {
-      out_ = std::move(chunk);
-    } else {
-      out_ += chunk;
-    }
+    written_ += chunk.size();
   }
-  if (const auto connection = connection_.lock()) connection->post_resume(id_);
-  uint64_t sent_before = sent_bytes();
-  while (true) {
-    {
-      std::lock_guard lock(mutex_);
-      if (closed_) co_return fail(*closed_);
-      if (out_.size() - out_begin_ < out_bytes_max) co_return Result<>{};
-    }
-    const Duration timeout =
-        limits_.write_timeout > Duration::zero() ? limits_.write_timeout : Duration::max();
-    const Wake wake = co_await writable_.wait(StopToken{}, timeout);
-    const uint64_t sent_now = sent_bytes();
-    if (wake == Wake::elapsed && sent_now == sent_before) {
+  if (const auto connection = connection_.lock()) connection->post_piece(id_, std::move(chunk));
+  const Duration timeout =
+      limits_.write_timeout > Duration::zero() ? limits_.write_timeout : Duration::max();
+  uint64_t sent_before = 0;
+  for (Wake wake = Wake::notified;; wake = co_await writable_.wait(StopToken{}, timeout)) {
+    std::lock_guard lock(mutex_);
+    if (closed_) co_return fail(*closed_);
+    if (written_ < sent_ + out_bytes_max) co_return Result<>{};
+    if (std::exchange(sent_before, sent_) == sent_ && wake == Wake::elapsed)
       co_return fail("write: i/o timeout", ErrorKind::timeout);
-    }
-    sent_before = sent_now;
   }
 }
 
@@ -203,19 +169,14 @@ Headers Http2Stream::received_trailers() const {
   return in_trailers_;
 }
 
-void Http2Stream::write_all(std::string body) {
-  std::lock_guard lock(mutex_);
-  out_ = std::move(body);
-  is_out_ended_ = true;
-}
-
 void Http2Stream::finish(End end) {
+  Headers trailers;
   {
     std::lock_guard lock(mutex_);
-    is_out_ended_ = end == End::complete;
-    is_out_broken_ = end == End::broken;
+    trailers = std::move(out_trailers_);
   }
-  if (const auto connection = connection_.lock()) connection->post_resume(id_);
+  if (const auto connection = connection_.lock())
+    connection->post_end(id_, end, std::move(trailers));
 }
 
 std::unique_ptr<BodyReader> Http2Stream::make_reader(std::optional<uint64_t> size) {

@@ -75,7 +75,8 @@ Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, T
   }
   if (is_http2) {
     const AnyExecutor strand = co_await asio::this_coro::executor;
-    const auto connection = std::make_shared<Http2Connection>(context, transport, strand, *group);
+    const auto connection =
+        std::make_shared<Http2Connection>(context, transport->stream(), strand, *group);
     co_await connection->run(std::move(initial));
   } else {
     const auto connection = std::make_shared<Http1Connection>(context, transport);

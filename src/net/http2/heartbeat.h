@@ -4,14 +4,14 @@
 
 #include "base/clock.h"
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 
 // Pings a peer that has been silent for `interval`; gives up if it stays so for `timeout`.
 class Heartbeat {
  public:
   enum class Step : uint8_t { none, ping, give_up };
 
-  // Interval zero: never.
+  // With the interval zero it never decides to ping.
   Heartbeat(Duration interval, Duration timeout) : interval_(interval), timeout_(timeout) {}
 
   // Something has come in.
@@ -21,7 +21,10 @@ class Heartbeat {
   }
   Step look(SteadyTime now);
   SteadyTime next() const;
-  void slow_down() { interval_ *= 2; }
+  void set_interval(Duration interval) { interval_ = interval; }
+  // A ping has been sent ahead of its time.
+  void pinged(SteadyTime now) { pinged_ = now; }
+  bool is_waiting() const { return pinged_ != SteadyTime::max(); }
 
  private:
   Duration interval_;
@@ -30,4 +33,4 @@ class Heartbeat {
   SteadyTime pinged_ = SteadyTime::max();  // Max: no ping is on its way.
 };
 
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

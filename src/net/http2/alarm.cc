@@ -1,8 +1,8 @@
-#include "net/grpc/alarm.h"
+#include "net/http2/alarm.h"
 
 #include <boost/asio/co_spawn.hpp>
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 namespace asio = boost::asio;
 
 struct Alarm::State {
@@ -43,4 +43,4 @@ Task<> Alarm::wait(std::shared_ptr<State> state, SteadyTime when, StopToken stop
   ring();
 }
 
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

@@ -9,7 +9,7 @@
 #include <sys/uio.h>
 #include <vector>
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 
 class WriteQueue {
  public:
@@ -46,4 +46,4 @@ class WriteQueue {
   char* free_ = nullptr;
 };
 
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

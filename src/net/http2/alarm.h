@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 
 // All calls on the strand.
 class Alarm {
@@ -29,4 +29,4 @@ class Alarm {
   std::shared_ptr<State> state_;
 };
 
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

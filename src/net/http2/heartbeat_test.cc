@@ -1,8 +1,8 @@
-#include "net/grpc/heartbeat.h"
+#include "net/http2/heartbeat.h"
 
 #include <doctest/doctest.h>
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 namespace {
 
 constexpr SteadyTime start{Duration(1h)};
@@ -32,4 +32,4 @@ TEST_CASE("without an interval nobody is pinged") {
 }
 
 }  // namespace
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

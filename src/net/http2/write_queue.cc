@@ -1,9 +1,9 @@
-#include "net/grpc/write_queue.h"
+#include "net/http2/write_queue.h"
 
 #include <algorithm>
 #include <cstring>
 
-namespace alloy::net::grpc {
+namespace alloy::net::http2 {
 
 char* WriteQueue::take_room(size_t size) {
   if (room_ < size) {
@@ -74,4 +74,4 @@ void WriteQueue::drop(size_t bytes) {
   room_ = block_bytes;
 }
 
-}  // namespace alloy::net::grpc
+}  // namespace alloy::net::http2

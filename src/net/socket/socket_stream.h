@@ -1,0 +1,117 @@
+// The bytes of one connection, plain or through TLS. Every client and server of ours reads and
+// writes through this class; only libcurl has connections of its own.
+//
+// read() and write() never wait: if there is nothing to do, the caller is told when to try again
+// and needs no buffer until then. read_some() and write_some() do the waiting for coroutines.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <boost/asio/generic/stream_protocol.hpp>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/task.h"
+#include "net/tls/tls_state.h"
+
+struct iovec;
+
+namespace alloy::net {
+
+class TlsClientContext;
+class TlsContext;
+
+enum class Transfer : uint8_t {
+  done,    // Some bytes, perhaps not all.
+  waits,   // None: wait for the socket.
+  ended,   // The peer has finished sending.
+  failed,  // The connection is broken; see problem().
+};
+
+struct Transferred {
+  Transfer state = Transfer::done;
+  size_t size = 0;
+};
+
+// All calls come from its strand; at most one reader and one writer wait at a time.
+class SocketStream {
+ public:
+  using Socket = boost::asio::generic::stream_protocol::socket;
+
+  // It is still to be connected.
+  explicit SocketStream(const AnyExecutor& strand);
+  // The socket has been accepted.
+  SocketStream(AnyExecutor strand, Socket socket);
+  ~SocketStream();
+  SocketStream(const SocketStream&) = delete;
+  SocketStream& operator=(const SocketStream&) = delete;
+
+  // The socket may have been opened and bound before.
+  Task<boost::system::error_code> connect(Socket::endpoint_type endpoint);
+  // From here on everything goes through TLS. It fails with the kind timeout after that time.
+  Task<Result<>> accept_tls(std::shared_ptr<TlsContext> context, Duration timeout);
+  // The same for a client, which offers `protocols` (in the format of ALPN) and waits until the
+  // stream is closed.
+  Task<Result<>> start_tls(std::shared_ptr<const TlsClientContext> context, std::string host,
+                           std::string protocols);
+
+  Transferred read(char* data, size_t size);
+  Transferred write(std::span<const iovec> pieces);
+  // Tells whether TLS still has to send something. If so, write again, if only without data.
+  bool has_unsent() const;
+  // These call once, when reading or writing is worth another try, or the stream has been closed.
+  void when_readable(std::function<void()> resume);
+  void when_writable(std::function<void()> resume);
+
+  // These wait until there is something else to report than `waits`.
+  Task<Transferred> read_some(char* data, size_t size);
+  Task<Transferred> write_some(std::span<const iovec> pieces);
+  Task<Transferred> write_all(std::string_view data);
+
+  // Makes the waits in progress fail.
+  void cancel();
+  // Tells the peer that no more is coming, as far as that needs no waiting.
+  void end_sending();
+  void close();
+
+  Socket& socket() { return socket_; }
+  bool is_open() const { return socket_.is_open(); }
+  bool is_secure() const { return tls_ != nullptr; }
+  // "127.0.0.1:41234"; "@" for a unix socket.
+  const std::string& remote_address() const { return remote_address_; }
+  std::string local_address() const;
+  // The reason why the last transfer failed.
+  const std::string& problem() const { return problem_; }
+  // The protocol that ALPN has chosen; empty if there is none.
+  std::string_view protocol() const;
+  // The name in the peer's certificate, if it could be verified.
+  std::string peer_common_name() const;
+  // None without TLS.
+  std::optional<TlsState> tls_state() const;
+
+ private:
+  struct Tls;
+  void prepare();
+  Task<Result<>> shake_hands();
+  // Returns false if the wait was cancelled.
+  Task<bool> wait(Socket::wait_type event);
+  Transferred receive(char* data, size_t size);
+  Transferred send(std::span<const iovec> pieces);
+  Transferred send_unsent();
+  Transferred tls_outcome(int result);
+  Transferred broken(std::string why);
+
+  const AnyExecutor strand_;
+  Socket socket_;
+  std::string remote_address_;
+  std::string problem_;
+  unsigned cancellations_ = 0;
+  std::unique_ptr<Tls> tls_;
+};
+
+}  // namespace alloy::net
