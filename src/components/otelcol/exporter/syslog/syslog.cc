@@ -64,16 +64,14 @@ Result<Server> server_of(const Arguments& arguments) {
   if (network != "tcp" && network != "udp") {
     return fail("unsupported network: network is required, only tcp/udp supported");
   }
-  const std::string host = arguments.endpoint.contains(':') && !arguments.endpoint.starts_with('[')
-                               ? fmt::format("[{}]", arguments.endpoint)
-                               : arguments.endpoint;
-  Server server{.address = fmt::format("{}:{}", host, arguments.port),
-                .is_udp = network == "udp",
-                .protocol = arguments.protocol,
-                .counts_octets = arguments.enable_octet_counting,
-                .tls = std::nullopt,
-                .timeout = arguments.timeout};
-  if (!server.is_udp && !(arguments.tls && arguments.tls->insecure)) {
+  Server server{
+      .address = net::join_host_port(arguments.endpoint, static_cast<uint16_t>(arguments.port)),
+      .is_udp = network == "udp",
+      .protocol = arguments.protocol,
+      .counts_octets = arguments.enable_octet_counting,
+      .tls = std::nullopt,
+      .timeout = arguments.timeout};
+  if (!server.is_udp && (!arguments.tls || arguments.tls->uses_tls())) {
     TRY(server.tls, arguments.tls.value_or(TlsClientArguments()).options());
   }
   return server;
@@ -166,9 +164,7 @@ class SyslogExporter final : public ExporterComponent<Arguments> {
  private:
   Result<> check(const Arguments& arguments) const override {
     if (!arguments.tls || arguments.network != "tcp") return {};
-    const TlsSettings& settings = arguments.tls->settings;
-    // As in Grafana Alloy, `insecure` without an authority makes the other settings irrelevant.
-    if (arguments.tls->insecure && settings.ca_pem.empty() && settings.ca_file.empty()) return {};
+    if (!arguments.tls->uses_tls()) return {};
     TRY(const auto tls, arguments.tls->options());
     return net::check_client_tls(tls);
   }

@@ -21,7 +21,7 @@ constexpr size_t message_bytes_max = 64 << 20;
 // The number of frames that the broker may send in advance.
 constexpr uint32_t frames_ahead = 1 << 30;
 // The maximum silence of the broker.
-constexpr Duration idle_max = 1min;
+constexpr Duration idle_max = 20s;
 
 enum Code : uint8_t {
   open_code = 0x10,
@@ -64,12 +64,14 @@ bool is_end(uint64_t code) { return code == detach_code || code == end_code || c
 Task<Result<std::unique_ptr<AmqpLink>>> AmqpLink::open(AmqpOptions options, AnyExecutor blocking,
                                                        Clock* clock, StopToken stop) {
   std::unique_ptr<AmqpLink> link(new AmqpLink(std::move(options), *clock));
-  CO_TRY(link->connection_,
-         co_await net::dial({.address = link->options_.address,
-                             .port_usual = link->options_.tls ? uint16_t{5671} : uint16_t{5672},
-                             .tls = link->options_.tls},
-                            std::move(blocking), SteadyTime::max(), std::move(stop)));
+  CO_TRY(
+      link->connection_,
+      co_await net::dial({.address = link->options_.address,
+                          .port_usual = link->options_.tls ? uint16_t{5671} : uint16_t{5672},
+                          .tls = link->options_.tls},
+                         std::move(blocking), real_clock().steady() + idle_max, std::move(stop)));
   CO_TRY(co_await link->shake_hands());
+  link->connection_->set_deadline(SteadyTime::max());  // From here on, keep_up() watches.
   co_return link;
 }
 
@@ -242,7 +244,7 @@ bool AmqpLink::is_silent() const {
 }
 
 Task<> AmqpLink::keep_up(StopSource connection, StopToken stop) {
-  const Duration interval = silence_max_ > 0s ? std::min(silence_max_, idle_max) / 2 : idle_max;
+  const Duration interval = silence_max_ > 0s ? std::min(silence_max_, idle_max) / 2 : idle_max / 2;
   for (Wake wake = Wake::notified; wake != Wake::stopped;) {
     wake = co_await has_outgoing_.wait(stop, interval);
     // An empty frame is a sign of life.

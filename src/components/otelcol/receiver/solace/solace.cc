@@ -129,7 +129,7 @@ Result<AmqpOptions> link_options(const Arguments& arguments) {
       .credentials = {},
       .queue = arguments.queue,
       .unsettled_max = static_cast<uint32_t>(std::max(arguments.max_unacknowledged, 1))};
-  if (!arguments.tls.insecure) {
+  if (arguments.tls.uses_tls()) {
     TRY(options.tls, arguments.tls.options());
   }
   using std::string_literals::operator""s;

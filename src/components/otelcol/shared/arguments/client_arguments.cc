@@ -27,28 +27,20 @@ Result<net::grpc::ClientOptions> GrpcClientSettings::options(std::string_view en
   net::grpc::ClientOptions options;
   std::string_view target = trim(endpoint);
   if (target.empty()) return fail("endpoint must be non-empty", ErrorKind::invalid);
-  bool is_plain = tls && tls->insecure;
-  if (target.starts_with("http://")) {
-    target.remove_prefix(7);
-    is_plain = true;
-  } else if (target.starts_with("https://")) {
-    target.remove_prefix(8);
-    is_plain = false;
+  // "https://" asks for TLS in spite of `insecure`, but "http://" doesn't turn it off.
+  if (target.starts_with("https://")) options.tls.emplace();
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (target.starts_with(scheme)) target.remove_prefix(scheme.size());
   }
   options.target = target;
-  net::TlsClientOptions tls_options;
-  // As in Grafana Alloy, `insecure` without an authority makes the other settings irrelevant.
-  const bool ignores_tls = is_plain && tls && tls->insecure && tls->settings.ca_pem.empty() &&
-                           tls->settings.ca_file.empty();
-  if (tls && !ignores_tls) {
-    TRY(tls_options, tls->options());
-    TRY(net::check_client_tls(tls_options));
+  if (!tls || tls->uses_tls()) {
+    TRY(options.tls, tls.value_or(TlsClientArguments()).options());
+    TRY(net::check_client_tls(*options.tls));
   }
-  if (!is_plain) options.tls = std::move(tls_options);
   if (auth) {
     if (!auth->serves_clients()) return fail("auth: not a client authenticator");
     if (!auth->serves_grpc()) return fail("auth: its credentials are for HTTP clients only");
-    if (is_plain && auth->needs_transport_security()) {
+    if (!options.tls && auth->needs_transport_security()) {
       return fail("the credentials require transport level security (use TLS)");
     }
   }
@@ -104,6 +96,9 @@ Result<net::HttpClientOptions> HttpClientArguments::options(const Identity& iden
   options.proxy.url = proxy_url;
   options.proxy.from_environment = proxy_url.empty();
   options.enable_http2 = force_attempt_http2;
+  options.keep_alive.idle_timeout = idle_conn_timeout > 0s ? idle_conn_timeout : 24h;
+  if (http2_read_idle_timeout > 0s) options.keep_alive.ping_after = http2_read_idle_timeout;
+  if (http2_ping_timeout > 0s) options.keep_alive.ping_timeout = http2_ping_timeout;
   options.user_agent = otlp_user_agent(identity);
   if (disable_keep_alives) options.headers.add("Connection", "close");
   return options;

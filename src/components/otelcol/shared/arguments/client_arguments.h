@@ -46,12 +46,14 @@ struct ClientKeepaliveArguments {
 
   static constexpr auto schema() {
     using T = ClientKeepaliveArguments;
-    return fields(
-        optional<&T::ping_wait>("ping_wait", "Idle time after which the server is pinged."),
-        optional<&T::ping_response_timeout>("ping_response_timeout",
-                                            "Timeout for the response to a ping."),
-        optional<&T::ping_without_stream>("ping_without_stream",
-                                          "Whether to ping even without a call in progress."));
+    return fields(optional<&T::ping_wait>(
+                      "ping_wait",
+                      "Silence after which the server is pinged. By default, it is pinged after 30 "
+                      "seconds during a call, as often as servers allow."),
+                  optional<&T::ping_response_timeout>("ping_response_timeout",
+                                                      "Timeout for the response to a ping."),
+                  optional<&T::ping_without_stream>(
+                      "ping_without_stream", "Whether to ping even without a call in progress."));
   }
   bool operator==(const ClientKeepaliveArguments&) const = default;
 };
@@ -84,7 +86,8 @@ struct GrpcClientSettings {
         optional<&T::balancer_name>(
             "balancer_name", "How to choose between several addresses: round_robin or pick_first."),
         optional<&T::authority>("authority",
-                                "Value of the authority header; by default, the server's address."),
+                                "Name of the server in calls and in its certificate; by default, "
+                                "`tls.server_name` or the address."),
         optional<&T::auth>("auth", "Credentials: the handler of an otelcol.auth component."));
   }
   bool operator==(const GrpcClientSettings&) const = default;
@@ -151,32 +154,38 @@ struct HttpClientArguments {
   static constexpr auto schema() {
     using T = HttpClientArguments;
     return fields(
-        required<&T::endpoint>("endpoint", "URL of the server."),
+        required<&T::endpoint>("endpoint", "URL of the server.").hidden(Secrecy::url),
         optional<&T::proxy_url>("proxy_url",
-                                "URL of the proxy; by default, the proxy in the environment."),
+                                "URL of the proxy; by default, the proxy in the environment.")
+            .hidden(Secrecy::url),
         optional<&T::compression>("compression", "gzip, zstd, snappy, zlib, deflate or none."),
         block<&T::compression_params>("compression_params", "Settings of the compression."),
         block<&T::tls>("tls", "TLS settings of the client."),
-        optional<&T::read_buffer_size>("read_buffer_size",
-                                       "Has no effect: buffers grow as needed."),
-        optional<&T::write_buffer_size>("write_buffer_size",
-                                        "Has no effect: buffers grow as needed."),
+        optional<&T::read_buffer_size>("read_buffer_size", "Size of the read buffer.")
+            .ignored("Buffers grow as needed."),
+        optional<&T::write_buffer_size>("write_buffer_size", "Size of the write buffer.")
+            .ignored("Buffers grow as needed."),
         optional<&T::timeout>("timeout", "Timeout for a request; 0 means none."),
         optional<&T::headers>("headers", "Headers to send with every request."),
-        optional<&T::max_idle_conns>("max_idle_conns",
-                                     "Has no effect: there are few idle connections."),
-        optional<&T::max_idle_conns_per_host>("max_idle_conns_per_host", "Has no effect."),
-        optional<&T::max_conns_per_host>(
-            "max_conns_per_host",
-            "Has no effect: num_consumers limits the number of parallel requests."),
+        optional<&T::max_idle_conns>("max_idle_conns", "Maximum number of idle connections.")
+            .ignored("There are never more connections than parallel requests."),
+        optional<&T::max_idle_conns_per_host>("max_idle_conns_per_host",
+                                              "Maximum number of idle connections to one server.")
+            .ignored("There are never more connections than parallel requests."),
+        optional<&T::max_conns_per_host>("max_conns_per_host",
+                                         "Maximum number of connections to one server.")
+            .ignored("The queue's num_consumers limits the number of parallel requests."),
         optional<&T::idle_conn_timeout>(
-            "idle_conn_timeout", "Has no effect: idle connections are closed automatically."),
+            "idle_conn_timeout",
+            "Time after which an idle connection isn't used again; 0 means a day."),
         optional<&T::disable_keep_alives>("disable_keep_alives",
                                           "Whether to open a new connection for each request."),
-        optional<&T::http2_read_idle_timeout>(
-            "http2_read_idle_timeout",
-            "Has no effect: the timeout of requests detects dead servers."),
-        optional<&T::http2_ping_timeout>("http2_ping_timeout", "Has no effect."),
+        optional<&T::http2_read_idle_timeout>("http2_read_idle_timeout",
+                                              "Silence after which an HTTP/2 connection with "
+                                              "requests is pinged; 0 means 30 seconds."),
+        optional<&T::http2_ping_timeout>(
+            "http2_ping_timeout",
+            "Timeout for the response to a ping, after which the connection is closed."),
         optional<&T::force_attempt_http2>("force_attempt_http2",
                                           "Whether to use HTTP/2 if TLS offers it."),
         optional<&T::auth>("auth", "Credentials: the handler of an otelcol.auth component."),

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/file.h"
 #include "base/text.h"
 #include "net/tls/tls_names.h"
 
@@ -97,14 +96,16 @@ Result<net::TlsServerOptions> TlsServerArguments::options() const {
   TRY(const auto max, parse_version(settings.max_version, "max"));
   TRY(check_ciphers(settings));
   TRY(auto curves, curves_of(settings));
+  using enum net::ClientAuth;
+  const net::ClientAuth client_auth = !client_ca_file           ? no_client_cert
+                                      : client_ca_file->empty() ? refuse_all
+                                                                : require_and_verify_client_cert;
   return net::TlsServerOptions{.cert_pem = settings.cert_pem,
                                .cert_file = settings.cert_file,
                                .key_pem = settings.key_pem.value,
                                .key_file = settings.key_file,
-                               .client_ca_file = client_ca_file,
-                               .client_auth = client_ca_file.empty()
-                                                  ? net::ClientAuth::no_client_cert
-                                                  : net::ClientAuth::require_and_verify_client_cert,
+                               .client_ca_file = client_ca_file.value_or(""),
+                               .client_auth = client_auth,
                                .cipher_suites = settings.cipher_suites,
                                .curve_preferences = std::move(curves),
                                .min_version = min,
@@ -116,26 +117,20 @@ Result<net::TlsClientOptions> TlsClientArguments::options() const {
   TRY(const auto min, parse_version(settings.min_version, "min"));
   TRY(const auto max, parse_version(settings.max_version, "max"));
   TRY(check_ciphers(settings));
-  TRY(curves_of(settings));
-  net::TlsClientOptions options{.ca_pem = settings.ca_pem,
-                                .ca_file = settings.ca_file,
-                                .cert_pem = settings.cert_pem,
-                                .cert_file = settings.cert_file,
-                                .key_pem = settings.key_pem.value,
-                                .key_file = settings.key_file,
-                                .server_name = server_name,
-                                .insecure_skip_verify = insecure_skip_verify,
-                                .min_version = min,
-                                .max_version = max};
-  // The system's authorities are used anyway if no others are given.
-  const bool has_own = !settings.ca_pem.empty() || !settings.ca_file.empty();
-  if (!has_own || !settings.include_system_ca_certs_pool) return options;
-  if (!settings.ca_file.empty()) {
-    TRY(options.ca_pem, read_file(settings.ca_file));
-    options.ca_file.clear();
-  }
-  options.ca_pem += "\n" + net::system_authorities();
-  return options;
+  TRY(auto curves, curves_of(settings));
+  return net::TlsClientOptions{.ca_pem = settings.ca_pem,
+                               .ca_file = settings.ca_file,
+                               .cert_pem = settings.cert_pem,
+                               .cert_file = settings.cert_file,
+                               .key_pem = settings.key_pem.value,
+                               .key_file = settings.key_file,
+                               .server_name = server_name,
+                               .insecure_skip_verify = insecure_skip_verify,
+                               .min_version = min,
+                               .max_version = max,
+                               .includes_system_authorities = settings.include_system_ca_certs_pool,
+                               .cipher_suites = settings.cipher_suites,
+                               .curve_preferences = std::move(curves)};
 }
 
 }  // namespace alloy::otelcol

@@ -17,11 +17,12 @@ struct TpmArguments {
 
   static constexpr auto schema() {
     using T = TpmArguments;
-    return fields(optional<&T::enabled>(
-                      "enabled", "Whether the key is in a trusted platform module; not supported."),
-                  optional<&T::path>("path", "Path of the module's device or socket."),
-                  optional<&T::owner_auth>("owner_auth", "Password of the module's owner."),
-                  optional<&T::auth>("auth", "Password of the key."));
+    return fields(
+        optional<&T::enabled>("enabled", "Whether the key is in a trusted platform module.")
+            .refused("Keys in a trusted platform module are not supported."),
+        optional<&T::path>("path", "Path of the module's device or socket."),
+        optional<&T::owner_auth>("owner_auth", "Password of the module's owner.").hidden(),
+        optional<&T::auth>("auth", "Password of the key.").hidden());
   }
   bool operator==(const TpmArguments&) const = default;
 };
@@ -55,19 +56,17 @@ struct TlsSettings {
         optional<&T::key_file>("key_file", "Path of the private key file."),
         optional<&T::min_version>("min_version", "Minimum TLS version: 1.0, 1.1, 1.2 or 1.3."),
         optional<&T::max_version>("max_version", "Maximum TLS version."),
-        optional<&T::reload_interval>("reload_interval",
-                                      "Has no effect: files are read again when they change."),
-        optional<&T::cipher_suites>("cipher_suites",
-                                    "Cipher suites for servers; clients offer all secure ones."),
+        optional<&T::reload_interval>("reload_interval", "How often to read the files again.")
+            .ignored("Files are read again whenever they change."),
+        optional<&T::cipher_suites>("cipher_suites", "Cipher suites for TLS 1.2 and older."),
         optional<&T::include_insecure_cipher_suites>("include_insecure_cipher_suites",
                                                      "Whether to allow weak cipher suites."),
         optional<&T::include_system_ca_certs_pool>(
             "include_system_ca_certs_pool",
-            "Whether to accept the system's certificate authorities as well. The given ones are "
-            "then read only once."),
+            "Whether to accept the system's certificate authorities as well."),
         optional<&T::curve_preferences>(
             "curve_preferences",
-            "Elliptic curves for servers, in order of preference: X25519, P256, P384 or P521."),
+            "Elliptic curves, in order of preference: X25519, P256, P384 or P521."),
         block<&T::tpm>("tpm", "Trusted platform module that contains the key."));
   }
   Result<> validate() const;
@@ -76,15 +75,17 @@ struct TlsSettings {
 
 struct TlsServerArguments {
   TlsSettings settings;
-  std::string client_ca_file;
+  std::optional<std::string> client_ca_file;
 
   static constexpr auto schema() {
     using T = TlsServerArguments;
     return fields(
         inlined<&T::settings>(),
-        optional<&T::client_ca_file>("client_ca_file",
-                                     "Path of a file with certificate authorities. Clients must "
-                                     "present a certificate that one of them has signed."));
+        optional<&T::client_ca_file>(
+            "client_ca_file",
+            "Path of a file with certificate authorities. Clients must "
+            "present a certificate that one of them has signed. An empty path refuses all clients.")
+            .guard());
   }
   Result<> validate() const { return settings.validate(); }
   bool operator==(const TlsServerArguments&) const = default;
@@ -101,15 +102,23 @@ struct TlsClientArguments {
 
   static constexpr auto schema() {
     using T = TlsClientArguments;
-    return fields(inlined<&T::settings>(),
-                  optional<&T::insecure>("insecure", "Whether to connect without TLS."),
-                  optional<&T::insecure_skip_verify>(
-                      "insecure_skip_verify", "Whether to accept any certificate of the server."),
-                  optional<&T::server_name>("server_name", "Name in the server's certificate."));
+    return fields(
+        inlined<&T::settings>(),
+        optional<&T::insecure>(
+            "insecure",
+            "Whether to connect without TLS. With `ca_file` or `ca_pem`, TLS is used anyway."),
+        optional<&T::insecure_skip_verify>("insecure_skip_verify",
+                                           "Whether to accept any certificate of the server."),
+        optional<&T::server_name>("server_name", "Name in the server's certificate."));
   }
   Result<> validate() const { return settings.validate(); }
   bool operator==(const TlsClientArguments&) const = default;
 
+  // Every client decides by this. As in Grafana Alloy, an authority wins over `insecure`; without
+  // TLS, the other settings are irrelevant.
+  bool uses_tls() const {
+    return !insecure || !settings.ca_pem.empty() || !settings.ca_file.empty();
+  }
   // Fails for versions that do not exist.
   Result<net::TlsClientOptions> options() const;
 };

@@ -1,13 +1,6 @@
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 
-#include <cstdio>
-#include <fstream>
-#include <unistd.h>
-
 #include <doctest/doctest.h>
-#include <fmt/format.h>
-
-#include "base/testing/test_variable.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -30,22 +23,30 @@ TEST_CASE("otelcol components have names of their own for curves") {
   CHECK(refusal_of(settings) == "the curve X25519MLKEM768 needs another beside it");
 }
 
-TEST_CASE("otelcol components trust the system's authorities besides their own if told so") {
-  const std::string path = fmt::format("/tmp/tls_arguments_test.{}.pem", ::getpid());
-  std::ofstream(path) << "of the system";
-  const TestVariable system("SSL_CERT_FILE", path);
+TEST_CASE("otelcol clients apply what they are told about authorities, ciphers and curves") {
   TlsSettings settings;
   settings.include_system_ca_certs_pool = true;
-  CHECK(TlsClientArguments{.settings = settings}.options()->ca_pem.empty());
-  settings.ca_pem = "own";
-  CHECK(TlsClientArguments{.settings = settings}.options()->ca_pem == "own\nof the system");
-  settings.ca_pem.clear();
-  settings.ca_file = path;
+  settings.cipher_suites = {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"};
+  settings.curve_preferences = {"P384"};
   const auto options = TlsClientArguments{.settings = settings}.options();
-  CHECK(options->ca_pem == "of the system\nof the system");
-  CHECK(options->ca_file.empty());
-  std::remove(path.c_str());
-  CHECK(refusal_of(settings).contains("no such file"));
+  CHECK(options->includes_system_authorities);
+  CHECK(options->cipher_suites == settings.cipher_suites);
+  CHECK(options->curve_preferences == std::vector<std::string>{"CurveP384"});
+}
+
+TEST_CASE("otelcol clients go without TLS only if they are insecure and have no authority") {
+  CHECK(TlsClientArguments{}.uses_tls());
+  CHECK_FALSE(TlsClientArguments{.insecure = true}.uses_tls());
+  CHECK(TlsClientArguments{.settings = {.ca_pem = "x"}, .insecure = true}.uses_tls());
+  CHECK(TlsClientArguments{.settings = {.ca_file = "x"}, .insecure = true}.uses_tls());
+}
+
+TEST_CASE("otelcol servers refuse all clients if client_ca_file is written but empty") {
+  using enum net::ClientAuth;
+  CHECK(TlsServerArguments{}.options()->client_auth == no_client_cert);
+  CHECK(TlsServerArguments{.client_ca_file = ""}.options()->client_auth == refuse_all);
+  CHECK(TlsServerArguments{.client_ca_file = "ca.pem"}.options()->client_auth ==
+        require_and_verify_client_cert);
 }
 
 TEST_CASE("otelcol components take weak cipher suites only where they are allowed") {
