@@ -37,9 +37,11 @@ std::span<const alloy::pages::PageFile> alloy::pages::embedded_files() { return 
 else()
   set_property(GLOBAL PROPERTY ALLOY_HAS_PAGES TRUE)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/src/*)
+  set(top ${CMAKE_SOURCE_DIR})
+  file(GLOB manual CONFIGURE_DEPENDS ${top}/*.md ${top}/docs/*.md ${top}/docs/*/*.md)
   add_custom_command(OUTPUT ${generated}
     COMMAND ${ALLOY_NODE} ${folder}/build.mjs ${generated}
-    DEPENDS ${sources} ${folder}/build.mjs ${folder}/package-lock.json
+    DEPENDS ${sources} ${manual} ${folder}/build.mjs ${folder}/package-lock.json
     COMMENT "Bundling the web UI" VERBATIM)
 endif()
 

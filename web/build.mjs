@@ -1,9 +1,10 @@
-// Bundles the pages, compresses them and writes them as one C++ file:
+// Bundles the pages and the manual, compresses them and writes them as one C++ file:
 //
 //   node build.mjs [OUTPUT.cc]
 //
 // Without an output it only tells the sizes. Fails if the first page would be too large.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -13,10 +14,25 @@ const firstPageBytesMax = 60_000;
 const types = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
+  '.json': 'application/json',
   '.css': 'text/css; charset=utf-8',
 };
 
 const folder = dirname(fileURLToPath(import.meta.url));
+
+/** Returns all pages of the manual as one file, whose name changes with its content. */
+function bundleManual() {
+  const pages = {};
+  for (const below of ['', 'docs/', 'docs/components/', 'docs/reference/'])
+    for (const name of readdirSync(`${folder}/../${below}`).sort())
+      if (name.endsWith('.md'))
+        pages[below + basename(name, '.md')] = readFileSync(`${folder}/../${below}${name}`, 'utf8');
+  const content = Buffer.from(JSON.stringify(pages));
+  const hash = createHash('sha256').update(content).digest('hex').slice(0, 8);
+  return { name: `manual-${hash}.json`, content };
+}
+
+const manual = bundleManual();
 const options = {
   absWorkingDir: folder,
   entryNames: '[name]-[hash]',
@@ -38,7 +54,10 @@ const { outputFiles, metafile } = await build({
   ...options,
   entryPoints: ['src/main.tsx', 'src/style.css'],
   splitting: true,
-  define: { placeScript: JSON.stringify(`assets/${basename(workers[0].path)}`) },
+  define: {
+    placeScript: JSON.stringify(`assets/${basename(workers[0].path)}`),
+    manualAsset: JSON.stringify(`assets/${manual.name}`),
+  },
 });
 
 /** The name of the bundle that an entry point became. */
@@ -52,6 +71,7 @@ const index = readFileSync(`${folder}/src/index.html`, 'utf8')
   .replace('{{style}}', bundleOf('src/style.css'));
 const files = [
   { name: 'index.html', content: Buffer.from(index) },
+  manual,
   ...[...outputFiles, ...workers].map((file) => ({
     name: basename(file.path),
     content: file.contents,

@@ -5,7 +5,7 @@ import unittest
 from browser import MISSING, Browser
 from http_targets import CountingTarget, Sink
 from log_sink import LogSink
-from peers import Alloy, Story, http
+from peers import Alloy, Story, eventually, http
 
 CONFIG = """
 discovery.relabel "shop" {
@@ -134,6 +134,25 @@ class Pages(Story):
         page.wait("document.querySelector('section[aria-label=out]')?.innerText.includes('one order')")
         self.assertNotIn("debug", page.run("return document.querySelector('section[aria-label=out]').innerText"))
         self.assertEqual(page.complaints(), [])
+
+    def test_the_manual_is_built_in_and_can_be_searched(self):
+        self.begin()
+        page = self.browser
+        page.open(self.alloy.url("/component/loki.process.shop"))
+        page.click("Documentation")
+        page.wait_text("Processes log entries in stages")
+        page.open(self.alloy.url("/manual?q=lines+twice"))
+        page.click("Troubleshooting › Lines arrive twice")
+        page.wait_text("this is the price of losing nothing")
+        self.assertEqual(page.complaints(), [])
+
+    def test_the_page_of_a_process_says_which_stage_drops_lines(self):
+        self.begin()
+        self.write("debug nothing")
+        eventually(lambda: self.alloy.metric_sum("loki_process_dropped_lines_total") > 0, what="a line to be dropped")
+        self.browser.open(self.alloy.url("/component/loki.process.shop"))
+        self.browser.wait("/1\\. stage.drop.*drop stage/s.test(document.body.innerText)")
+        self.assertEqual(self.browser.complaints(), [])
 
     def test_a_reload_tells_what_is_wrong_and_what_has_changed(self):
         self.begin()

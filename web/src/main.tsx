@@ -17,6 +17,7 @@ const pages = [
   { key: 'v', path: 'live', name: 'Live' },
   { key: 'c', path: 'configuration', name: 'Configuration' },
   { key: 'n', path: 'clustering', name: 'Cluster' },
+  { key: 'm', path: 'manual', name: 'Manual' },
 ];
 
 /** A page that is fetched when it is first shown. */
@@ -49,6 +50,7 @@ const Logs = later(async () => (await import('./pages/logs')).Logs);
 const Live = later(async () => (await import('./pages/live')).Live);
 const Configuration = later(async () => (await import('./pages/configuration')).Configuration);
 const Cluster = later(async () => (await import('./pages/cluster')).Cluster);
+const Manual = later(async () => (await import('./pages/manual')).Manual);
 
 const themes = ['auto', 'light', 'dark'] as const;
 type Theme = (typeof themes)[number];
@@ -148,6 +150,7 @@ function Page({ path }: { path: string }) {
   const [first, ...rest] = path.split('/');
   if (first === 'debug') return <Live key={path} id={rest.join('/')} />;
   if (first === 'graph') return <Graph module={rest.join('/')} />;
+  if (first === 'manual') return <Manual path={rest.join('/')} />;
   switch (path) {
     case '':
       return <Overview />;

@@ -25,10 +25,12 @@ constexpr std::string_view no_pages =
     "Alloy is running. This program was built without its pages, for which the build needs "
     "Node.js.\n";
 
-// The pages with a path of their own, and those that are followed by the id of a component.
+// The pages with a path of their own, and those that are followed by a component or a page of the
+// manual.
 constexpr std::array pages = {"",     "graph",         "targets",    "discovery", "logs",
-                              "live", "configuration", "clustering", "remotecfg"};
-constexpr std::array pages_of_one = {"component/", "remotecfg/component/", "graph/", "debug/"};
+                              "live", "configuration", "clustering", "remotecfg", "manual"};
+constexpr std::array pages_of_one = {"component/", "remotecfg/component/", "graph/", "debug/",
+                                     "manual/"};
 
 std::string unpacked(const PageFile& file) {
   std::string content;

@@ -99,9 +99,7 @@ function documentation(name: string): string | undefined {
   const [family, ...rest] = name.split('.');
   const known =
     /^(beyla|database_observability|discovery|faro|local|loki|mimir|otelcol|prometheus|pyroscope|remote)$/;
-  return family && rest.length > 0 && known.test(family)
-    ? `https://grafana.com/docs/alloy/latest/reference/components/${family}/${name}/`
-    : undefined;
+  return family && rest.length > 0 && known.test(family) ? `manual/components/${name}` : undefined;
 }
 
 export function Component({ id }: { id: string }) {
@@ -123,11 +121,7 @@ export function Component({ id }: { id: string }) {
           {state.name === 'loki.process' && (
             <a href={`logs${query({ from: state.id })}`}>Try its stages</a>
           )}
-          {manual && (
-            <a href={manual} target="_blank" rel="noreferrer">
-              Documentation
-            </a>
-          )}
+          {manual && <a href={manual}>Documentation</a>}
         </nav>
       </header>
       <p class={state.concern === 'failure' ? 'bad' : 'muted'}>
