@@ -14,6 +14,8 @@ find_package(Snappy REQUIRED)
 find_package(simdjson REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
+# Linked statically: it is small, and one more shared library would slow down every start.
+find_library(PUGIXML_LIBRARY NAMES libpugixml.a pugixml REQUIRED)
 
 # Only headers: the library is loaded when the first exporter needs it.
 pkg_check_modules(mongoc REQUIRED libmongoc-1.0)
