@@ -141,7 +141,10 @@ Result<size_t> place_of(const Node& call, size_t index, const std::vector<Parame
     }
     return index;
   }
-  const auto found = std::ranges::find(parameters, call.names[index], &Parameter::name);
+  const auto found = std::ranges::find_if(parameters, [&](const Parameter& parameter) {
+    const auto names = split(parameter.name, '|');
+    return std::ranges::find(names, call.names[index]) != names.end();
+  });
   if (found == parameters.end()) return fail("no such parameter: " + call.names[index]);
   return static_cast<size_t>(found - parameters.begin());
 }
@@ -168,7 +171,7 @@ Result<std::vector<Argument>> bind_all(const Node& call, const Function& functio
   }
   for (size_t i = 0; i < parameters.size(); ++i) {
     if (!parameters[i].is_optional && arguments[i].expression == nullptr) {
-      return fail(fmt::format("the argument {} is missing", parameters[i].name));
+      return fail(fmt::format("the argument {} is missing", split(parameters[i].name, '|')[0]));
     }
   }
   return arguments;
@@ -187,6 +190,10 @@ Result<std::unique_ptr<Call>> compile_call(const Node& node, const Environment& 
   auto call = std::make_unique<Call>(*function, *std::move(arguments));
   if (auto prepared = call->prepare(); !prepared) {
     return std::unexpected(std::move(prepared).error().with_context("couldn't create function"));
+  }
+  if (function->find_warning != nullptr && environment.warnings != nullptr) {
+    std::string warning = function->find_warning(*call);
+    if (!warning.empty()) environment.warnings->push_back({node.offset, std::move(warning)});
   }
   std::vector<ExpressionPointer> keys;
   for (const Node& key : node.keys) {

@@ -7,6 +7,11 @@
 
 namespace alloy::ottl {
 
+struct Warning {
+  uint32_t offset = 0;  // The position in the text.
+  std::string message;
+};
+
 struct Environment {
   Level level = Level::log;
   Dialect dialect = Dialect::statements;
@@ -16,6 +21,8 @@ struct Environment {
   // Gets the byte of the text that the error is about: of the innermost part that can't be
   // compiled.
   std::optional<uint32_t>* mistake_at = nullptr;
+  // Gets what Function::find_warning() says of each call.
+  std::vector<Warning>* warnings = nullptr;
 };
 
 Result<ExpressionPointer> compile_value(const Node& node, const Environment& environment);

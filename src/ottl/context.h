@@ -57,6 +57,8 @@ class SchemaUrl {
   std::string_view (*read_)(const void*) = nullptr;
 };
 
+class KeyIndex;
+
 struct Context {
   Scratch& scratch;
   Clock& clock;
@@ -81,6 +83,8 @@ struct Context {
   Attributes cache;
   // The value to which a function is applied that another function got by its name.
   Value argument;
+  // Only set while a group of many statements runs.
+  KeyIndex* keys = nullptr;
 
   const otlp::Lazy<otlp::Metric>& metric() const {
     return scope_metrics->read().items[metric_index];

@@ -2,15 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "text/number_text.h"
+
 namespace alloy::ottl {
 namespace {
-
-std::vector<std::span<const Function>> all_tables() {
-  return {map_editors(),          text_editors(),      metric_editors(), histogram_editors(),
-          aggregate_editors(),    span_functions(),    text_functions(), type_functions(),
-          time_functions(),       digest_functions(),  list_functions(), parsing_functions(),
-          log_format_functions(), network_functions(), xml_functions()};
-}
 
 std::unexpected<Error> wrong_type(std::string_view expected, const Value& value) {
   return fail(fmt::format("expected {} but got {}", expected, type_name(value)));
@@ -18,8 +13,15 @@ std::unexpected<Error> wrong_type(std::string_view expected, const Value& value)
 
 }  // namespace
 
+std::vector<std::span<const Function>> all_functions() {
+  return {map_editors(),          text_editors(),      metric_editors(), histogram_editors(),
+          aggregate_editors(),    span_functions(),    text_functions(), type_functions(),
+          time_functions(),       digest_functions(),  list_functions(), parsing_functions(),
+          log_format_functions(), network_functions(), xml_functions()};
+}
+
 const Function* find_function(std::string_view name, Level level, Dialect dialect) {
-  for (const auto table : all_tables()) {
+  for (const auto table : all_functions()) {
     for (const Function& function : table) {
       if (function.name != name || (function.levels & only(level)) == 0) continue;
       if (function.only_in && *function.only_in != dialect) continue;
@@ -80,6 +82,17 @@ Result<double> Call::real(size_t index, Context& context) const {
   TRY(const Value found, value(index, context));
   if (!found.is(AnyKind::real)) return wrong_type("float64", found);
   return found.any().as_real();
+}
+
+Result<Value> Call::as_real(size_t index, Context& context) const {
+  TRY(const Value found, value(index, context));
+  if (found.is_nil() || found.is(AnyKind::real)) return found;
+  if (found.is(AnyKind::boolean)) return Value::real(found.any().as_boolean() ? 1 : 0);
+  if (found.is(AnyKind::integer)) return Value::real(found.as_number());
+  if (!found.is(AnyKind::text)) return fail(fmt::format("unsupported type: {}", type_name(found)));
+  const auto number = parse_double(found.any().as_text());
+  if (!number) return fail("the text is no number");
+  return Value::real(*number);
 }
 
 Result<bool> Call::boolean(size_t index, Context& context) const {

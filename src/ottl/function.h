@@ -1,8 +1,8 @@
 // The functions of OTTL, and calls of them.
 //
-// A function says in `parameters` what it takes, in order: "target:map key:text start?:int". What a
-// literal argument is wrong about shows when the statement is compiled, everything else when it
-// runs. The kinds:
+// A function says in `parameters` what it takes, in order: "target:map key:text start?:int". A
+// parameter with two names is written "first|second". Mistakes in literal arguments show when the
+// statement is compiled, all others when it runs. The kinds:
 //
 //   path            something that can be set
 //   any             any value, nil too
@@ -51,6 +51,9 @@ struct Function {
   Result<std::shared_ptr<const void>> (*prepare)(const Call& call) = nullptr;
   uint8_t levels = every_level;
   std::optional<Dialect> only_in = std::nullopt;
+  // Describes a mistake in literal arguments that doesn't keep the statement from being compiled,
+  // because configurations with it have always loaded. Returns an empty text if there is none.
+  std::string (*find_warning)(const Call& call) = nullptr;
 
   bool is_editor() const { return name[0] >= 'a'; }
 };
@@ -60,6 +63,7 @@ const Function* find_function(std::string_view name, Level level, Dialect dialec
 std::vector<Level> levels_of_function(std::string_view name);
 
 // One table a subject, see the files *_functions.cc.
+std::vector<std::span<const Function>> all_functions();
 std::span<const Function> map_editors();
 std::span<const Function> text_editors();
 std::span<const Function> metric_editors();
@@ -105,6 +109,8 @@ class Call final : public Expression {
   Result<std::string_view> text(size_t index, Context& context) const;
   Result<int64_t> integer(size_t index, Context& context) const;
   Result<double> real(size_t index, Context& context) const;
+  // The result of Double(): a number or nil.
+  Result<Value> as_real(size_t index, Context& context) const;
   Result<bool> boolean(size_t index, Context& context) const;
   Result<Attributes*> map(size_t index, Context& context) const;
   Result<AnyArray*> list(size_t index, Context& context) const;

@@ -24,6 +24,11 @@ Result<Value> coalesce(const Call& call, Context& context) {
   return found == values.end() ? Value() : *found;
 }
 
+std::string warn_of_coalesce(const Call& call) {
+  const auto* elements = call.elements_of(0);
+  return elements != nullptr && elements->empty() ? "Coalesce requires at least one argument" : "";
+}
+
 Result<Value> contains_value(const Call& call, Context& context) {
   TRY(const AnyArray* list, call.list(0, context));
   TRY(const Value wanted, call.value(1, context));
@@ -89,17 +94,19 @@ Result<Value> sorted(const Call& call, Context& context) {
   if (list->empty()) return Value(AnyValue::array(context.scratch));
   const AnyValue copy = AnyValue::of(*const_cast<AnyArray*>(list)).deep_copy(context.scratch);
   AnyArray& elements = copy.as_array();
-  if (std::ranges::all_of(elements, is_compound)) return Value(copy);
-  if (std::ranges::any_of(elements, is_compound)) {
-    return fail("lists, maps and bytes can't be sorted among other values");
-  }
+  if (std::ranges::any_of(elements, is_compound)) return Value(copy);
   const bool is_falling = call.literal_text(1) == "desc";
   const auto sort_by = [&](const auto& is_before) {
     std::ranges::sort(elements, [&](const AnyValue& left, const AnyValue& right) {
       return is_falling ? is_before(right, left) : is_before(left, right);
     });
   };
-  if (std::ranges::all_of(elements, is_number)) {
+  const auto is_whole = [](const AnyValue& each) { return each.is(AnyKind::integer); };
+  if (std::ranges::all_of(elements, is_whole)) {
+    sort_by([](const AnyValue& left, const AnyValue& right) {
+      return left.as_integer() < right.as_integer();
+    });
+  } else if (std::ranges::all_of(elements, is_number)) {
     sort_by([](const AnyValue& left, const AnyValue& right) {
       return RisingNumbers()(Value(left).as_number(), Value(right).as_number());
     });
@@ -174,7 +181,10 @@ std::span<const Function> list_functions() {
        only(Level::metric), Dialect::conditions},
       {"HasAttrOnDatapoint", "key:\"text\" expected_val:\"text\"", has_attribute_on_point, nullptr,
        only(Level::metric), Dialect::conditions},
-      {"Coalesce", "values:anys", coalesce},
+      {.name = "Coalesce",
+       .parameters = "values:anys",
+       .run = coalesce,
+       .find_warning = warn_of_coalesce},
       {"ContainsValue", "target:list item:any", contains_value},
       {"Index", "target:any value:any", index_of},
       {"Keys", "target:map", keys_of},

@@ -48,6 +48,11 @@ Result<Value> append(const Call& call, Context& context) {
   return Value();
 }
 
+std::string warn_of_append(const Call& call) {
+  if (call.has(1) || call.has(2)) return {};
+  return "at least one of the optional arguments ('value' or 'values') must be provided";
+}
+
 Result<Value> delete_index(const Call& call, Context& context) {
   TRY(const int64_t start, call.integer(1, context));
   int64_t end = start < INT64_MAX ? start + 1 : start;
@@ -58,6 +63,7 @@ Result<Value> delete_index(const Call& call, Context& context) {
   if (!target.is(AnyKind::array)) return fail("the target is no list");
   AnyArray& list = target.any().as_array();
   const int64_t size = list.size();
+  if (start == 0 && end == 0) return unchanged();
   if (start < 0 || start >= size || end < start || end > size) {
     return fail(fmt::format("indices {} to {} are not in a list of {}", start, end, size));
   }
@@ -248,7 +254,10 @@ Result<Value> stringify_all(const Call& call, Context& context) {
 std::span<const Function> map_editors() {
   static constexpr Function functions[] = {
       {"set", "target:path value:any", set},
-      {"append", "target:path value?:any values?:anys", append},
+      {.name = "append",
+       .parameters = "target:path value?:any values?:anys",
+       .run = append,
+       .find_warning = warn_of_append},
       {"delete_index", "target:path start_index:int end_index?:int", delete_index},
       {"delete_key", "target:path key:text", delete_key},
       {"delete_matching_keys", "target:path pattern:pattern", delete_matching_keys},

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "ottl/expression.h"
+#include "ottl/key_index.h"
 
 namespace alloy::ottl {
 namespace {
@@ -11,6 +12,12 @@ constexpr int64_t list_created_max = 65'536;
 
 std::unexpected<Error> not_indexable(const AnyValue& container, const Value& key) {
   return fail(fmt::format("a {} can't be indexed with a {}", type_name(container), type_name(key)));
+}
+
+AnyValue* find_attribute(Attributes& map, std::string_view key, const Context& context) {
+  if (context.keys == nullptr) [[likely]]
+    return map.find(key);
+  return context.keys->find(map, key, context.scratch);
 }
 
 // Returns the element for writing, and creates missing ones.
@@ -118,7 +125,7 @@ Result<Value> Path::evaluate(Context& context) const {
   if (!attribute_) return evaluate_keyed(context);
   const Value map = field_.get(context);
   if (!map.is(AnyKind::map)) return evaluate_keyed(context);
-  const AnyValue* found = map.any().as_map().find(*attribute_);
+  const AnyValue* found = find_attribute(map.any().as_map(), *attribute_, context);
   return Result<Value>(std::in_place, found != nullptr ? *found : AnyValue());
 }
 
@@ -170,6 +177,7 @@ bool Path::has(Context& context, const Value& value) const {
 Result<> Path::set(Context& context, const Value& value) const {
   if (keys_.empty()) {
     if (field_.set == nullptr) return fail(fmt::format("{} is read only", field_.name));
+    if (context.keys != nullptr && value.is(AnyKind::map)) context.keys->forget();
     return field_.set(context, value);
   }
   if (field_.set_key != nullptr) {
@@ -185,7 +193,12 @@ Result<> Path::set(Context& context, const Value& value) const {
 
 Result<> Path::set_keyed(Context& context, const AnyValue& value) const {
   if (attribute_ && !value.is(AnyKind::map) && !value.is(AnyKind::array)) {
-    field_.edit_map(context)->set(context.scratch, *attribute_, value);
+    Attributes& map = *field_.edit_map(context);
+    if (AnyValue* known = find_attribute(map, *attribute_, context)) {
+      *known = value;
+    } else {
+      map.push_back(context.scratch, {*attribute_, value});
+    }
     return {};
   }
   otlp::List<Value> keys;

@@ -8,9 +8,13 @@
 #include "base/text.h"
 #include "ottl/find_used_fields.h"
 #include "ottl/infer_level.h"
+#include "ottl/key_index.h"
 
 namespace alloy::ottl {
 namespace {
+
+// Fewer statements can't look up enough keys to pay for an index.
+constexpr size_t indexed_statements_min = 32;
 
 Result<bool> is_true(const Expression& condition, Context& context) {
   TRY(const Value value, condition.evaluate(context));
@@ -30,6 +34,21 @@ Result<Environment> environment_of(const Source& source, const std::vector<State
   return Environment{.level = *source.context, .dialect = source.dialect};
 }
 
+// A text with a mistake of syntax gives an empty tree.
+template <class Tree>
+std::vector<Tree> parse_each(const std::vector<std::string>& texts,
+                             Result<Tree> (*parse)(std::string_view, uint32_t*), Mistake::In in,
+                             std::vector<Mistake>& mistakes) {
+  std::vector<Tree> trees;
+  for (const std::string& text : texts) {
+    uint32_t place = 0;
+    auto parsed = parse(text, &place);
+    if (!parsed) mistakes.push_back({in, trees.size(), place, parsed.error().message()});
+    trees.push_back(std::move(parsed).value_or(Tree()));
+  }
+  return trees;
+}
+
 std::string joined(const std::vector<std::string>& mistakes) {
   return fmt::format("{}", fmt::join(mistakes, "; "));
 }
@@ -38,8 +57,9 @@ std::string joined(const std::vector<std::string>& mistakes) {
 
 Result<> Tally::add(std::string_view statement, Error error, ErrorMode mode) {
   if (mode == ErrorMode::propagate) {
-    return std::unexpected(
-        std::move(error).with_context(fmt::format("failed to execute statement: {}", statement)));
+    // The same data would fail again, so a queue in front must not keep it.
+    return fail(fmt::format("failed to execute statement: {}: {}", statement, error.message()),
+                ErrorKind::invalid);
   }
   if (mode == ErrorMode::silent) return {};
   const auto known = std::ranges::find_if(
@@ -65,7 +85,10 @@ Tally::~Tally() {
                                                  {"err", failure.first},
                                                  {"times", std::to_string(failure.count)}});
   }
-  for (const Counts& each : counts_) each.group->add_to_totals(each.counts);
+  for (const Counts& each : counts_) {
+    each.group->add_to_totals(each.counts);
+    each.group->log_warnings_once(logger_);
+  }
 }
 
 Result<Group> Group::compile(const Source& source) {
@@ -81,40 +104,34 @@ std::vector<Mistake> Group::find_mistakes(const Source& source) {
     mistakes.push_back({.in = has_statements ? Mistake::In::statements : Mistake::In::conditions,
                         .message = group.error().message()});
   }
+  if (group) mistakes = group->warnings_;
   return mistakes;
 }
 
 Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistakes) {
   std::vector<std::string> errors;
-  std::vector<Statement> statements;
-  std::vector<Node> conditions;
-  const auto note = [&](Mistake::In in, size_t index, uint32_t offset, const Error& error) {
-    mistakes.push_back({in, index, offset, error.message()});
-  };
-  for (const std::string& text : source.statements) {
-    uint32_t place = 0;
-    auto parsed = parse_statement(text, &place);
-    if (!parsed) note(Mistake::In::statements, statements.size(), place, parsed.error());
-    statements.push_back(std::move(parsed).value_or(Statement()));
-  }
-  for (const std::string& text : source.conditions) {
-    uint32_t place = 0;
-    auto parsed = parse_condition(text, &place);
-    if (!parsed) note(Mistake::In::conditions, conditions.size(), place, parsed.error());
-    conditions.push_back(std::move(parsed).value_or(Node()));
-  }
+  const auto statements =
+      parse_each(source.statements, parse_statement, Mistake::In::statements, mistakes);
+  const auto conditions =
+      parse_each(source.conditions, parse_condition, Mistake::In::conditions, mistakes);
   for (const Mistake& mistake : mistakes) errors.push_back(mistake.message);
   if (!errors.empty()) return fail(joined(errors), ErrorKind::invalid);
 
   TRY(Environment environment, environment_of(source, statements, conditions));
   std::optional<uint32_t> place;
   environment.mistake_at = &place;
+  std::vector<Warning> warnings;
+  environment.warnings = &warnings;
   Group group;
   group.level_ = environment.level;
   const auto keep = [&](auto compiled, const Node& node, Mistake::In in, size_t index) {
+    for (Warning& warning : std::exchange(warnings, {})) {
+      group.warnings_.push_back({in, index, warning.offset, std::move(warning.message)});
+    }
     if (compiled) return ExpressionPointer(*std::move(compiled));
     const bool is_statement = in == Mistake::In::statements;
-    note(in, index, std::exchange(place, {}).value_or(node.offset), compiled.error());
+    mistakes.push_back(
+        {in, index, std::exchange(place, {}).value_or(node.offset), compiled.error().message()});
     errors.push_back(
         fmt::format("unable to parse OTTL {} {}: {}", is_statement ? "statement" : "condition",
                     quote((is_statement ? source.statements : source.conditions)[index]),
@@ -125,6 +142,7 @@ Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistake
     const auto& [editor, has_condition, condition] = statements[i];
     Compiled& compiled = group.statements_.emplace_back();
     compiled.text = source.statements[i];
+    compiled.is_set = editor.text == "set";
     compiled.editor = keep(compile_call(editor, environment), editor, Mistake::In::statements, i);
     if (has_condition && compiled.editor) {
       compiled.condition =
@@ -164,12 +182,25 @@ Result<bool> Group::holds(Context& context, ErrorMode mode, Tally& tally) const 
 Result<> Group::run(Context& context, ErrorMode mode, Tally& tally) const {
   TRY(const bool applies, holds(context, mode, tally));
   if (!applies) return {};
+  if (statements_.size() < indexed_statements_min) return run_statements(context, mode, tally);
+  KeyIndex keys;
+  context.keys = &keys;
+  auto done = run_statements(context, mode, tally);
+  context.keys = nullptr;
+  return done;
+}
+
+Result<> Group::run_statements(Context& context, ErrorMode mode, Tally& tally) const {
+  KeyIndex* const keys = context.keys;
   const auto counts = tally.counts_of(*this).subspan(conditions_.size());
   for (size_t i = 0; i < statements_.size(); ++i) {
     const Compiled& each = statements_[i];
     Result<bool> holds = each.condition ? is_true(*each.condition, context) : true;
     if (holds && *holds) {
+      // Other editors than set() move and remove keys.
+      if (keys != nullptr && !each.is_set) std::exchange(context.keys, nullptr)->forget();
       const auto done = each.editor->evaluate(context);
+      context.keys = keys;
       if (!done) {
         holds = std::unexpected(done.error());
       } else if (done->is_nil()) {  // Otherwise it says that nothing has changed.
@@ -196,6 +227,15 @@ std::vector<Group::Total> Group::totals() const {
     }
   }
   return totals;
+}
+
+void Group::log_warnings_once(const Logger& logger) const {
+  if (warnings_.empty() || has_warned_->exchange(true)) return;
+  for (const Mistake& warning : warnings_) {
+    const auto& texts = warning.in == Mistake::In::statements ? statements_ : conditions_;
+    logger.warn("statement has a mistake",
+                {{"statement", texts[warning.index].text}, {"err", warning.message}});
+  }
 }
 
 void Group::add_to_totals(std::span<const Tally::Count> counts) const {

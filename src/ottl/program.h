@@ -96,7 +96,7 @@ class Group {
  public:
   // All mistakes at once, joined by "; "; one of syntax hides the others.
   static Result<Group> compile(const Source& source);
-  // The same mistakes, each with its place.
+  // The same mistakes, each with its place. If there are none, the warnings.
   static std::vector<Mistake> find_mistakes(const Source& source);
 
   Level level() const { return level_; }
@@ -120,6 +120,8 @@ class Group {
   std::vector<Total> totals() const;
   // From any thread.
   void add_to_totals(std::span<const Tally::Count> counts) const;
+  // Warnings are mistakes that don't keep a configuration from loading. From any thread.
+  void log_warnings_once(const Logger& logger) const;
 
  private:
   struct AtomicCount {
@@ -131,16 +133,20 @@ class Group {
     std::string text;
     ExpressionPointer editor;  // Null for conditions.
     ExpressionPointer condition;
+    bool is_set = false;
   };
 
   // Fails without mistakes if it is the whole that is wrong.
   static Result<Group> compile(const Source& source, std::vector<Mistake>& mistakes);
+  Result<> run_statements(Context& context, ErrorMode mode, Tally& tally) const;
 
   Level level_ = Level::log;
   std::optional<otlp::UsedFields> used_fields_;
   std::vector<Compiled> statements_;
   std::vector<Compiled> conditions_;
   mutable std::vector<AtomicCount> totals_;  // One for each condition, then for each statement.
+  std::vector<Mistake> warnings_;
+  std::unique_ptr<std::atomic<bool>> has_warned_ = std::make_unique<std::atomic<bool>>(false);
 };
 
 }  // namespace alloy::ottl

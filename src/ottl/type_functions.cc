@@ -83,16 +83,7 @@ Result<Value> to_int(const Call& call, Context& context) {
   return number ? Value::integer(*number) : Value();
 }
 
-Result<Value> to_double(const Call& call, Context& context) {
-  TRY(const Value value, call.value(0, context));
-  if (value.is_nil() || value.is(AnyKind::real)) return value;
-  if (value.is(AnyKind::boolean)) return Value::real(value.any().as_boolean() ? 1 : 0);
-  if (value.is(AnyKind::integer)) return Value::real(value.as_number());
-  if (!value.is(AnyKind::text)) return unsupported(value);
-  const auto number = parse_double(value.any().as_text());
-  if (!number) return fail("the text is no number");
-  return Value::real(*number);
-}
+Result<Value> to_double(const Call& call, Context& context) { return call.as_real(0, context); }
 
 Result<Value> to_string(const Call& call, Context& context) {
   TRY(const Value value, call.value(0, context));
