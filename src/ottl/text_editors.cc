@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "ottl/function.h"
+#include "ottl/output_limit.h"
 #include "signals/otlp/attributes_filler.h"
 #include "text/regular_expression.h"
 #include "text/value_glob.h"
@@ -29,6 +30,20 @@ Result<std::shared_ptr<const void>> prepare_glob(const Call& call) {
   return compile_glob(call, *glob);
 }
 
+std::string warn_of_glob(const Call& call) {
+  const std::string_view glob = call.constant_text(1).value_or("");
+  for (size_t at = 0; at < glob.size(); ++at) {
+    if (glob[at] == '\\') {
+      ++at;
+    } else if (glob[at] == '[') {
+      at = glob.find(']', at + 2);
+      if (at != std::string_view::npos) continue;
+      return fmt::format("the pattern {} has a [ without a ], which only matches a [", quote(glob));
+    }
+  }
+  return {};
+}
+
 // The pattern of a call; `made` keeps one that is no literal.
 Result<const SearchExpression*> glob_of(const Call& call, Context& context,
                                         std::shared_ptr<const SearchExpression>& made) {
@@ -49,7 +64,8 @@ Result<std::string> finished(const Call& call, size_t index, std::string_view te
   if (!call.has(index + 1)) return result;
   TRY(const std::string_view format, call.text(index + 1, context));
   const size_t place = format.find("%s");
-  if (place == std::string_view::npos || format.find("%s", place + 2) != std::string_view::npos) {
+  if (place == std::string_view::npos ||
+      std::ranges::count(format.substr(0, format.size() - 1), '%') != 1) {
     return fail(
         "replacementFormat must be format string containing a single %s and no other format "
         "specifiers");
@@ -90,19 +106,24 @@ Result<Value> replace_all_matches(const Call& call, Context& context) {
 Result<std::string> replaced(const Call& call, size_t function, const SearchExpression& pattern,
                              std::string_view text, std::string_view replacement,
                              Context& context) {
-  if (!call.has(function)) return pattern.replace_all(text, replacement);
+  const OutputLimit limit(text.size() + replacement.size());
+  // There can be a match at each byte, and each `$` can stand for all that matched.
+  const bool is_small = limit.allows((text.size() + 1) * (replacement.size() + 1));
+  if (!call.has(function) && is_small) return pattern.replace_all(text, replacement);
+  const auto references = static_cast<size_t>(std::ranges::count(replacement, '$'));
   if (text.data() == nullptr) text = "";
   const Template expanded(replacement, pattern.expression());
   std::string result;
   size_t copied = 0;
-  Result<> failure;
+  Result<> outcome;
   pattern.for_each_match(text, -1, [&](std::span<const std::string_view> groups) {
-    if (!failure) return;
+    if (outcome) outcome = limit.check(result.size() + references * groups[0].size());
+    if (!outcome) return;
     std::string with;
     expanded.expand(groups, with);
     auto done = finished(call, function, with, context);
     if (!done) {
-      failure = std::unexpected(done.error());
+      outcome = std::unexpected(done.error());
       return;
     }
     const auto at = static_cast<size_t>(groups[0].data() - text.data());
@@ -110,7 +131,7 @@ Result<std::string> replaced(const Call& call, size_t function, const SearchExpr
     result += *done;
     copied = at + groups[0].size();
   });
-  TRY(std::move(failure));
+  TRY(std::move(outcome));
   result += text.substr(copied);
   return result;
 }
@@ -139,23 +160,26 @@ Result<Value> replace_all_patterns(const Call& call, Context& context) {
   };
   if (std::ranges::none_of(*found, is_match)) return unchanged();
   TRY(Attributes * map, call.edit_map(0, context));
-  const auto result_of = [&](std::string_view text) -> std::optional<std::string_view> {
-    if (!pattern->matches(text)) return std::nullopt;
+  const auto result_of = [&](std::string_view text) -> Result<std::string_view> {
+    if (!pattern->matches(text)) return text;
     const auto result = replaced(call, 4, *pattern, text, replacement, context);
-    if (!result) return std::nullopt;
-    return context.scratch.keep(std::string_view(*result));
+    if (result) return context.scratch.keep(std::string_view(*result));
+    if (result.error().kind() == ErrorKind::full) return std::unexpected(result.error());
+    return text;
   };
   if (is_about_values) {
     for (otlp::KeyValue& pair : *map) {
       if (!pair.value.is(AnyKind::text)) continue;
-      if (const auto text = result_of(pair.value.as_text())) pair.value = AnyValue::text(*text);
+      TRY(const std::string_view text, result_of(pair.value.as_text()));
+      pair.value = AnyValue::text(text);
     }
     return Value();
   }
   Attributes renamed;
   otlp::AttributesFiller filler(renamed, context.scratch);
   for (const otlp::KeyValue& pair : *map) {
-    filler.set(result_of(pair.key).value_or(pair.key), pair.value);
+    TRY(const std::string_view key, result_of(pair.key));
+    filler.set(key, pair.value);
   }
   *map = renamed;
   return Value();
@@ -207,10 +231,10 @@ std::span<const Function> text_editors() {
   static constexpr Function functions[] = {
       {"replace_match",
        "target:path pattern:text replacement:text function?:function replacement_format?:text",
-       replace_match, prepare_glob},
+       replace_match, prepare_glob, every_level, std::nullopt, warn_of_glob},
       {"replace_all_matches",
        "target:path pattern:text replacement:text function?:function replacement_format?:text",
-       replace_all_matches, prepare_glob},
+       replace_all_matches, prepare_glob, every_level, std::nullopt, warn_of_glob},
       {"replace_pattern",
        "target:path regex_pattern:pattern replacement:text function?:function "
        "replacement_format?:text",
