@@ -1,233 +1,227 @@
 // Converters that read and change XML.
 #include <algorithm>
-#include <unordered_set>
-
-#include <fmt/format.h>
+#include <unordered_map>
 
 #include "base/text.h"
 #include "ottl/function.h"
+#include "ottl/output_limit.h"
 #include "ottl/text/x_path.h"
 #include "signals/otlp/attributes_filler.h"
 
 namespace alloy::ottl {
 namespace {
 
-AnyValue kept_text(std::string_view text, Context& context) {
-  return AnyValue::text(context.scratch.keep(text));
-}
-
-// {tag, attributes, content, children}; names lose their prefixes.
-AnyValue element_map(const XmlNode& element, Context& context) {
+// {tag, content, attributes, children}; names lose their prefixes.
+AnyValue element_map(pugi::xml_node element, Context& context) {
   Scratch& scratch = context.scratch;
+  std::string content;
+  const AnyValue children = AnyValue::array(scratch);
+  for (const pugi::xml_node child : element.children()) {
+    if (is_xml_text(child)) content += trim(child.value());
+    if (is_xml_element(child)) children.as_array().push_back(scratch, element_map(child, context));
+  }
   const AnyValue map = AnyValue::map(scratch);
-  map.as_map().set(scratch, "tag", kept_text(local_name(element.name), context));
-  if (!element.attributes.empty()) {
+  map.as_map().set(scratch, "tag", made_text(local_name(element.name()), context).any());
+  if (!content.empty()) map.as_map().set(scratch, "content", made_text(content, context).any());
+  if (!element.first_attribute().empty()) {
     const AnyValue attributes = AnyValue::map(scratch);
     otlp::AttributesFiller filler(attributes.as_map(), scratch);
-    for (const auto& [name, value] : element.attributes) {
-      filler.set(scratch.keep(local_name(name)), kept_text(value, context));
+    for (const pugi::xml_attribute each : element.attributes()) {
+      filler.set(scratch.keep(local_name(each.name())), made_text(each.value(), context).any());
     }
     map.as_map().set(scratch, "attributes", attributes);
   }
-  std::string content;
-  const AnyValue children = AnyValue::array(scratch);
-  for (const auto& child : element.children) {
-    if (child->is_text()) content += trim(child->text);
-    if (child->is_element()) children.as_array().push_back(scratch, element_map(*child, context));
-  }
-  if (!content.empty()) map.as_map().set(scratch, "content", kept_text(content, context));
   if (!children.as_array().empty()) map.as_map().set(scratch, "children", children);
   return map;
 }
 
 Result<Value> parse_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_xml_tree(text));
-  const XmlNode* root = nullptr;
-  for (const auto& child : document->children) {
-    if (!child->is_element()) continue;
-    if (root != nullptr) return fail("there is more than one root element");
-    root = child.get();
+  pugi::xml_document document;
+  TRY(read_xml(text, document));
+  const pugi::xml_node root = document.document_element();
+  for (pugi::xml_node next = root.next_sibling(); !next.empty(); next = next.next_sibling()) {
+    if (is_xml_element(next) || (is_xml_text(next) && !trim(next.value()).empty())) {
+      return fail("trailing bytes after parsing xml");
+    }
   }
-  return element_map(*root, context);
+  return Value(element_map(root, context));
 }
 
-// Only what has a text or elements: {a: {b: ["1", "2"]}}. Null: nothing of that.
-AnyValue simplified(const XmlNode& node, Context& context) {
+// Keeps only elements and texts: {a: {b: ["1", "2"]}}. Returns null if nothing of that is there.
+AnyValue simplified(pugi::xml_node node, Context& context) {
   Scratch& scratch = context.scratch;
-  const bool has_elements =
-      std::ranges::any_of(node.children, [](const auto& child) { return child->is_element(); });
-  if (!has_elements) {
-    for (const auto& child : node.children) {
-      if (child->is_text() && !child->text.empty()) return kept_text(child->text, context);
-    }
-    return {};
+  std::unordered_map<std::string_view, size_t> counts;
+  for (const pugi::xml_node child : node.children()) {
+    if (is_xml_element(child)) ++counts[local_name(child.name())];
+  }
+  if (counts.empty()) {
+    const std::string_view text = node.find_child(is_xml_text).value();
+    return text.empty() ? AnyValue() : made_text(text, context).any();
   }
   const AnyValue map = AnyValue::map(scratch);
   otlp::AttributesFiller members(map.as_map(), scratch);
-  for (const auto& child : node.children) {
-    if (!child->is_element()) continue;
-    const AnyValue value = simplified(*child, context);
-    if (value.is(AnyKind::none)) continue;
-    const std::string_view name = scratch.keep(local_name(child->name));
-    AnyValue* known = members.find(name);
-    if (known == nullptr) {
-      members.set(name, value);
-    } else if (known->is(AnyKind::array)) {
-      known->as_array().push_back(scratch, value);
-    } else {
-      const AnyValue list = AnyValue::array(scratch);
-      list.as_array().push_back(scratch, *known);
-      list.as_array().push_back(scratch, value);
-      *known = list;
+  for (const pugi::xml_node child : node.children()) {
+    if (!is_xml_element(child) || child.first_child().empty()) continue;
+    const std::string_view name = local_name(child.name());
+    const AnyValue value = simplified(child, context);
+    if (counts[name] == 1) {
+      if (!value.is(AnyKind::none)) members.set(scratch.keep(name), value);
+      continue;
     }
+    // A name that is repeated always gives a list, so that its type doesn't depend on the content.
+    if (members.find(name) == nullptr) members.set(scratch.keep(name), AnyValue::array(scratch));
+    if (!value.is(AnyKind::none)) members.find(name)->as_array().push_back(scratch, value);
   }
   return map.as_map().empty() ? AnyValue() : map;
 }
 
 Result<Value> parse_simplified_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_xml_tree(text));
-  const AnyValue value = simplified(*document, context);
+  pugi::xml_document document;
+  TRY(read_xml(text, document));
+  const AnyValue value = simplified(document, context);
   return value.is(AnyKind::none) ? Value(AnyValue::map(context.scratch)) : Value(value);
 }
 
-// The literal path at `index`, or another one.
-template <size_t index>
-Result<std::shared_ptr<const void>> prepare_path(const Call& call) {
-  TRY(XPath path, XPath::parse(call.literal_text(index, "//*")));
+// The path is always the second argument.
+Result<std::shared_ptr<const void>> prepare_path_or(const Call& call, std::string_view otherwise) {
+  const std::string_view text = call.literal_text(1);
+  TRY(XPath path, XPath::parse(text.empty() ? otherwise : text));
   return std::make_shared<const XPath>(std::move(path));
 }
-
-Value written(const XmlNode& document, Context& context) {
-  std::string text;
-  document.append_to(text);
-  return made_text(text, context);
+Result<std::shared_ptr<const void>> prepare_path(const Call& call) {
+  return prepare_path_or(call, "");
+}
+Result<std::shared_ptr<const void>> prepare_path_to_attributes(const Call& call) {
+  return prepare_path_or(call, "//@*");
+}
+Result<std::shared_ptr<const void>> prepare_path_to_root(const Call& call) {
+  return prepare_path_or(call, "/");
 }
 
-// An empty text is one without elements, into which some can be inserted.
-Result<std::unique_ptr<XmlNode>> parse_target(std::string_view text) {
-  if (text.empty()) return std::make_unique<XmlNode>();
-  return parse_xml_tree(text);
+std::string warn_of_path(const Call& call) {
+  return call.prepared<XPath>().selects_nodes() ? "" : "the xpath gives a value and finds no nodes";
+}
+
+enum class EmptyText : uint8_t { is_error, is_empty_document };
+
+// Reads the text into `document` and returns what the path of the call finds there.
+Result<std::vector<pugi::xpath_node>> search(const Call& call, std::string_view text,
+                                             EmptyText empty, pugi::xml_document& document) {
+  XmlShape shape;
+  if (!text.empty() || empty == EmptyText::is_error) {
+    TRY(shape, read_xml(text, document));
+  }
+  return call.prepared<XPath>().find(document, shape);
+}
+
+Value written(const pugi::xml_document& document, Context& context, const XmlParts& left_out = {}) {
+  std::string text;
+  append_xml(document, text, left_out);
+  return made_text(text, context);
 }
 
 Result<Value> get_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_target(text));
+  pugi::xml_document document;
+  TRY(const auto matches, search(call, text, EmptyText::is_empty_document, document));
+  // Matches can contain each other.
+  const OutputLimit limit(text.size());
   std::string found;
-  for (const XmlPlace& place : call.prepared<XPath>().find(*document)) {
-    if (!place.attribute.empty() || place.node->is_text()) {
-      found += place.text();
-    } else if (place.node->is_element()) {
-      place.node->append_to(found);
-    }
+  for (const pugi::xpath_node& match : matches) {
+    if (!match.attribute().empty()) append_xml_text(match.attribute().value(), found);
+    if (is_xml_text(match.node())) append_xml_text(match.node().value(), found);
+    if (is_xml_element(match.node())) append_xml(match.node(), found);
+    TRY(limit.check(found.size()));
   }
   return made_text(found, context);
 }
 
 Result<Value> remove_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_target(text));
-  std::unordered_set<const XmlNode*> removed;
-  std::unordered_set<XmlNode*> parents;
-  for (const XmlPlace& place : call.prepared<XPath>().find(*document)) {
-    if (!place.attribute.empty()) {
-      std::erase_if(place.node->attributes,
-                    [&](const auto& pair) { return pair.first == place.attribute; });
-    } else if (place.node->parent != nullptr) {
-      removed.insert(place.node);
-      parents.insert(place.node->parent);
-    }
+  pugi::xml_document document;
+  TRY(const auto matches, search(call, text, EmptyText::is_empty_document, document));
+  XmlParts removed;
+  for (const pugi::xpath_node& match : matches) {
+    if (!match.attribute().empty()) removed.insert(match.attribute().internal_object());
+    if (!match.node().empty()) removed.insert(match.node().internal_object());
   }
-  // Removed nodes are kept until the end, because they can be the parents of others.
-  std::vector<std::unique_ptr<XmlNode>> taken;
-  for (XmlNode* parent : parents) {
-    auto& children = parent->children;
-    auto kept = children.begin();
-    for (auto& child : children) {
-      if (removed.contains(child.get())) {
-        taken.push_back(std::move(child));
-      } else {
-        std::swap(*kept++, child);
-      }
-    }
-    children.erase(kept, children.end());
-  }
-  return written(*document, context);
+  return written(document, context, removed);
 }
 
 Result<Value> insert_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
   TRY(const std::string_view inserted, call.text(2, context));
-  TRY(const auto document, parse_target(text));
-  TRY(parse_xml_tree(inserted));  // A mistake in it is one even if nothing is found.
-  const std::vector<XmlPlace> places = call.prepared<XPath>().find(*document);
-  for (const XmlPlace& place : places) {
-    const bool is_attribute = !place.attribute.empty();
-    if (is_attribute ||
-        (!place.node->is_element() && place.node->kind != XmlNode::Kind::document)) {
+  pugi::xml_document document;
+  TRY(const auto matches, search(call, text, EmptyText::is_empty_document, document));
+  pugi::xml_document added;
+  TRY(read_xml(inserted, added));
+  TRY(OutputLimit(text.size() + inserted.size()).check(matches.size() * inserted.size()));
+  for (const pugi::xpath_node& match : matches) {
+    pugi::xml_node into = match.node();
+    if (!is_xml_element(into) && into.type() != pugi::node_document) {
       return fail("XML can only be inserted into elements");
     }
+    for (const pugi::xml_node child : added.children()) into.append_copy(child);
   }
-  for (const XmlPlace& place : places) {
-    TRY(const auto added, parse_xml_tree(inserted));
-    for (auto& child : added->children) place.node->add(std::move(child));
-  }
-  return written(*document, context);
+  return written(document, context);
 }
 
-void add_element(XmlNode& parent, std::string_view name, std::string text) {
-  auto element = std::make_unique<XmlNode>();
-  element->kind = XmlNode::Kind::element;
-  element->name = name;
-  auto content = std::make_unique<XmlNode>();
-  content->kind = XmlNode::Kind::text;
-  content->text = std::move(text);
-  element->add(std::move(content));
-  parent.add(std::move(element));
-}
-
-// The path finds elements with all their attributes, or single attributes. Namespace declarations
-// are kept.
+// XPath doesn't count declarations of namespaces as attributes, so they stay.
 Result<Value> attributes_to_elements(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_xml_tree(text));
-  for (const XmlPlace& place : call.prepared<XPath>().find(*document)) {
-    XmlNode& node = *place.node;
-    const auto moves = [&](const auto& pair) {
-      const bool is_wanted = place.attribute.empty() || pair.first == place.attribute;
-      return is_wanted && pair.first != "xmlns" && !pair.first.starts_with("xmlns:");
-    };
-    auto moved = node.attributes;
-    std::erase_if(moved, [&](const auto& pair) { return !moves(pair); });
-    std::erase_if(node.attributes, moves);
-    std::ranges::sort(moved);
-    for (auto& [name, value] : moved) add_element(node, name, std::move(value));
+  pugi::xml_document document;
+  TRY(const auto matches, search(call, text, EmptyText::is_error, document));
+  XmlParts converted;
+  for (const pugi::xpath_node& match : matches) {
+    const pugi::xml_attribute attribute = match.attribute();
+    if (attribute.empty()) continue;
+    match.parent().append_child(attribute.name()).text().set(attribute.value());
+    converted.insert(attribute.internal_object());
   }
-  return written(*document, context);
+  return written(document, context, converted);
 }
 
-// Texts that stand beside elements become elements, too; mere indentation stays.
-Result<Value> text_to_elements(const Call& call, Context& context) {
-  TRY(const std::string_view text, call.text(0, context));
-  TRY(const auto document, parse_xml_tree(text));
-  const std::string_view name = call.literal_text(2, "value");
-  for (const XmlPlace& place : call.prepared<XPath>().find(*document)) {
-    auto& children = place.node->children;
-    const bool has_elements =
-        std::ranges::any_of(children, [](const auto& child) { return child->is_element(); });
-    if (!has_elements || !place.attribute.empty()) continue;
-    for (auto& child : children) {
-      if (!child->is_text() || trim(child->text).empty()) continue;
-      auto element = std::make_unique<XmlNode>();
-      element->kind = XmlNode::Kind::element;
-      element->name = name;
-      element->parent = place.node;
-      element->add(std::move(child));
-      child = std::move(element);
+// Collects the texts at and below a node that aren't the only text or element of their parent.
+// CDATA and indentation are left alone.
+void find_loose_texts(pugi::xml_node parent, XmlParts& visited,
+                      std::vector<pugi::xml_node>& found) {
+  if (!visited.insert(parent.internal_object()).second) return;
+  const auto counts = [](pugi::xml_node child) {
+    return is_xml_element(child) || child.type() == pugi::node_pcdata;
+  };
+  const bool has_several = std::count_if(parent.begin(), parent.end(), counts) > 1;
+  for (const pugi::xml_node child : parent.children()) {
+    if (is_xml_element(child)) find_loose_texts(child, visited, found);
+    if (has_several && child.type() == pugi::node_pcdata && !trim(child.value()).empty()) {
+      found.push_back(child);
     }
   }
-  return written(*document, context);
+}
+
+Result<Value> text_to_elements(const Call& call, Context& context) {
+  TRY(const std::string_view text, call.text(0, context));
+  pugi::xml_document document;
+  TRY(const auto matches, search(call, text, EmptyText::is_error, document));
+  const std::string name(call.literal_text(2).empty() ? "value" : call.literal_text(2));
+  XmlParts visited;
+  std::vector<pugi::xml_node> texts;
+  for (const pugi::xpath_node& match : matches) find_loose_texts(match.node(), visited, texts);
+  TRY(OutputLimit(text.size()).check(texts.size() * 2 * name.size()));
+  for (const pugi::xml_node loose : texts) {
+    loose.parent().insert_child_before(name.c_str(), loose).append_move(loose);
+  }
+  return written(document, context);
+}
+
+constexpr Function with_path(std::string_view name, std::string_view parameters,
+                             decltype(Function::run) run, decltype(Function::prepare) prepare) {
+  return {.name = name,
+          .parameters = parameters,
+          .run = run,
+          .prepare = prepare,
+          .find_warning = warn_of_path};
 }
 
 }  // namespace
@@ -236,13 +230,14 @@ std::span<const Function> xml_functions() {
   static constexpr Function functions[] = {
       {"ParseXML", "target:text", parse_xml},
       {"ParseSimplifiedXML", "target:text", parse_simplified_xml},
-      {"GetXML", "target:text x_path:\"text\"", get_xml, prepare_path<1>},
-      {"InsertXML", "target:text x_path:\"text\" sub_document:text", insert_xml, prepare_path<1>},
-      {"RemoveXML", "target:text x_path:\"text\"", remove_xml, prepare_path<1>},
-      {"ConvertAttributesToElementsXML", "target:text x_path?:\"text\"", attributes_to_elements,
-       prepare_path<1>},
-      {"ConvertTextToElementsXML", "target:text x_path?:\"text\" element_name?:\"text\"",
-       text_to_elements, prepare_path<1>}};
+      with_path("GetXML", "target:text x_path:\"text\"", get_xml, prepare_path),
+      with_path("InsertXML", "target:text x_path:\"text\" sub_document:text", insert_xml,
+                prepare_path),
+      with_path("RemoveXML", "target:text x_path:\"text\"", remove_xml, prepare_path),
+      with_path("ConvertAttributesToElementsXML", "target:text x_path?:\"text\"",
+                attributes_to_elements, prepare_path_to_attributes),
+      with_path("ConvertTextToElementsXML", "target:text x_path?:\"text\" element_name?:\"text\"",
+                text_to_elements, prepare_path_to_root)};
   return functions;
 }
 

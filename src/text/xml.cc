@@ -2,9 +2,9 @@
 #include "text/xml.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/text.h"
+#include "text/xml_entities.h"
 
 namespace alloy {
 namespace {
@@ -68,7 +68,6 @@ class Reader {
     return std::string(name.substr(name.rfind(':') + 1));
   }
 
-  Result<> append_entity(std::string& out, std::string_view name) const;
   Result<std::string> decode(std::string_view raw) const;
   Result<> read_attributes(XmlElement& element);
   Result<XmlElement> read_element(int depth);
@@ -78,42 +77,10 @@ class Reader {
   size_t at_ = 0;
 };
 
-Result<> Reader::append_entity(std::string& out, std::string_view name) const {
-  constexpr std::pair<std::string_view, char> known[] = {
-      {"lt", '<'}, {"gt", '>'}, {"amp", '&'}, {"quot", '"'}, {"apos", '\''}};
-  for (const auto& [entity, c] : known) {
-    if (name != entity) continue;
-    out += c;
-    return {};
-  }
-  if (!name.starts_with('#')) return error(fmt::format("invalid character entity &{};", name));
-  const bool is_hexadecimal = name.starts_with("#x");
-  const auto digits = name.substr(is_hexadecimal ? 2 : 1);
-  uint32_t code = 0;
-  const auto end = digits.data() + digits.size();
-  const auto [stopped, failure] =
-      std::from_chars(digits.data(), end, code, is_hexadecimal ? 16 : 10);
-  constexpr uint32_t code_max = 0x10ffff;
-  const bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
-  if (failure != std::errc() || stopped != end || code > code_max || is_surrogate)
-    return error(fmt::format("invalid character entity &{};", name));
-  append_utf8(out, code);
-  return {};
-}
-
 Result<std::string> Reader::decode(std::string_view raw) const {
-  std::string out;
-  while (!raw.empty()) {
-    const size_t begin = std::min(raw.find('&'), raw.size());
-    out += raw.substr(0, begin);
-    raw.remove_prefix(begin);
-    if (raw.empty()) break;
-    const size_t end = raw.find(';');
-    if (end == std::string_view::npos) return error("an entity has no end");
-    TRY(append_entity(out, raw.substr(1, end - 1)));
-    raw.remove_prefix(end + 1);
-  }
-  return out;
+  auto text = resolve_xml_entities(raw);
+  if (!text) return error(text.error().message());
+  return text;
 }
 
 Result<> Reader::read_attributes(XmlElement& element) {

@@ -1,196 +1,169 @@
 #include "ottl/text/x_path.h"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "text/number_text.h"
 
 namespace alloy::ottl {
 namespace {
 
-bool fits(const XmlNode& node, std::string_view test) {
-  if (test == "node()") return true;
-  if (test == "text()") return node.is_text();
-  if (test == "comment()") return node.kind == XmlNode::Kind::comment;
-  if (!node.is_element()) return false;
-  return test == "*" || node.name == test || (!test.contains(':') && local_name(node.name) == test);
+// pugixml can't be interrupted, so the cost is estimated before. It keeps a node for each step.
+constexpr double x_path_steps_max = 20e6;
+constexpr size_t x_path_bytes_max = 64 << 10;
+
+bool is_of_xml_name(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) || std::string_view("_-.:").contains(c) ||
+         static_cast<unsigned char>(c) >= 0x80;
 }
 
-void add_attributes(XmlNode& node, std::string_view name, std::vector<XmlPlace>& found) {
-  for (const auto& [key, value] : node.attributes) {
-    if (name == "*" || key == name) found.push_back({&node, key});
+// Returns the path with the content of its literals overwritten, so that it can be searched.
+std::string without_literals(std::string_view path) {
+  std::string plain(path);
+  char quote = '\0';
+  for (char& c : plain) {
+    if (quote != '\0' && c != quote) {
+      c = '_';
+    } else if (c == '"' || c == '\'') {
+      quote = quote == '\0' ? c : '\0';
+    }
   }
+  return plain;
+}
+
+// Splits at the separators outside of literals and brackets. A bracket that closes what was open
+// before ends the last part.
+std::vector<std::string_view> split_path(std::string_view path, char separator) {
+  const std::string plain = without_literals(path);
+  std::vector<std::string_view> parts;
+  size_t begin = 0;
+  size_t at = 0;
+  for (int depth = 0; at < plain.size(); ++at) {
+    if (plain[at] == '(' || plain[at] == '[') ++depth;
+    if ((plain[at] == ')' || plain[at] == ']') && --depth < 0) break;
+    if (plain[at] != separator || depth > 0) continue;
+    parts.push_back(path.substr(begin, at - begin));
+    begin = at + 1;
+  }
+  parts.push_back(path.substr(begin, at - begin));
+  return parts;
+}
+
+// Replaces the calls of a function by an expression, in which {0} and {1} are the arguments.
+Result<std::string> replace_calls(std::string path, std::string_view call, size_t arity,
+                                  std::string_view expression) {
+  for (size_t at = 0; (at = without_literals(path).rfind(call)) != std::string::npos;) {
+    const size_t begin = at + call.size();
+    const auto arguments = split_path(std::string_view(path).substr(begin), ',');
+    const auto end = static_cast<size_t>(arguments.back().end() - path.data());
+    if (arguments.size() != arity || end == path.size()) {
+      return fail(fmt::format("invalid xpath: {}) takes {} arguments", call, arity));
+    }
+    const std::string replacement =
+        fmt::format(fmt::runtime(expression), arguments.front(), arguments.back());
+    path.replace(at, end + 1 - at, replacement);
+    if (path.size() > x_path_bytes_max) return fail("invalid xpath: it is too long");
+  }
+  return path;
+}
+
+// Tells whether a path that follows this text begins at the root, rather than going on.
+bool begins_at_root(std::string_view before) {
+  const std::string_view trimmed = trim(before);
+  if (trimmed.empty() || std::string_view("[(,|=<>+").contains(trimmed.back())) return true;
+  // Operators such as `and` and `-` have a blank behind them, names in a path hardly ever.
+  return before.ends_with(' ');
+}
+
+// Returns what the step at the beginning of `rest` can reach from one node.
+std::optional<XPath::Reach> reach_of(std::string_view before, std::string_view rest,
+                                     size_t predicates) {
+  using enum XPath::Reach;
+  if (rest[0] == '/' && begins_at_root(before)) {
+    return predicates > 0 ? std::optional(all) : std::nullopt;
+  }
+  if (rest.starts_with("//")) return depth;
+  if (!before.empty() && is_of_xml_name(before.back())) return std::nullopt;
+  if (rest.starts_with("..") && predicates > 0 && !rest.starts_with("../@")) return siblings;
+  const std::string_view name(rest.begin(), std::ranges::find_if(rest, [](char c) {
+                                return c == ':' || !is_of_xml_name(c);
+                              }));
+  if (!trim(rest.substr(name.size())).starts_with("::")) return std::nullopt;
+  if (name == "following" || name == "preceding") return all;
+  if (name.ends_with("-sibling") || (name == "parent" && predicates > 0)) return siblings;
+  if (name.starts_with("descendant") || name.starts_with("ancestor")) return depth;
+  return std::nullopt;
+}
+
+// Returns the farthest reach of the steps outside of predicates, then of those in predicates, then
+// of those in their predicates, and so on. The costs of steps add up, those of levels multiply.
+std::vector<XPath::Reach> reaches_of(std::string_view path) {
+  const std::string plain = without_literals(path);
+  const std::string_view text = plain;
+  std::vector<XPath::Reach> reaches(1);
+  size_t predicates = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '[' && ++predicates == reaches.size()) reaches.emplace_back();
+    if (text[at] == ']') --predicates;
+    if (const auto reach = reach_of(text.substr(0, at), text.substr(at), predicates)) {
+      reaches[predicates] = std::max(reaches[predicates], *reach);
+    }
+  }
+  return reaches;
+}
+
+// Grafana Alloy passes over the indentation between nodes.
+bool is_indentation(pugi::xml_node node) {
+  return node.type() == pugi::node_pcdata && !node.previous_sibling().empty() &&
+         trim(node.value()).empty();
 }
 
 }  // namespace
 
-std::string XmlPlace::text() const {
-  if (attribute.empty()) return node->inner_text();
-  for (const auto& [key, value] : node->attributes)
-    if (key == attribute) return value;
-  return {};
-}
-
-class XPath::Parser {
- public:
-  explicit Parser(std::string_view text) : rest_(text) {}
-
-  Result<std::vector<std::vector<Step>>> run() {
-    std::vector<std::vector<Step>> alternatives;
-    do {
-      TRY(std::vector<Step> steps, path());
-      alternatives.push_back(std::move(steps));
-    } while (take("|"));
-    if (!rest_.empty()) return error();
-    return alternatives;
-  }
-
- private:
-  std::unexpected<Error> error() const {
-    return fail(fmt::format("invalid xpath: unexpected {}", rest_.empty() ? "end" : quote(rest_)));
-  }
-  void skip_blanks() { rest_.remove_prefix(std::min(rest_.find_first_not_of(' '), rest_.size())); }
-  bool take(std::string_view expected) {
-    skip_blanks();
-    if (!rest_.starts_with(expected)) return false;
-    rest_.remove_prefix(expected.size());
-    return true;
-  }
-
-  Result<std::vector<Step>> path() {
-    std::vector<Step> steps;
-    bool is_deep = take("//");
-    if (!is_deep && take("/") && (rest_.empty() || rest_.starts_with('|'))) return steps;
-    while (true) {
-      TRY(Step step, this->step());
-      step.is_deep = is_deep;
-      steps.push_back(std::move(step));
-      is_deep = take("//");
-      if (!is_deep && !take("/")) return steps;
-    }
-  }
-
-  // A name, @name or a test such as text().
-  Result<std::string> test() {
-    skip_blanks();
-    size_t size = rest_.starts_with('@') ? 1 : 0;
-    const size_t end = rest_.find_first_of(" /[]|=!'\"@", size);
-    size = std::min(end, rest_.size());
-    std::string name(rest_.substr(0, size));
-    const bool is_test = name == "text()" || name == "comment()" || name == "node()";
-    if (name.empty() || name == "@" || (name.contains('(') && !is_test)) return error();
-    rest_.remove_prefix(size);
-    return name;
-  }
-
-  Result<Step> step() {
-    Step step;
-    TRY(step.test, test());
-    while (take("[")) {
-      TRY(Predicate predicate, this->predicate());
-      step.predicates.push_back(std::move(predicate));
-      if (!take("]")) return error();
-    }
-    return step;
-  }
-
-  Result<Predicate> predicate() {
-    Predicate predicate;
-    if (take("last()")) {
-      predicate.kind = Predicate::Kind::last;
-      return predicate;
-    }
-    skip_blanks();
-    const size_t digits = std::min(rest_.find_first_not_of("0123456789"), rest_.size());
-    if (digits > 0) {
-      const auto number = parse_integer(rest_.substr(0, digits));
-      if (!number) return error();
-      rest_.remove_prefix(digits);
-      predicate.kind = Predicate::Kind::position;
-      predicate.position = static_cast<size_t>(*number);
-      return predicate;
-    }
-    TRY(predicate.name, test());
-    const bool differs = take("!=");
-    if (!differs && !take("=")) return predicate;
-    predicate.kind = differs ? Predicate::Kind::differs : Predicate::Kind::equals;
-    skip_blanks();
-    const char mark = rest_.empty() ? '\0' : rest_[0];
-    const size_t end = mark == '"' || mark == '\'' ? rest_.find(mark, 1) : std::string_view::npos;
-    if (end == std::string_view::npos) return error();
-    predicate.value = rest_.substr(1, end - 1);
-    rest_.remove_prefix(end + 1);
-    return predicate;
-  }
-
-  std::string_view rest_;
-};
-
 Result<XPath> XPath::parse(std::string_view text) {
-  XPath path;
-  TRY(path.alternatives_, Parser(text).run());
-  return path;
+  if (text.contains('\0')) return fail("invalid xpath: it contains a zero byte");
+  TRY(std::string path,
+      replace_calls(std::string(text), "ends-with(", 2,
+                    "(substring({0}, string-length({0}) - string-length({1}) + 1) = string({1}))"));
+  TRY(path,
+      replace_calls(std::move(path), "lower-case(", 1,
+                    "translate({0}, 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz')"));
+  XPath parsed;
+  try {
+    if (pugi::xpath_query(path.c_str()).return_type() != pugi::xpath_type_node_set) return parsed;
+    for (const std::string_view part : split_path(path, '|')) {
+      parsed.alternatives_.push_back(
+          {.query = pugi::xpath_query(std::string(part).c_str()), .reaches = reaches_of(part)});
+    }
+  } catch (const pugi::xpath_exception& exception) {
+    return fail(fmt::format("invalid xpath: {} in {}", exception.what(), quote(text)));
+  }
+  return parsed;
 }
 
-void XPath::add_matches(const XmlPlace& from, const Step& step, std::vector<XmlPlace>& found) {
-  if (!from.attribute.empty()) return;
-  XmlNode& node = *from.node;
-  std::vector<XmlPlace> matches;
-  if (step.test.starts_with('@')) {
-    add_attributes(node, std::string_view(step.test).substr(1), matches);
-  } else if (step.test == ".") {
-    matches.push_back(from);
-  } else if (step.test == "..") {
-    if (node.parent) matches.push_back({node.parent, {}});
-  } else {
-    for (const auto& child : node.children) {
-      if (fits(*child, step.test)) matches.push_back({child.get(), {}});
+Result<std::vector<pugi::xpath_node>> XPath::find(const pugi::xml_document& document,
+                                                  const XmlShape& shape) const {
+  std::vector<pugi::xpath_node> found;
+  XmlParts known;
+  for (const auto& [query, reaches] : alternatives_) {
+    const size_t sizes[] = {1, shape.depth, shape.children_max, shape.nodes};
+    double others = 1;
+    for (const Reach reach : reaches) others *= static_cast<double>(sizes[static_cast<int>(reach)]);
+    if (others > 1 && others * static_cast<double>(shape.nodes) > x_path_steps_max) {
+      return fail(fmt::format("{} nodes of XML are too many for this xpath", shape.nodes));
+    }
+    pugi::xpath_node_set matches = query.evaluate_node_set(document);
+    matches.sort();
+    for (const pugi::xpath_node& match : matches) {
+      const void* part = match.attribute().internal_object();
+      if (part == nullptr) part = match.node().internal_object();
+      const bool is_new = alternatives_.size() == 1 || known.insert(part).second;
+      if (is_new && !is_indentation(match.node())) found.push_back(match);
     }
   }
-  for (const Predicate& predicate : step.predicates) {
-    std::vector<XmlPlace> kept;
-    for (size_t i = 0; i < matches.size(); ++i) {
-      if (holds(predicate, matches[i], i + 1, matches.size())) kept.push_back(matches[i]);
-    }
-    matches = std::move(kept);
-  }
-  for (const XmlPlace& match : matches) {
-    if (std::ranges::find(found, match) == found.end()) found.push_back(match);
-  }
-  if (!step.is_deep) return;
-  for (const auto& child : node.children) {
-    if (child->is_element()) add_matches({child.get(), {}}, step, found);
-  }
-}
-
-bool XPath::holds(const Predicate& predicate, const XmlPlace& place, size_t position,
-                  size_t count) {
-  if (predicate.kind == Predicate::Kind::position) return position == predicate.position;
-  if (predicate.kind == Predicate::Kind::last) return position == count;
-  std::vector<XmlPlace> found;
-  add_matches(place, {.is_deep = false, .test = predicate.name, .predicates = {}}, found);
-  if (predicate.kind == Predicate::Kind::exists) return !found.empty();
-  return std::ranges::any_of(found, [&](const XmlPlace& each) {
-    return (each.text() == predicate.value) == (predicate.kind == Predicate::Kind::equals);
-  });
-}
-
-std::vector<XmlPlace> XPath::find(XmlNode& document) const {
-  std::vector<XmlPlace> all;
-  for (const std::vector<Step>& steps : alternatives_) {
-    std::vector<XmlPlace> places = {{&document, {}}};
-    for (const Step& step : steps) {
-      std::vector<XmlPlace> next;
-      for (const XmlPlace& place : places) add_matches(place, step, next);
-      places = std::move(next);
-    }
-    for (const XmlPlace& place : places) {
-      if (std::ranges::find(all, place) == all.end()) all.push_back(place);
-    }
-  }
-  return all;
+  return found;
 }
 
 }  // namespace alloy::ottl
