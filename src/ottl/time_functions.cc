@@ -8,7 +8,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "ottl/function.h"
-#include "ottl/text/time_format.h"
+#include "ottl/text/time_parser.h"
 
 namespace alloy::ottl {
 namespace {
@@ -108,70 +108,29 @@ Result<Value> truncate_time(const Call& call, Context& context) {
 }
 
 struct ReadFormat {
-  TimeFormat format;
+  TimeParser parser;
   TimeZonePointer zone;
 };
 
-// The languages in which the names of months and days can be read.
-bool is_known_locale(std::string_view tag) {
-  const std::string_view language = tag.substr(0, tag.find_first_of("-_"));
-  return language == "en";
-}
-
 Result<std::shared_ptr<const void>> prepare_time(const Call& call) {
-  TRY(TimeFormat format, TimeFormat::create(call.literal_text(1)));
-  TimeZonePointer zone = TimeZone::local();
+  TRY(TimeParser parser, TimeParser::of_format(call.literal_text(1), call.literal_text(3),
+                                               MissingDate::first_of_january));
+  TimeZonePointer zone = parser.default_zone();
   if (const std::string_view location = call.literal_text(2); !location.empty()) {
     TRY(zone, TimeZone::load(location));
-  } else if (const std::string_view text = call.literal_text(1);
-             text.ends_with('Z') && !text.ends_with("%Z")) {
-    zone = TimeZone::utc();
   }
-  if (const std::string_view locale = call.literal_text(3); !locale.empty()) {
-    if (!is_known_locale(locale)) {
-      return fail(fmt::format(
-          "unsupported locale '{}', value must be a supported BCP 47 language tag", locale));
-    }
-  }
-  return std::make_shared<const ReadFormat>(std::move(format), std::move(zone));
+  return std::make_shared<const ReadFormat>(std::move(parser), std::move(zone));
 }
 
-// A time without a year is of this one; a week ahead or more, of the last. Its clock time stays: in
-// the year 0, in which it was read, the zone had another offset than today.
-int64_t with_year(const ParsedTime& parsed, const TimeZone& zone, int64_t now) {
-  const bool is_of_zone = parsed.zone == ParsedTime::Zone::unsaid;
-  const int64_t offset = is_of_zone ? zone.at(parsed.seconds).offset : parsed.offset;
-  const int64_t local = parsed.seconds + offset;
-  const int64_t days = floor_divide(local, seconds_of_day);
-  const CivilDate date = civil_from_days(days);
-  const auto in_year = [&](int64_t year) {
-    const int64_t time = days_from_civil(year, date.month, date.day) * seconds_of_day +
-                         (local - days * seconds_of_day);
-    return is_of_zone ? zone.to_unix(time) : time - offset;
-  };
-  const int64_t local_now = now + (is_of_zone ? zone.at(now).offset : offset);
-  const int64_t year = civil_from_days(floor_divide(local_now, seconds_of_day)).year;
-  const int64_t shifted = in_year(year);
-  return shifted > now + 7 * seconds_of_day ? in_year(year - 1) : shifted;
+std::string warn_of_format(const Call& call) {
+  return TimeFormat::find_warning(call.literal_text(1));
 }
 
 Result<Value> parse_time(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
-  const auto& [format, zone] = call.prepared<ReadFormat>();
-  const auto parsed = format.reading().parse(text, *zone, *zone);
-  if (!parsed) {
-    return fail(parsed.error().message(format.reading().text(), text));
-  }
-  Moment moment{.seconds = parsed->seconds, .nanoseconds = parsed->nanoseconds};
-  if (parsed->year == 0) {
-    const int64_t now = context.clock.wall().time_since_epoch().count() / nanoseconds_of_second;
-    moment.seconds = with_year(*parsed, *zone, now);
-  }
-  if (parsed->zone == ParsedTime::Zone::offset) {
-    moment.offset = parsed->offset;
-  } else if (parsed->zone != ParsedTime::Zone::utc) {
-    moment.zone = zone.get();
-  }
+  if (text.empty()) return fail("time cannot be nil");
+  const auto& [parser, zone] = call.prepared<ReadFormat>();
+  TRY(const Moment moment, parser.parse(text, *zone, context.clock));
   return Value::time(moment);
 }
 
@@ -221,8 +180,9 @@ std::span<const Function> time_functions() {
       {"UnixNano", "time:time", since_epoch<nanoseconds_of_second>},
       {"TruncateTime", "time:time duration:duration", truncate_time},
       {"Time", "time:text format:\"text\" location?:\"text\" locale?:\"text\"", parse_time,
-       prepare_time},
-      {"FormatTime", "time:time format:\"text\"", format_time, prepare_format}};
+       prepare_time, every_level, std::nullopt, warn_of_format},
+      {"FormatTime", "time:time format:\"text\"", format_time, prepare_format, every_level,
+       std::nullopt, warn_of_format}};
   return functions;
 }
 

@@ -9,19 +9,33 @@
 
 namespace alloy::ottl {
 
+class DateNames;
+
 class TimeFormat {
  public:
   // Fails for unknown directives and for digits, which would be taken for a layout of Go.
   static Result<TimeFormat> create(std::string_view format);
 
+  // Describes a mistake that create() accepts, or returns an empty text.
+  static std::string find_warning(std::string_view format);
+
+  const std::string& text() const { return text_; }
   // Numbers need no leading zeros.
   const TimeLayout& reading() const { return reading_; }
+  // Rewrites what strptime accepts but reading() doesn't: blanks before numbers, offsets with a
+  // colon or without minutes, short years in %D, and the names of a language, if one is given.
+  std::string respell(std::string_view text, const DateNames* names) const;
+  // Returns the directive that stands for a part of reading(), or else that part.
+  std::string directive_for(std::string_view layout_part) const;
   std::string write(const ZonedTime& time) const;
 
  private:
-  TimeFormat(const std::string& reading, const std::string& writing)
-      : reading_(reading), writing_(writing) {}
+  TimeFormat(std::string_view text, std::string simple, const std::string& reading,
+             const std::string& writing)
+      : text_(text), simple_(std::move(simple)), reading_(reading), writing_(writing) {}
 
+  std::string text_;
+  std::string simple_;  // The same with directives such as %F taken apart.
   TimeLayout reading_;
   TimeLayout writing_;
 };

@@ -6,102 +6,18 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
 #include "base/text.h"
 #include "components/otelcol/shared/operators/expression_values.h"
 #include "ottl/value.h"
 #include "text/go_strings.h"
-#include "text/named_time_zone.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::operators {
 namespace {
 
-constexpr int64_t day_seconds = 86'400;
-constexpr int64_t week_seconds = 7 * day_seconds;
-
 std::unexpected<Error> missing(const Field& field) {
   return fail(
       fmt::format("log entry does not have the expected parse_from field {}", field.text()));
-}
-
-// Tells whether a Go layout contains a date. A "1" alone may be part of an hour.
-bool has_date(std::string_view layout) {
-  for (const std::string_view part : {"06", "Jan", "01", "_1", "02", "_2", "Mon"})
-    if (layout.contains(part)) return true;
-  return false;
-}
-
-// The Unix time of one that has been read without a year, and maybe without a date. Its clock time
-// stays: in the year 0, in which it was read, the zone had another offset than today.
-int64_t with_date(const ParsedTime& parsed, bool has_date, const TimeZone& zone, Clock& clock) {
-  const bool is_of_zone = parsed.zone == ParsedTime::Zone::unsaid;
-  const int64_t offset = is_of_zone ? zone.at(parsed.seconds).offset : parsed.offset;
-  const int64_t local = parsed.seconds + offset;
-  const int64_t days = floor_divide(local, day_seconds);
-  const int64_t of_day = local - days * day_seconds;
-  const auto unix_of = [&](int64_t date) {
-    const int64_t time = date * day_seconds + of_day;
-    return is_of_zone ? zone.to_unix(time) : time - offset;
-  };
-  const int64_t now = clock.wall().time_since_epoch().count() / 1'000'000'000;
-  const int64_t today =
-      floor_divide(now + (is_of_zone ? zone.at(now).offset : offset), day_seconds);
-  if (!has_date) return unix_of(today);
-  const CivilDate date = civil_from_days(days);
-  const int64_t year = civil_from_days(today).year;
-  const int64_t seconds = unix_of(days_from_civil(year, date.month, date.day));
-  if (seconds <= now + week_seconds) return seconds;
-  return unix_of(days_from_civil(year - 1, date.month, date.day));
-}
-
-}  // namespace
-
-Result<uint64_t> read_time(const TimeLayout& layout, std::string_view text, const TimeZone& zone,
-                           Clock& clock) {
-  const auto parsed = layout.parse(text, zone, zone);
-  if (!parsed) return fail(parsed.error().message(layout.text(), text));
-  const bool is_unknown_zone = parsed->zone == ParsedTime::Zone::offset && parsed->offset == 0 &&
-                               !parsed->zone_name.empty() && parsed->zone_name != zone.name();
-  if (is_unknown_zone) {
-    auto named = find_named_time_zone(parsed->zone_name);
-    if (!named)
-      return std::unexpected(std::move(named).error().with_context("failed to load location"));
-    return read_time(layout, text, **named, clock);
-  }
-  const int64_t seconds = parsed->year == 0
-                              ? with_date(*parsed, has_date(layout.text()), zone, clock)
-                              : parsed->seconds;
-  return static_cast<uint64_t>(seconds) * 1'000'000'000 +
-         static_cast<uint64_t>(parsed->nanoseconds);
-}
-
-namespace {
-
-// Some directives accept several forms: offsets without a colon or minutes, and short years.
-std::vector<std::string> spellings_of(const std::string& layout) {
-  struct Directive {
-    std::string_view text;
-    std::vector<std::string_view> meanings;
-  };
-  static const std::array<Directive, 4> directives = {{{"%z", {"%z", "%j", "%i"}},
-                                                       {"%D", {"%m/%d/%Y", "%m/%d/%y"}},
-                                                       {"%x", {"%m/%d/%Y", "%m/%d/%y"}},
-                                                       {"%r", {"%I:%M:%S %P"}}}};
-  std::vector<std::string> spellings = {layout};
-  for (const Directive& directive : directives) {
-    const size_t at = layout.find(directive.text);
-    if (at == std::string::npos) continue;
-    std::vector<std::string> more;
-    for (const std::string& spelling : spellings) {
-      for (const std::string_view meaning : directive.meanings) {
-        more.push_back(spelling);
-        more.back().replace(spelling.find(directive.text), directive.text.size(), meaning);
-      }
-    }
-    spellings = std::move(more);
-  }
-  return spellings;
 }
 
 }  // namespace
@@ -130,18 +46,14 @@ TimeReader::TimeReader(Settings& settings, Clock& clock)
     return;
   }
   if (type == "gotime") {
-    format_ = TimeLayout(layout_);
+    format_ = ottl::TimeParser::of_layout(layout_, ottl::MissingDate::today);
   } else if (type == "strptime" || type.empty()) {
-    std::vector<ottl::TimeFormat> formats;
-    for (const std::string& spelling : spellings_of(layout_)) {
-      auto format = ottl::TimeFormat::create(spelling);
-      if (!format) {
-        settings.refuse("invalid strptime layout: " + format.error().message());
-        return;
-      }
-      formats.push_back(*std::move(format));
+    auto parser = ottl::TimeParser::of_format(layout_, "", ottl::MissingDate::today);
+    if (!parser) {
+      settings.refuse("invalid strptime layout: " + parser.error().message());
+      return;
     }
-    format_ = std::move(formats);
+    format_ = *std::move(parser);
   } else {
     settings.refuse("unsupported layout_type " + type);
     return;
@@ -163,11 +75,7 @@ void TimeReader::read_zones(Settings& settings) {
     return TimeZone::utc();
   };
   const std::string location = settings.text("location");
-  if (!location.empty()) {
-    zone_ = load(location);
-  } else if (layout_.ends_with('Z')) {
-    zone_ = TimeZone::utc();
-  }
+  zone_ = location.empty() ? std::get<ottl::TimeParser>(format_).default_zone() : load(location);
   const ObjectPointer locations = settings.object("time_zone_locations");
   if (locations == nullptr) return;
   Settings names(locations);
@@ -218,20 +126,10 @@ Result<> TimeReader::read(Entry& entry, Scratch& scratch) const {
   if (!value->is(AnyKind::text))
     return fail(fmt::format("type {} cannot be parsed as a time", kind_name(*value)));
   const std::string_view text = value->as_text();
-  if (const auto* layout = std::get_if<TimeLayout>(&format_)) {
-    TRY(entry.time_ns, read_time(*layout, text, zone_of(text), clock_));
-    return {};
-  }
-  std::optional<Error> problem;
-  for (const ottl::TimeFormat& format : std::get<std::vector<ottl::TimeFormat>>(format_)) {
-    auto time = read_time(format.reading(), text, zone_of(text), clock_);
-    if (time) {
-      entry.time_ns = *time;
-      return {};
-    }
-    if (!problem) problem = std::move(time).error();
-  }
-  return std::unexpected(*std::move(problem));
+  TRY(const ottl::Moment time,
+      std::get<ottl::TimeParser>(format_).parse(text, zone_of(text), clock_));
+  entry.time_ns = static_cast<uint64_t>(time.unix_nanoseconds());
+  return {};
 }
 
 SeverityReader::SeverityReader(Settings& settings)

@@ -5,12 +5,10 @@
 #include <optional>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include "base/clock.h"
-#include "base/time_layout.h"
 #include "components/otelcol/shared/operators/settings.h"
-#include "ottl/text/time_format.h"
+#include "ottl/text/time_parser.h"
 
 namespace alloy::otelcol::operators {
 
@@ -33,17 +31,10 @@ class TimeReader {
   Clock& clock_;
   Field from_;
   std::string layout_;
-  // Formats of C may be spelled in several ways.
-  std::variant<std::monostate, TimeLayout, std::vector<ottl::TimeFormat>, Epoch> format_;
+  std::variant<std::monostate, ottl::TimeParser, Epoch> format_;
   TimeZonePointer zone_ = TimeZone::local();
   std::map<std::string, TimeZonePointer, std::less<>> zones_;  // The key is the abbreviation.
 };
-
-// Unix nanoseconds of a text in Go's layout or C's format. Without a date it is today, without a
-// year this year, or the last one if that would be more than a week ahead. Abbreviations of zones
-// that `zone` doesn't have are looked up in the database, and fail if it doesn't know them either.
-Result<uint64_t> read_time(const TimeLayout& layout, std::string_view text, const TimeZone& zone,
-                           Clock& clock);
 
 class SeverityReader {
  public:
