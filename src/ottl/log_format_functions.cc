@@ -4,20 +4,18 @@
 #include "base/text.h"
 #include "ottl/function.h"
 #include "ottl/text/log_formats.h"
+#include "signals/otlp/attributes_filler.h"
+#include "text/go_strings.h"
 #include "text/number_text.h"
 
 namespace alloy::ottl {
 namespace {
 
-AnyValue kept_text(std::string_view text, Context& context) {
-  return AnyValue::text(context.scratch.keep(text));
-}
-
 AnyValue map_of(const TextPairs& pairs, Context& context) {
   AnyValue map = AnyValue::map(context.scratch);
+  otlp::AttributesFiller members(map.as_map(), context.scratch);
   for (const auto& [key, value] : pairs) {
-    map.as_map().set(context.scratch, context.scratch.keep(std::string_view(key)),
-                     kept_text(value, context));
+    members.set(context.scratch.keep(std::string_view(key)), made_text(value, context).any());
   }
   return map;
 }
@@ -50,7 +48,7 @@ Result<Value> read_clf(const Call& call, Context& context) {
                      {"clf.auth_user", access.user},
                      {"clf.timestamp", access.timestamp},
                      {"clf.request", access.request}};
-  if (const auto words = split(access.request, ' '); words.size() == 3) {
+  if (const auto words = split_text(access.request, " ", 3); words.size() == 3) {
     texts.emplace_back("clf.method", words[0]);
     texts.emplace_back("clf.request_uri", words[1]);
     texts.emplace_back("clf.protocol", words[2]);
@@ -83,7 +81,7 @@ Result<Value> read_elf(const Call& call, Context& context) {
   const AnyValue map = map_of(directives, context);
   const AnyValue fields = AnyValue::array(context.scratch);
   for (const std::string& field : log.fields) {
-    fields.as_array().push_back(context.scratch, kept_text(field, context));
+    fields.as_array().push_back(context.scratch, made_text(field, context).any());
   }
   const AnyValue entries = AnyValue::array(context.scratch);
   for (const TextPairs& entry : log.entries) {

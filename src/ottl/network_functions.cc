@@ -6,11 +6,13 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "net/url.h"
+#include "net/url_escape.h"
 #include "ottl/function.h"
 #include "ottl/text/user_agent.h"
-#include "ottl/text/web_address.h"
 #include "text/base64.h"
 #include "text/digest.h"
+#include "text/go_strings.h"
 #include "text/number_text.h"
 
 namespace alloy::ottl {
@@ -55,12 +57,12 @@ Result<Value> is_in_cidr(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
   TRY(const std::vector<std::string_view> networks, call.texts(1, context));
   const auto address = address_bytes(text);
-  bool is_inside = false;
+  if (!address) return Value::boolean(false);
   for (const std::string_view each : networks) {
     TRY(const Network network, Network::parse(each));
-    is_inside |= address && network.contains(*address);
+    if (network.contains(*address)) return Value::boolean(true);
   }
-  return Value::boolean(is_inside);
+  return Value::boolean(false);
 }
 
 Result<std::shared_ptr<const void>> check_cidr(const Call& call) {
@@ -154,22 +156,46 @@ class MapMaker {
   AnyValue map_;
 };
 
-Result<Value> url(const Call& call, Context& context) {
+// Returns "html" for "/a.b/c.html". A dot in the name of a folder doesn't count.
+std::string_view extension_of(std::string_view path) {
+  const std::string_view file = path.substr(path.rfind('/') + 1);
+  const size_t dot = file.rfind('.');
+  return dot == std::string_view::npos ? std::string_view() : file.substr(dot + 1);
+}
+
+// The URL with everything escaped that needs it. A fragment that needs nothing stays as it came.
+std::string normalized(net::Url url, std::string_view text) {
+  if (url.fragment.empty()) return url.to_string();
+  const std::string_view fragment = text.substr(text.find('#') + 1);
+  if (!net::is_escaped_path(replace_text(fragment, "?", "", -1))) return url.to_string();
+  url.fragment.clear();
+  return fmt::format("{}#{}", url.to_string(), fragment);
+}
+
+Result<Value> url_parts(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
   if (text.empty()) return fail("url cannot be empty");
-  TRY(const WebAddress address, parse_web_address(text));
+  TRY(const net::Url url, net::parse_url(text));
   MapMaker made(context);
-  made.add("url.original", address.text);
-  made.add("url.domain", address.host);
-  made.add("url.scheme", address.scheme);
-  made.add("url.path", address.path);
-  made.add_if_any("url.extension", address.extension());
-  made.add_if_any("url.query", address.query);
-  made.add_if_any("url.fragment", address.fragment);
-  made.add_if_any("url.user_info", address.user_info);
-  made.add_if_any("url.username", address.user);
-  made.add_if_any("url.password", address.password);
-  if (const auto port = parse_integer(address.port)) made.add_number("url.port", *port);
+  made.add("url.original", normalized(url, text));
+  made.add("url.domain", url.host_name());
+  made.add("url.scheme", url.scheme);
+  made.add("url.path", url.path);
+  made.add_if_any("url.extension", extension_of(url.path));
+  made.add_if_any("url.query", url.query);
+  made.add_if_any("url.fragment", url.fragment);
+  if (url.has_user) {
+    std::string info = net::escape_url_part(url.user, net::UrlPart::user);
+    if (url.password) info += ':' + net::escape_url_part(*url.password, net::UrlPart::user);
+    made.add("url.user_info", info);
+    made.add_if_any("url.username", url.user);
+    if (url.password) made.add("url.password", *url.password);
+  }
+  if (const std::string port = url.port(); !port.empty()) {
+    const auto number = parse_integer(port);
+    if (!number) return fail("the port is too large");
+    made.add_number("url.port", *number);
+  }
   return made.map();
 }
 
@@ -195,7 +221,7 @@ std::span<const Function> network_functions() {
        "seed?:int",
        community_id},
       {"IsValidLuhn", "target:any", is_valid_luhn},
-      {"URL", "url:text", url},
+      {"URL", "url:text", url_parts},
       {"UserAgent", "user_agent:text", user_agent}};
   return functions;
 }

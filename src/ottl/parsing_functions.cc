@@ -137,8 +137,6 @@ Result<bool> fits_criterion(const AnyValue& criterion, const Value& target) {
         if (!each.is(AnyKind::text)) return fail("equals must be a list of strings");
         if (target.is(AnyKind::text) && each.as_text() == target.any().as_text()) return true;
       }
-    } else {
-      return fail(fmt::format("unknown criterion {}", quote(pair.key)));
     }
   }
   return false;
@@ -231,7 +229,7 @@ std::span<const Function> parsing_functions() {
       {"ToKeyValueString",
        "target:map delimiter?:\"text\" pair_delimiter?:\"text\" sort_output?:\"bool\"",
        to_key_value_string, check_marks},
-      {"ParseSeverity", "target:any severity_mapping:map", parse_severity},
+      {"ParseSeverity", "target:any mapping|severity_mapping:map", parse_severity},
       {"ExtractGrokPatterns",
        "target:text pattern:text named_captures_only?:\"bool\" pattern_definitions?:\"texts\"",
        extract_grok_patterns, prepare_grok}};

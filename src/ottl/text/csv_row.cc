@@ -13,18 +13,19 @@ class Reader {
       : rest_(text), delimiter_(delimiter), is_lazy_(quotes == CsvQuotes::lazy) {}
 
   Result<std::vector<std::string>> read() {
-    while (rest_.starts_with('\n') || rest_.starts_with("\r\n")) {
-      rest_.remove_prefix(rest_[0] == '\r' ? 2 : 1);
-    }
+    skip_line_ends();
     if (rest_.empty()) return fail("there is no row");
-    do {
-      TRY(std::string field, rest_.starts_with('"') ? quoted() : plain());
-      fields_.push_back(std::move(field));
-    } while (take(delimiter_));
-    take("\r");
-    take("\n");
-    if (rest_.find_first_not_of("\r\n") != std::string_view::npos) {
-      return fail("there is more than one row");
+    fields_.emplace_back();
+    while (true) {
+      TRY(const std::string field, rest_.starts_with('"') ? quoted() : plain());
+      fields_.back() += field;
+      if (take(delimiter_)) {
+        fields_.emplace_back();
+        continue;
+      }
+      skip_line_ends();
+      if (rest_.empty()) break;
+      fields_.back() += '\n';
     }
     return std::move(fields_);
   }
@@ -35,8 +36,13 @@ class Reader {
     rest_.remove_prefix(expected.size());
     return true;
   }
+  void skip_line_ends() {
+    while (take("\n") || take("\r\n")) {
+    }
+    if (rest_ == "\r") rest_ = {};
+  }
   bool ends_field() const {
-    return rest_.empty() || rest_.starts_with(delimiter_) || rest_[0] == '\n' ||
+    return rest_.empty() || rest_ == "\r" || rest_.starts_with(delimiter_) || rest_[0] == '\n' ||
            rest_.starts_with("\r\n");
   }
 
@@ -54,6 +60,7 @@ class Reader {
     while (!rest_.empty()) {
       const char c = rest_[0];
       rest_.remove_prefix(1);
+      if (c == '\r' && rest_.starts_with('\n')) continue;
       if (c != '"') {
         field += c;
       } else if (take("\"")) {

@@ -15,7 +15,8 @@ enum class CsvQuotes : unsigned char {
   ignored,  // They are characters as any other.
 };
 
-// A second row is an error, but a line end after the first row is allowed.
+// The whole text is one row. Line breaks outside of quotes become one "\n" in their field, except
+// for those at the beginning and the end.
 Result<std::vector<std::string>> parse_csv_row(std::string_view text, std::string_view delimiter,
                                                CsvQuotes quotes);
 

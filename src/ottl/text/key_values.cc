@@ -30,7 +30,8 @@ Result<std::vector<std::pair<std::string, std::string>>> parse_key_values(
     if (quoted_by == '\0' && text.substr(at).starts_with(marks.behind)) {
       TRY(finish());
       at += marks.behind.size() - 1;
-    } else if (c == '\\' && at + 1 < text.size()) {
+    } else if (c == '\\' && at + 1 < text.size() &&
+               std::string_view("\\\"'").contains(text[at + 1])) {
       pair += c;
       pair += text[++at];
     } else if (c == quoted_by) {

@@ -5,22 +5,27 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "ottl/output_limit.h"
+#include "text/go_strings.h"
+#include "text/hex.h"
 #include "text/number_text.h"
 
 namespace alloy::ottl {
 namespace {
 
-// Up to `count` fields between bars; a backslash takes the meaning from the next character.
-std::vector<std::string> take_bars(std::string_view& text, size_t count) {
+enum class BarEscapes : uint8_t { none, backslash };
+
+// Takes up to `count` fields between bars.
+std::vector<std::string> take_bars(std::string_view& text, size_t count, BarEscapes escapes) {
   std::vector<std::string> fields;
   std::string field;
   size_t at = 0;
   for (; at < text.size() && fields.size() < count; ++at) {
-    if (text[at] == '\\' && at + 1 < text.size() && (text[at + 1] == '|' || text[at + 1] == '\\')) {
+    const std::string_view pair = text.substr(at, 2);
+    if (escapes == BarEscapes::backslash && (pair == "\\|" || pair == "\\\\")) {
       field += text[++at];
     } else if (text[at] == '|') {
-      fields.push_back(std::move(field));
-      field.clear();
+      fields.push_back(std::exchange(field, {}));
     } else {
       field += text[at];
     }
@@ -50,40 +55,27 @@ std::string unescape_value(std::string_view text) {
   return value;
 }
 
-// key=value key=value: a value goes on until the word before the next equals sign.
+// Returns the key if the word begins with one and an equals sign, otherwise an empty text.
+std::string_view cef_key_of(std::string_view word) {
+  const auto is_of_key = [](unsigned char c) { return std::isalnum(c) || c == '_'; };
+  const std::string_view key(word.begin(), std::ranges::find_if_not(word, is_of_key));
+  const bool is_key = !key.empty() && std::isalpha(static_cast<unsigned char>(key[0])) &&
+                      word.substr(key.size()).starts_with('=');
+  return is_key ? key : std::string_view();
+}
+
+// key=value key=value: a value goes on until the next word that begins with a key.
 TextPairs cef_extensions(std::string_view text) {
   TextPairs pairs;
-  size_t key_at = text.find_first_not_of(' ');
-  const auto find_equals = [&](size_t from) {
-    for (size_t at = from; at < text.size(); ++at) {
-      if (text[at] == '\\') {
-        ++at;
-      } else if (text[at] == '=') {
-        return at;
-      }
+  for (const std::string_view word : split(text, ' ')) {
+    if (const std::string_view key = cef_key_of(word); !key.empty()) {
+      pairs.emplace_back(key, word.substr(key.size() + 1));
+    } else if (!pairs.empty()) {
+      pairs.back().second.append(" ").append(word);
     }
-    return std::string_view::npos;
-  };
-  size_t equals = key_at == std::string_view::npos ? key_at : find_equals(key_at);
-  while (equals != std::string_view::npos) {
-    const size_t next = find_equals(equals + 1);
-    size_t end = text.size();
-    size_t next_key = text.size();
-    if (next != std::string_view::npos) {
-      next_key = text.rfind(' ', next) + 1;
-      if (next_key <= equals) {
-        // No blank in between: the sign belongs to the value.
-        next_key = text.size();
-      } else {
-        end = next_key - 1;
-      }
-    }
-    const std::string_view value = text.substr(equals + 1, end - equals - 1);
-    pairs.emplace_back(trim(text.substr(key_at, equals - key_at), " "),
-                       unescape_value(trim(value, " ")));
-    if (next_key == text.size()) break;
-    key_at = next_key;
-    equals = next;
+  }
+  for (auto& [key, value] : pairs) {
+    value = unescape_value(std::string_view(value).substr(0, value.find_last_not_of(' ') + 1));
   }
   return pairs;
 }
@@ -124,11 +116,11 @@ Result<std::string> take_quoted(std::string_view& text) {
     constexpr std::string_view letters = "nrtvbf\"\\";
     constexpr std::string_view meanings = "\n\r\t\v\b\f\"\\";
     const size_t known = letters.find(next);
-    const auto number = next == 'x' ? parse_integer(text.substr(at + 1, 2), 16) : std::nullopt;
+    const auto byte = next == 'x' ? from_hex(text.substr(at + 1, 2)) : std::nullopt;
     if (known != std::string_view::npos) {
       field += meanings[known];
-    } else if (number) {
-      field += static_cast<char>(*number);
+    } else if (byte && !byte->empty()) {
+      field += *byte;
       at += 2;
     } else {
       field += '\\';
@@ -182,12 +174,28 @@ Result<std::vector<std::string>> split_entry(std::string_view line) {
   }
 }
 
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+Result<> read_directive(std::string_view line, ExtendedLog& log) {
+  constexpr std::pair<std::string_view, std::string_view> kept[] = {
+      {"version", "version"},       {"software", "software"}, {"date", "date"},
+      {"start-date", "start_date"}, {"end-date", "end_date"}, {"remark", "remark"}};
+  const size_t colon = line.find(':');
+  const std::string name = to_lower(trim(line.substr(0, colon)));
+  if (colon == std::string_view::npos) {
+    // The entries that follow would get the names of earlier fields.
+    return name.starts_with("fields") ? fail("#Fields has no colon") : Result<>();
   }
-  return lower;
+  const std::string_view value = trim(line.substr(colon + 1));
+  if (name == "fields") {
+    log.fields.clear();
+    const std::string names = replace_text(value, "\t", " ", -1);
+    for (const std::string_view field : split(names, ' ')) {
+      if (!field.empty()) log.fields.emplace_back(field);
+    }
+  }
+  for (const auto& [written, key] : kept) {
+    if (name == written) log.directives.emplace_back(key, value);
+  }
+  return {};
 }
 
 }  // namespace
@@ -198,7 +206,7 @@ Result<SecurityEvent> parse_cef(std::string_view line) {
       "cef.device_version", "cef.device_event_class_id", "cef.name",
       "cef.severity"};
   TRY(std::string_view rest, behind_mark(line, "CEF:"));
-  std::vector<std::string> fields = take_bars(rest, std::size(names));
+  std::vector<std::string> fields = take_bars(rest, std::size(names), BarEscapes::backslash);
   if (fields.size() != std::size(names)) return fail("the header has too few fields");
   if (fields[0].empty()) return fail("the version is missing");
   SecurityEvent event;
@@ -211,7 +219,7 @@ Result<SecurityEvent> parse_leef(std::string_view line) {
   static constexpr std::string_view names[] = {"leef.version", "leef.vendor", "leef.product.name",
                                                "leef.product.version", "leef.event.id"};
   TRY(std::string_view rest, behind_mark(line, "LEEF:"));
-  std::vector<std::string> fields = take_bars(rest, std::size(names));
+  std::vector<std::string> fields = take_bars(rest, std::size(names), BarEscapes::none);
   if (fields.size() != std::size(names)) return fail("the header has too few fields");
   if (fields[0] != "1.0" && fields[0] != "2.0") {
     return fail(fmt::format("unsupported version {}", fields[0]));
@@ -235,6 +243,7 @@ Result<SecurityEvent> parse_leef(std::string_view line) {
 
 Result<AccessLine> parse_access_line(std::string_view line, AccessFormat format) {
   AccessLine parsed;
+  line = trim_code_points(line, "", true, true);
   TRY(parsed.host, take_word(line));
   TRY(parsed.identity, take_word(line));
   TRY(parsed.user, take_word(line));
@@ -258,40 +267,39 @@ Result<AccessLine> parse_access_line(std::string_view line, AccessFormat format)
     TRY(take_mark(line, " "));
     TRY(parsed.user_agent, take_quoted(line));
   }
-  if (!trim(line).empty()) return fail("the line has too many fields");
+  if (!line.empty()) return fail("the line has too many fields");
   return parsed;
 }
 
 Result<ExtendedLog> parse_extended_log(std::string_view text) {
   ExtendedLog log;
-  bool has_version = false;
-  for (std::string_view line : split(text, '\n')) {
-    line = trim(line);
+  // Each entry repeats the names of all fields, however short it is.
+  const OutputLimit limit(text.size());
+  constexpr size_t pair_bytes = 16;
+  size_t bytes = 0;
+  while (!text.empty()) {
+    const size_t end = std::min(text.find_first_of("\r\n"), text.size());
+    const std::string_view line = trim(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty()) continue;
-    if (line[0] != '#') {
-      if (log.fields.empty()) return fail("an entry stands before #Fields");
-      TRY(std::vector<std::string> values, split_entry(line));
-      values.resize(std::max(values.size(), log.fields.size()), "-");
-      TextPairs& entry = log.entries.emplace_back();
-      for (size_t i = 0; i < log.fields.size(); ++i) {
-        entry.emplace_back(log.fields[i], std::move(values[i]));
-      }
+    if (line[0] == '#') {
+      TRY(read_directive(line.substr(1), log));
       continue;
     }
-    const size_t colon = std::min(line.find(':'), line.size());
-    const std::string name = lower_case(line.substr(1, colon - 1));
-    const std::string_view value = trim(line.substr(std::min(colon + 1, line.size())));
-    has_version |= name == "version";
-    if (name == "fields") {
-      log.fields.clear();
-      for (const std::string_view field : split(value, ' ')) {
-        if (!field.empty()) log.fields.emplace_back(field);
-      }
-    } else {
-      log.directives.emplace_back(name, value);
+    if (log.fields.empty()) return fail("an entry stands before #Fields");
+    TRY(std::vector<std::string> values, split_entry(line));
+    values.resize(log.fields.size(), "-");
+    TextPairs& entry = log.entries.emplace_back();
+    for (size_t i = 0; i < log.fields.size(); ++i) {
+      bytes += log.fields[i].size() + values[i].size() + pair_bytes;
+      entry.emplace_back(log.fields[i], std::move(values[i]));
     }
+    TRY(limit.check(bytes));
   }
-  if (!has_version) return fail("#Version is missing");
+  if (std::ranges::none_of(log.directives,
+                           [](const auto& each) { return each.first == "version"; })) {
+    return fail("#Version is missing");
+  }
   if (log.fields.empty()) return fail("#Fields is missing");
   return log;
 }

@@ -30,7 +30,7 @@ Result<AccessLine> parse_access_line(std::string_view line, AccessFormat format)
 
 // The extended log format of the W3C: directives, and entries by the fields that they name.
 struct ExtendedLog {
-  TextPairs directives;  // In lower case, without #Fields.
+  TextPairs directives;  // The known ones but #Fields, named as "start_date" is.
   std::vector<std::string> fields;
   std::vector<TextPairs> entries;
 };
