@@ -100,9 +100,12 @@ template <class Point>
 void merge(Point& into, const std::vector<const Point*>& points, std::string_view,
            Scratch& scratch) {
   for (const Point* point : points) {
-    if (point != points[0]) otlp::add_to(into, *point, scratch);
+    if (point == points[0]) continue;
+    otlp::add_to(into, *point, scratch);
+    for (const auto& exemplar : point->exemplars) into.exemplars.push_back(scratch, exemplar);
   }
 }
+
 // Merges the points of the metric that have become equal.
 Result<Value> merge_equal(const Call& call, Context& context) {
   const std::string_view method = call.literal_text(0);

@@ -298,50 +298,60 @@ Result<std::shared_ptr<const void>> check_exponential(const Call& call) {
   return nullptr;
 }
 
-void remove_bound(HistogramDataPoint& point, uint32_t index) {
-  if (point.bucket_counts.size() > index + 1) {
-    point.bucket_counts[index + 1] += point.bucket_counts[index];
-    point.bucket_counts.erase_at(index);
-  }
-  point.explicit_bounds.erase_at(index);
+// The bucket below the bound joins the one above it.
+Value remove_bound(const Lazy<HistogramDataPoint>& point, double bound) {
+  constexpr double rounding_error = 1e-12;
+  const List<double>& bounds = point.read().explicit_bounds;
+  const auto* found = std::ranges::find_if(
+      bounds, [&](double each) { return std::abs(each - bound) < rounding_error; });
+  if (found == bounds.end()) return unchanged();
+  const auto index = static_cast<uint32_t>(found - bounds.begin());
+  HistogramDataPoint& changed = point.edit();
+  changed.bucket_counts[index + 1] += changed.bucket_counts[index];
+  changed.bucket_counts.erase_at(index);
+  changed.explicit_bounds.erase_at(index);
+  return {};
 }
 
-// Joins two by two buckets, and so halves their number.
-void merge_pairs(HistogramDataPoint& point) {
-  List<double>& bounds = point.explicit_bounds;
-  List<uint64_t>& counts = point.bucket_counts;
-  const uint32_t pairs = (bounds.size() + 1) / 2;
-  uint32_t kept = 0;
-  for (uint32_t i = 1; i < bounds.size(); i += 2) bounds[kept++] = bounds[i];
-  bounds.resize_down(kept);
-  kept = 0;
-  for (uint32_t i = 0; i < counts.size(); ++kept) {
-    uint64_t count = counts[i++];
-    if (kept < pairs && i < counts.size()) count += counts[i++];
-    counts[kept] = count;
+// Joins runs of equally many buckets, as few as the limit allows. The last run may be shorter.
+Value limit_bucket_count(const Lazy<HistogramDataPoint>& point, double buckets_max) {
+  const uint32_t size = point.read().bucket_counts.size();
+  const List<double>& old_bounds = point.read().explicit_bounds;
+  const auto is_out_of_order = [](double left, double right) { return !(left < right); };
+  if (size <= buckets_max ||
+      std::ranges::adjacent_find(old_bounds, is_out_of_order) != old_bounds.end()) {
+    return unchanged();
   }
-  counts.resize_down(kept);
+  const auto run = static_cast<uint32_t>(std::ceil(size / buckets_max));
+  List<double>& bounds = point.edit().explicit_bounds;
+  List<uint64_t>& counts = point.edit().bucket_counts;
+  for (uint32_t i = 1; i < size; ++i) {
+    const bool begins_run = i % run == 0;
+    if (begins_run) bounds[i / run - 1] = bounds[i - 1];
+    counts[i / run] = counts[i] + (begins_run ? 0 : counts[i / run]);
+  }
+  counts.resize_down((size - 1) / run + 1);
+  bounds.resize_down((size - 1) / run);
+  return {};
+}
+
+Result<> check_bucket_limit(double limit) {
+  if (limit >= 1 && limit == std::floor(limit)) return {};
+  return fail(fmt::format(
+      "target_value must be a positive integer when method is \"limit_buckets\", got {}", limit));
 }
 
 Result<Value> merge_histogram_buckets(const Call& call, Context& context) {
   const auto* point = context.point.as<HistogramDataPoint>();
   if (point == nullptr) return unchanged();
-  TRY(const Value target, call.value(0, context));
-  if (!target.is_number()) return fail("target_value must be a number");
+  TRY(const Value target, call.as_real(0, context));
+  if (target.is_nil()) return fail("target_value must not be nil");
+  const bool is_limit = call.literal_text(1) == "limit_buckets";
+  if (is_limit) TRY(check_bucket_limit(target.as_number()));
   const HistogramDataPoint& histogram = point->read();
-  if (call.literal_text(1) == "limit_buckets") {
-    while (histogram.bucket_counts.size() > target.as_number() &&
-           !histogram.explicit_bounds.empty()) {
-      merge_pairs(point->edit());
-    }
-    return Value();
-  }
-  for (uint32_t i = 0; i < histogram.explicit_bounds.size(); ++i) {
-    if (histogram.explicit_bounds[i] != target.as_number()) continue;
-    remove_bound(point->edit(), i);
-    break;
-  }
-  return Value();
+  if (histogram.bucket_counts.size() != histogram.explicit_bounds.size() + 1) return unchanged();
+  return is_limit ? limit_bucket_count(*point, target.as_number())
+                  : remove_bound(*point, target.as_number());
 }
 
 Result<std::shared_ptr<const void>> check_merge(const Call& call) {
@@ -351,12 +361,8 @@ Result<std::shared_ptr<const void>> check_merge(const Call& call) {
     return fail(
         fmt::format("invalid method {}, must be remove_explicit_bound or limit_buckets", method));
   }
-  const std::optional<double> target = call.constant_number(0);
-  if (!target || (*target >= 1 && *target == std::floor(*target))) return nullptr;
-  return fail(
-      fmt::format("target_value must be a positive integer when method is "
-                  "\"limit_buckets\", got {}",
-                  *target));
+  if (const auto target = call.constant_number(0)) TRY(check_bucket_limit(*target));
+  return nullptr;
 }
 
 }  // namespace
