@@ -1,5 +1,6 @@
 // Converters by what they give for values that are written out, and for those of a log record.
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "ottl/compile.h"
 
@@ -147,6 +148,146 @@ TEST_CASE("ottl: structured texts are parsed") {
          {R"(ExtractGrokPatterns("id=17", "id=%{INT:id:int}", true))", R"({"id":17})"},
          {R"(URL("http://h:8/a/b.c?d#e")["url.extension"])", "c"},
          {R"(UserAgent("curl/7.81.0")["user_agent.name"])", "curl"}});
+}
+
+TEST_CASE("ottl: Time reads every spelling that strptime reads") {
+  for (const std::string_view text :
+       {"2025-03-09T14:05:00+02:00", "2025-03-09T14:05:00+0200", "2025-03-09T14:05:00+02",
+        "2025-3-9T14:5:0  +02", "  2025-03-09T12:05:00 Z", "2025- 3- 9T12:05:00.0+00:00"}) {
+    CAPTURE(text);
+    CHECK(evaluate(fmt::format(R"(UnixSeconds(Time("{}", "%FT%T%z")))", text)) == "1741521900");
+  }
+  check({{R"(Year(Time("03/09/25", "%D", "UTC")))", "2025"},
+         {R"(Year(Time("3/9/69 1", "%x %H", "UTC")))", "1969"},
+         {R"(Year(Time("3/9/2025", "%D", "UTC")))", "2025"},
+         {R"(Nanosecond(Time("Mar 9 1:2:3.25 +01:00", "%b %d %T.%L %z")))", "250000000"},
+         {R"(Time("2025-03-09T14:05:00+2", "%FT%T%z"))", "error"},
+         {R"(Time("", "%H"))", "error"}});
+}
+
+TEST_CASE("ottl: Time looks the name of a zone up, and fails for an unknown one") {
+  check({{R"(UnixSeconds(Time("2025-01-15 08:30 EST", "%F %R %Z")))", "1736947800"},
+         {R"(UnixSeconds(Time("2025-01-15 08:30 HST", "%F %R %Z", "Asia/Tokyo")))", "1736965800"},
+         {R"(UnixSeconds(Time("2025-01-15 08:30 GMT", "%F %R %Z")))", "1736929800"},
+         {R"(UnixSeconds(Time("2025-07-15 08:30 CEST", "%F %R %Z", "Europe/Rome")))", "1752561000"},
+         {R"(FormatTime(Time("2025 8 EST", "%Y %H %Z"), "%H %Z"))", "08 EST"},
+         {R"(Time("2025-01-15 08:30 QQT", "%F %R %Z"))", "error"}});
+}
+
+TEST_CASE("ottl: Time reads the names of other languages") {
+  const auto read = [](std::string_view text, std::string_view format, std::string_view locale) {
+    return evaluate(
+        fmt::format(R"(FormatTime(Time("{}", "{}", "UTC", "{}"), "%F %R"))", text, format, locale));
+  };
+  CHECK(read("03 Dezember 2024 17:45", "%d %B %Y %R", "de-DE") == "2024-12-03 17:45");
+  CHECK(read("Mo., 3. MÄRZ 2025", "%a, %d. %B %Y", "de") == "2025-03-03 00:00");
+  CHECK(read("3 Jänner 2025", "%d %B %Y", "de-AT") == "2025-01-03 00:00");
+  CHECK(read("mardi 5 août 2025", "%A %e %b %Y", "fr-FR") == "2025-08-05 00:00");
+  CHECK(read("5 févr. 2025", "%d %b %Y", "fr") == "2025-02-05 00:00");
+  CHECK(read("mar 4 mar 2025 1:00:00 p.m.", "%a %d %b %Y %r", "es-MX") == "2025-03-04 13:00");
+  CHECK(read("4 enero 2025 1:00 p. m.", "%d %B %Y %I:%M %p", "es") == "2025-01-04 13:00");
+  CHECK(read("4 мая 2025", "%d %B %Y", "ru") == "2025-05-04 00:00");
+  CHECK(read("2025年11月4日", "%Y年%B%d日", "ja") == "2025-11-04 00:00");
+  CHECK(read("4 Sep 2025", "%d %b %Y", "en_GB") == "2025-09-04 00:00");
+  CHECK(read("4 Brumaire 2025", "%d %B %Y", "fr") == "error");
+  CHECK(read("4", "%d", "no1-such").contains("unsupported locale 'no1-such'"));
+}
+
+TEST_CASE("ottl: paths into XML are XPath 1.0") {
+  const auto found = [](std::string_view path) {
+    return evaluate(fmt::format(R"(GetXML("<o xmlns:p='u'><i n='a'><c>5</c></i>)"
+                                R"(<i n='b'><c>40</c><p:t>gift &amp; x</p:t></i></o>", "{}"))",
+                                path));
+  };
+  CHECK(found("//i[c > 10]/@n") == "b");
+  CHECK(found("//i[not(p:t) and position() < 2]/@n") == "a");
+  CHECK(found("//*[local-name() = 't'][starts-with(., 'gift')]/text()") == "gift &amp; x");
+  CHECK(found("(//c)[last()]/following-sibling::*/../@n") == "b");
+  CHECK(found("//i[2]/@n | //i/@n") == "ba");
+  CHECK(found("//i[ends-with(lower-case(concat('X,', @n)), 'x,a')]/c") == "<c>5</c>");
+  CHECK(found("//i[@n = 'ends-with(|']") == "");
+  CHECK(found("count(//i)") == "");
+  CHECK(found("//i[").contains("invalid xpath"));
+  CHECK(found("//i[ends-with(@n)]").contains("takes 2 arguments"));
+}
+
+TEST_CASE("ottl: XML keeps what an editor doesn't select") {
+  check({{R"(RemoveXML("<?xml version='1.0' ?>\n<!DOCTYPE a>)"
+          R"(<a x='1' y='2'><!--c--><b><b/></b></a>", "//b | //@x"))",
+          "<?xml version=\"1.0\"?>\n<!DOCTYPE a><a y=\"2\"><!--c--></a>"},
+         {R"-(GetXML("<a><![CDATA[1 < 2]]></a>", "/a/text()"))-", "1 &lt; 2"},
+         {R"(ConvertAttributesToElementsXML("<a z='1' xmlns:p='u' p:b=''/>"))",
+          R"(<a xmlns:p="u"><z>1</z><p:b></p:b></a>)"},
+         {R"(ConvertAttributesToElementsXML("<a z='1'/>", "/a"))", R"(<a z="1"></a>)"},
+         {R"(ConvertTextToElementsXML("<q>a<!--n-->c</q>"))",
+          "<q><value>a</value><!--n--><value>c</value></q>"},
+         {R"(ConvertTextToElementsXML("<a>x<b> <c>y<d/></c></b></a>", "/a/b", "v"))",
+          "<a>x<b> <c><v>y</v><d></d></c></b></a>"},
+         {R"(ParseSimplifiedXML("<u><r>x</r><r/></u>"))", R"({"u":{"r":["x"]}})"}});
+}
+
+TEST_CASE("ottl: a document type is passed over, and its entities don't exist") {
+  check({{R"(ParseXML("<!DOCTYPE e SYSTEM 'e.dtd'><e>a</e>")["content"])", "a"},
+         {R"(ParseXML("<!DOCTYPE e [<!ENTITY x 'y'>]><e>&x;</e>"))", "error"},
+         {R"(ParseXML("<e>&amp;x;</e>")["content"])", "&x;"},
+         {R"(ParseXML("<e/>lost"))", "error"}});
+}
+
+TEST_CASE("ottl: XML that would cost too much is refused") {
+  const auto repeated = [](std::string_view text, int count) {
+    std::string all;
+    while (count-- > 0) all += text;
+    return all;
+  };
+  const auto size_of = [](std::string_view xml, std::string_view path) {
+    return evaluate(fmt::format(R"(Len(GetXML("{}", "{}")))", xml, path));
+  };
+  const std::string wide = "<a>" + repeated("<b/>", 5000) + "</a>";
+  CHECK(size_of(wide, "//b") == "35000");
+  CHECK(size_of(wide, "//b/following-sibling::b") == "error");
+  CHECK(size_of(wide, "//b[count(//b) = 1]") == "error");
+  CHECK(size_of(repeated("<a>", 201) + repeated("</a>", 201), "/b") == "error");
+  const std::string deep = repeated("<a>", 150) + repeated("x", 9000) + repeated("</a>", 150);
+  CHECK(size_of(deep, "/a") == "10050");
+  CHECK(size_of(deep, "//a") == "error");
+  CHECK(evaluate(fmt::format(R"(InsertXML("{0}", "//b", "{0}"))", wide)) == "error");
+}
+
+TEST_CASE("ottl: delimiters inside values stay there") {
+  check(
+      {{R"(ParseCEF("CEF:0|v|p|1|2|n|3|request=/f?q=a&p=2 b c  )"
+        R"(cs1=dA== act=x\\=y")["cef.extensions"])",
+        R"({"act":"x=y","cs1":"dA==","request":"/f?q=a\u0026p=2 b c"})"},
+       {R"(ParseLEEF("LEEF:1.0|v\\|p|1|e|a=b=c")["leef.vendor"])", "v\\"},
+       {R"(ParseCSV("w,disk\r\n\nfull,\"1\r\n7\"\n", "l,t,c"))",
+        R"({"c":"1\n7","l":"w","t":"disk\nfull"})"},
+       {R"(ParseKeyValue("a=C:\\ b=\"x\\\"y\""))", R"({"a":"C:\\","b":"x\\\"y"})"},
+       {R"(ParseCLF(" h - u [t] \"GET /a b HTTP/1.1\" 200 1\n")["clf.protocol"])", "b HTTP/1.1"}});
+}
+
+TEST_CASE("ottl: ParseELF names the known directives") {
+  check({{R"(ParseELF("#Version: 1\r#End-Date: d\r#Other: o\r#Remark\r#Fields: a\tb\r1"))",
+          R"({"elf.end_date":"d","elf.entries":[{"a":"1","b":"-"}],)"
+          R"("elf.fields":["a","b"],"elf.version":"1"})"},
+         {R"(ParseELF("#Version: 1\n#Fields: a\n#Fields b\n1"))", "error"}});
+  std::string lines = "#Version: 1\\n#Fields: " + std::string(1000, 'f');
+  for (int i = 0; i < 1000; ++i) lines += "\\n1";
+  CHECK(evaluate("ParseELF(\"" + lines + "\")") == "error");
+}
+
+TEST_CASE("ottl: URL takes an address apart as Go does") {
+  check({{R"(URL("ftp://guest:@h/a")["url.password"])", ""},
+         {R"(URL("ftp://guest@h/a")["url.password"])", "error"},
+         {R"(URL("mailto:ann@shop.test"))",
+          R"({"url.domain":"","url.original":"mailto:ann@shop.test",)"
+          R"("url.path":"","url.scheme":"mailto"})"},
+         {R"-(URL("http://h/a (b)!#c%2Fd")["url.original"])-", "http://h/a%20%28b%29%21#c%2Fd"},
+         {R"(URL("http://a b/"))", "error"}});
+}
+
+TEST_CASE("ottl: Sort compares whole numbers exactly, and leaves lists with lists alone") {
+  check({{"Sort([9007199254740993, 9007199254740992])", "[9007199254740992,9007199254740993]"},
+         {"Sort([2, [0], 1])", "[2,[0],1]"}});
 }
 
 TEST_CASE("ottl: literals of a wrong type and unknown names are refused before anything runs") {

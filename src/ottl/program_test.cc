@@ -2,6 +2,8 @@
 #include "ottl/program.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace alloy::ottl {
 namespace {
@@ -31,6 +33,7 @@ std::string two_records() {
 
 struct Outcome {
   std::string error;
+  bool is_final = false;
   bool is_changed = false;
   std::string attributes;  // Of the resource and all records, as JSON.
 };
@@ -50,6 +53,7 @@ Outcome run(const Source& source, ErrorMode mode = ErrorMode::ignore) {
     return Verdict::keep;
   });
   Outcome outcome{.error = done ? "" : done.error().message(),
+                  .is_final = !done && done.error().kind() == ErrorKind::invalid,
                   .is_changed = telemetry.is_changed()};
   std::string changed;
   telemetry.append_to(changed);
@@ -91,6 +95,57 @@ TEST_CASE("ottl: a failing statement is passed over or refuses everything") {
       .statements = {R"(set(attributes["x"], ParseJSON("{")))", R"(set(attributes["y"], 1))"}};
   CHECK(run(source).attributes == R"({}{"n":0,"y":1}{"n":1,"y":1})");
   CHECK(run(source, ErrorMode::propagate).error.starts_with("failed to execute statement"));
+  CHECK(run(source, ErrorMode::propagate).is_final);
+}
+
+TEST_CASE("ottl: mistakes that have always loaded are found, and still load") {
+  for (const auto& [statement, message] :
+       std::initializer_list<std::pair<const char*, const char*>>{
+           {"append(body)", "'value' or 'values'"},
+           {"set(body, Coalesce([]))", "at least one argument"},
+           {R"(replace_all_matches(attributes, "id-[0-9", "x"))", "a [ without a ]"},
+           {R"(set(time, Time(body, "%H%M%S%L")))", "must be preceded with '.' or ','"},
+           {R"-(set(body, GetXML(body, "count(//a)")))-", "finds no nodes"}}) {
+    CAPTURE(statement);
+    const Source source{.context = Level::log, .statements = {"set(body, 1)", statement}};
+    CHECK(Group::compile(source));
+    const std::vector<Mistake> mistakes = Group::find_mistakes(source);
+    REQUIRE(mistakes.size() == 1);
+    CHECK(mistakes[0].index == 1);
+    CHECK(mistakes[0].message.contains(message));
+  }
+  CHECK(Group::find_mistakes({.context = Level::log,
+                              .statements = {R"(replace_match(body, "[a]\\[", "x"))",
+                                             R"(set(time, Time(body, "%%L %S,%f")))"}})
+            .empty());
+}
+
+TEST_CASE("ottl: a long list of statements finds attributes that others have moved") {
+  Source source{.context = Level::log};
+  const auto add_many = [&] {
+    for (int i = 0; i < 100; ++i) {
+      source.statements.push_back(fmt::format(R"(set(attributes["k{0}"], {0}))", i));
+    }
+  };
+  add_many();
+  source.statements.emplace_back(R"(delete_matching_keys(attributes, "^k[0-4]"))");
+  add_many();
+  source.statements.emplace_back(
+      R"(set(attributes, {"a": attributes["k7"], "b": Len(attributes)}))");
+  add_many();
+  source.statements.emplace_back(R"(set(attributes["c"], attributes["k99"] + Len(attributes)))");
+  source.statements.emplace_back(R"(keep_keys(attributes, ["a", "b", "c"]))");
+  CHECK(run(source).attributes == R"({}{"a":7,"b":101,"c":201}{"a":7,"b":101,"c":201})");
+}
+
+TEST_CASE("ottl: a replacement can't make a text far larger than it and the text are") {
+  const std::string text(2000, 'a');
+  for (const char* editor : {R"(replace_pattern(cache["t"], "a", cache["t"]))",
+                             R"(replace_all_patterns(cache, "value", "a", cache["t"]))"}) {
+    const Source source{.context = Level::log,
+                        .statements = {R"(set(cache["t"], ")" + text + "\")", editor}};
+    CHECK(run(source, ErrorMode::propagate).error.contains("the result would be larger"));
+  }
 }
 
 TEST_CASE("ottl: without a context the paths say it") {
@@ -174,6 +229,62 @@ TEST_CASE("ottl: to aggregate_on_attribute_value, a number counts as an empty te
   CHECK(metrics_after({number, other},
                       {R"(aggregate_on_attribute_value("sum", "n", [""], "other"))", if_merged}) ==
         "h:x ");
+}
+
+TEST_CASE("ottl: merged histogram points keep the exemplars of all") {
+  Scratch scratch;
+  otlp::HistogramDataPoint point{.count = 1};
+  point.exemplars.push_back(scratch, Lazy<otlp::Exemplar>::create(scratch));
+  point.exemplars[0].edit().time_unix_nano = 1;
+  const auto metric = Lazy<Metric>::create(scratch);
+  metric.edit().histogram = Lazy<otlp::Histogram>::create(scratch);
+  auto& points = metric.edit().histogram.edit().points;
+  for (int i = 0; i < 2; ++i) {
+    points.push_back(scratch, Lazy<otlp::HistogramDataPoint>::create(scratch)).edit() = point;
+  }
+  const auto scope = Lazy<otlp::ScopeItems<Metric>>::create(scratch);
+  scope.edit().items.push_back(scratch, metric);
+  ManualClock clock;
+  Context context{.scratch = scratch, .clock = clock, .scope_metrics = &scope};
+  const auto call =
+      compile_call(parse_statement(R"(aggregate_on_attributes("sum"))")->editor, {Level::metric});
+  REQUIRE((*call)->evaluate(context));
+  const auto& merged = context.metric().read().histogram.read().points;
+  REQUIRE(merged.size() == 1);
+  CHECK(merged[0].read().exemplars.size() == 2);
+}
+
+// Returns the bounds and counts of a point after merge_histogram_buckets with these arguments.
+std::string buckets_after(std::string_view arguments, std::vector<double> bounds,
+                          std::vector<uint64_t> counts) {
+  Scratch scratch;
+  const auto point = Lazy<otlp::HistogramDataPoint>::create(scratch);
+  for (const double bound : bounds) point.edit().explicit_bounds.push_back(scratch, bound);
+  for (const uint64_t count : counts) point.edit().bucket_counts.push_back(scratch, count);
+  ManualClock clock;
+  Context context{.scratch = scratch, .clock = clock, .point = otlp::AnyPoint(point)};
+  const auto statement = parse_statement(fmt::format("merge_histogram_buckets({})", arguments));
+  const auto call = compile_call(statement->editor, {Level::datapoint});
+  REQUIRE(call);
+  if (!(*call)->evaluate(context)) return "error";
+  return fmt::format("{} / {}", fmt::join(point.read().explicit_bounds, " "),
+                     fmt::join(point.read().bucket_counts, " "));
+}
+
+TEST_CASE("ottl: buckets are limited by joining equally many") {
+  const std::vector<double> bounds = {10, 20, 30, 40, 50, 60, 70, 80};
+  const std::vector<uint64_t> counts = {1, 2, 3, 4, 5, 6, 7, 8, 9};
+  CHECK(buckets_after(R"(3, "limit_buckets")", bounds, counts) == "30 60 / 6 15 24");
+  CHECK(buckets_after(R"(5, "limit_buckets")", bounds, counts) == "20 40 60 80 / 3 7 11 15 9");
+  CHECK(buckets_after(R"(1, "limit_buckets")", bounds, counts) == " / 45");
+  CHECK(buckets_after(R"(1, "limit_buckets")", {2, 1}, {1, 1, 1}) == "2 1 / 1 1 1");
+  CHECK(buckets_after(R"(1 - 1, "limit_buckets")", bounds, counts) == "error");
+}
+
+TEST_CASE("ottl: a bound is removed despite rounding, but only from a sound point") {
+  CHECK(buckets_after("0.3", {0.1 + 0.2, 1}, {1, 2, 3}) == "1 / 3 3");
+  CHECK(buckets_after(R"("1")", {0.5, 1}, {1, 2, 3}) == "0.5 / 1 5");
+  CHECK(buckets_after("1", {0.5, 1}, {1, 2}) == "0.5 1 / 1 2");
 }
 
 TEST_CASE("ottl: copies that are copied again come to an end") {
