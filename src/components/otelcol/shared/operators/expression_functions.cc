@@ -2,7 +2,6 @@
 #include "components/otelcol/shared/operators/expression_functions.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 
@@ -11,10 +10,12 @@
 #include "base/text.h"
 #include "components/otelcol/shared/operators/expression_times.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "ottl/format_text.h"
 #include "ottl/json_text.h"
 #include "signals/otlp/any_value_json.h"
 #include "text/base64.h"
 #include "text/go_strings.h"
+#include "text/number_text.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -33,6 +34,7 @@ Result<AnyValue> length(Values values, Scope&) {
   if (value.is(AnyKind::array)) return AnyValue::integer(value.as_array().size());
   if (value.is(AnyKind::map) && time_value_of(value) == nullptr)
     return AnyValue::integer(value.as_map().size());
+  if (value.is(AnyKind::bytes)) return AnyValue::integer(std::ssize(value.as_bytes()));
   if (!value.is(AnyKind::text)) return refuse_argument(value, "a text, list or map");
   int64_t characters = 0;
   for (std::string_view rest = value.as_text(); !rest.empty(); ++characters) next_code_point(rest);
@@ -46,25 +48,21 @@ Result<AnyValue> to_integer(Values values, Scope&) {
     return AnyValue::integer(static_cast<int64_t>(*number));
   }
   TRY(const std::string_view text, read_text(values[0]));
-  int64_t integer = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), integer);
-  if (error == std::errc() && end == text.data() + text.size()) return AnyValue::integer(integer);
+  if (const auto integer = parse_integer(text)) return AnyValue::integer(*integer);
   return fail(fmt::format("invalid operation: int({})", quote_abridged(text)));
 }
 
 Result<AnyValue> to_real(Values values, Scope&) {
   if (const auto number = number_of(values[0])) return AnyValue::real(*number);
   TRY(const std::string_view text, read_text(values[0]));
-  double real = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), real);
-  if (error == std::errc() && end == text.data() + text.size()) return AnyValue::real(real);
+  if (const auto real = parse_double(text)) return AnyValue::real(*real);
   return fail(fmt::format("invalid operation: float({})", quote_abridged(text)));
 }
 
 Result<AnyValue> to_string(Values values, Scope& scope) {
-  if (values[0].is(AnyKind::none)) return AnyValue::text("<nil>");
-  const AnyValue plain = without_times(values[0], TimeForm::printed, scope.scratch);
-  return keep_text(scope.scratch, plain.to_text());
+  if (values[0].is(AnyKind::text)) return values[0];
+  const ottl::Value plain[] = {without_times(values[0], TimeForm::printed, scope.scratch)};
+  return keep_text(scope.scratch, ottl::format_text("%v", plain));
 }
 
 template <double (*calculate)(double)>
@@ -86,9 +84,9 @@ double binary_logarithm(double number) { return std::log2(number); }
 
 Result<AnyValue> trimmed(Values values, Scope&) {
   TRY(const std::string_view text, read_text(values[0]));
-  if (values.size() == 1) return AnyValue::text(trim(text));
+  if (values.size() == 1) return AnyValue::text(trim_code_points(text, "", true, true));
   TRY(const std::string_view blanks, read_text(values[1]));
-  return AnyValue::text(trim(text, blanks));
+  return AnyValue::text(blanks.empty() ? text : trim_code_points(text, blanks, true, true));
 }
 
 enum class Side : uint8_t { begin, end };
@@ -127,8 +125,9 @@ Result<AnyValue> parts_of_text(Values values, Scope& scope) {
     TRY(count, read_integer(values[2]));
   }
   const AnyValue made = AnyValue::array(scope.scratch);
-  for (std::string_view part : split_text(text, separator, count)) {
-    const bool is_last = part.data() + part.size() == text.data() + text.size();
+  const std::vector<std::string_view> parts = split_text(text, separator, count);
+  for (std::string_view part : parts) {
+    const bool is_last = made.as_array().size() + 1 == parts.size();
     if (keeps_separator && !is_last) part = {part.data(), part.size() + separator.size()};
     made.as_array().push_back(scope.scratch, AnyValue::text(part));
   }
@@ -330,6 +329,15 @@ Result<NodePointer> make_call(std::string_view name, std::vector<NodePointer> ar
   if (takes_predicate(name)) return make_predicate_call(name, std::move(arguments));
   return make_known_call({functions, list_functions(), time_functions()}, name,
                          std::move(arguments));
+}
+
+std::vector<std::string_view> function_names() {
+  std::vector<std::string_view> names = predicate_function_names();
+  for (const Functions some :
+       {Functions(functions), list_functions(), time_functions(), time_methods()}) {
+    for (const FunctionDescription& each : some) names.push_back(each.name);
+  }
+  return names;
 }
 
 Result<NodePointer> make_method_call(std::string_view name, std::vector<NodePointer> arguments) {

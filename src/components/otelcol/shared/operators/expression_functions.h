@@ -23,6 +23,7 @@ struct FunctionDescription {
 std::span<const FunctionDescription> list_functions();
 
 Result<NodePointer> make_predicate_call(std::string_view name, std::vector<NodePointer> arguments);
+std::vector<std::string_view> predicate_function_names();
 
 inline std::unexpected<Error> refuse_argument(const AnyValue& value, std::string_view wanted) {
   return fail(fmt::format("expected {}, but got {}", wanted, kind_name(value)));

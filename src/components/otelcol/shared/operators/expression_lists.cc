@@ -21,14 +21,16 @@ AnyValue list_of(std::span<const AnyValue> values, Scratch& scratch) {
   return made;
 }
 
-// The arguments of a function that takes numbers and lists of them.
+// The arguments of a function that takes numbers and lists of them, at any depth.
 Result<std::vector<AnyValue>> read_numbers(Values values) {
   std::vector<AnyValue> numbers;
   for (const AnyValue& value : values) {
-    const auto list = value.is(AnyKind::array) ? value.as_array().span() : std::span(&value, 1);
-    for (const AnyValue& number : list) {
-      TRY(read_number(number));
-      numbers.push_back(number);
+    if (value.is(AnyKind::array)) {
+      TRY(const std::vector<AnyValue> inner, read_numbers(value.as_array().span()));
+      numbers.insert(numbers.end(), inner.begin(), inner.end());
+    } else {
+      TRY(read_number(value));
+      numbers.push_back(value);
     }
   }
   return numbers;
@@ -37,10 +39,9 @@ Result<std::vector<AnyValue>> read_numbers(Values values) {
 template <int sign>
 Result<AnyValue> extreme(Values values, Scope&) {
   TRY(const std::vector<AnyValue> numbers, read_numbers(values));
-  if (numbers.empty()) return fail("not enough arguments to call max or min");
-  return *std::ranges::max_element(numbers, [](const AnyValue& a, const AnyValue& b) {
-    return *number_of(a) * sign < *number_of(b) * sign;
-  });
+  if (numbers.empty()) return AnyValue();
+  return *std::ranges::max_element(
+      numbers, [](const AnyValue& a, const AnyValue& b) { return *compare(a, b) * sign < 0; });
 }
 
 Result<AnyValue> mean(Values values, Scope&) {

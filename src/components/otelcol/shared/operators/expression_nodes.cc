@@ -113,38 +113,41 @@ class Let final : public Node {
   NodePointer inner_;
 };
 
-// Counted from the end if it is negative; nothing beyond the ends.
-std::optional<size_t> place_of(const AnyValue& index, size_t size) {
-  if (!index.is(AnyKind::integer)) return std::nullopt;
-  const int64_t at = index.as_integer() + (index.as_integer() < 0 ? static_cast<int64_t>(size) : 0);
-  if (at < 0 || at >= static_cast<int64_t>(size)) return std::nullopt;
-  return static_cast<size_t>(at);
+// JSON gives floats, so these can be indices as well.
+std::optional<int64_t> whole_index(const AnyValue& value) {
+  if (value.is(AnyKind::integer)) return value.as_integer();
+  if (!value.is(AnyKind::real) || !(std::abs(value.as_real()) < 0x1p63)) return std::nullopt;
+  return static_cast<int64_t>(value.as_real());
 }
 
 class Member final : public Node {
  public:
-  Member(NodePointer object, NodePointer key, bool is_optional)
-      : object_(std::move(object)), key_(std::move(key)), is_optional_(is_optional) {}
+  Member(NodePointer object, NodePointer key) : object_(std::move(object)), key_(std::move(key)) {}
   Result<AnyValue> evaluate(Scope& scope) const override {
     TRY(const AnyValue object, object_->evaluate(scope));
     TRY(const AnyValue key, key_->evaluate(scope));
-    if (object.is(AnyKind::map) && key.is(AnyKind::text)) {
-      const AnyValue* found = object.as_map().find(key.as_text());
+    if (object.is(AnyKind::map)) {
+      // groupBy() and fromPairs() turn other keys into texts.
+      const Attributes& map = object.as_map();
+      const AnyValue* found =
+          key.is(AnyKind::text) ? map.find(key.as_text()) : map.find(key.to_text());
       return found ? *found : AnyValue();
     }
-    if (object.is(AnyKind::array)) {
-      const auto at = place_of(key, object.as_array().size());
-      if (at) return object.as_array()[*at];
-      return fail(fmt::format("index out of range: {}", key.to_text()));
-    }
-    if (object.is(AnyKind::none) && is_optional_) return AnyValue();
-    return fail(fmt::format("cannot fetch {} from {}", key.to_text(), kind_name(object)));
+    const bool is_text = object.is(AnyKind::text) || object.is(AnyKind::bytes);
+    const auto index = whole_index(key);
+    if (!index || (!is_text && !object.is(AnyKind::array)))
+      return fail(fmt::format("cannot fetch {} from {}", key.to_text(), kind_name(object)));
+    const auto size =
+        static_cast<int64_t>(is_text ? object.as_text().size() : object.as_array().size());
+    const int64_t at = *index < 0 ? *index + size : *index;
+    if (at < 0 || at >= size) return fail(fmt::format("index out of range: {}", *index));
+    if (!is_text) return object.as_array()[static_cast<size_t>(at)];
+    return AnyValue::integer(static_cast<unsigned char>(object.as_text()[static_cast<size_t>(at)]));
   }
 
  private:
   NodePointer object_;
   NodePointer key_;
-  bool is_optional_;
 };
 
 class Slice final : public Node {
@@ -175,9 +178,9 @@ class Slice final : public Node {
                                 int64_t size) {
     if (node == nullptr) return usual;
     TRY(const AnyValue value, node->evaluate(scope));
-    if (!value.is(AnyKind::integer)) return fail("the ends of a slice are integers");
-    const int64_t at = value.as_integer();
-    return std::clamp<int64_t>(at < 0 ? at + size : at, 0, size);
+    const auto at = whole_index(value);
+    if (!at) return fail("the ends of a slice are integers");
+    return std::clamp<int64_t>(*at < 0 ? *at + size : *at, 0, size);
   }
 
   NodePointer object_;
@@ -379,8 +382,8 @@ class Binary final : public Node {
         static_cast<uint64_t>(right.as_integer()) - static_cast<uint64_t>(left.as_integer()) >
             range_max)
       return fail("memory budget exceeded");
-    for (int64_t i = left.as_integer(); i <= right.as_integer(); ++i)
-      made.as_array().push_back(scratch, AnyValue::integer(i));
+    for (__int128 i = left.as_integer(); i <= right.as_integer(); ++i)
+      made.as_array().push_back(scratch, AnyValue::integer(static_cast<int64_t>(i)));
     return made;
   }
 
@@ -454,8 +457,8 @@ NodePointer make_local(std::string name) { return std::make_unique<Local>(std::m
 NodePointer make_let(std::string name, NodePointer value, NodePointer inner) {
   return std::make_unique<Let>(std::move(name), std::move(value), std::move(inner));
 }
-NodePointer make_member(NodePointer object, NodePointer key, bool is_optional) {
-  return std::make_unique<Member>(std::move(object), std::move(key), is_optional);
+NodePointer make_member(NodePointer object, NodePointer key) {
+  return std::make_unique<Member>(std::move(object), std::move(key));
 }
 NodePointer make_slice(NodePointer object, NodePointer from, NodePointer to) {
   return std::make_unique<Slice>(std::move(object), std::move(from), std::move(to));

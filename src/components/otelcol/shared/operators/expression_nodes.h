@@ -15,7 +15,7 @@ NodePointer make_variable(std::string_view name);
 // One that make_let() has bound.
 NodePointer make_local(std::string name);
 NodePointer make_let(std::string name, NodePointer value, NodePointer inner);
-NodePointer make_member(NodePointer object, NodePointer key, bool is_optional);
+NodePointer make_member(NodePointer object, NodePointer key);
 // Either end may be null.
 NodePointer make_slice(NodePointer object, NodePointer from, NodePointer to);
 NodePointer make_not(NodePointer operand);

@@ -27,6 +27,7 @@ constexpr std::array<Precedence, 27> precedences = {{
     {"*", 60},        {"/", 60},   {"%", 60},       {"**", 100},      {"^", 100},
     {"??", 500},      {"", -1},
 }};
+constexpr int comparison_level = 20;
 constexpr int unary_not_level = 50;
 constexpr int unary_sign_level = 90;
 
@@ -73,10 +74,26 @@ class ExpressionParser {
     return -1;
   }
 
-  // An expression, perhaps with names for values in front: let x = 1; x + 1
-  Result<NodePointer> sequence() {
-    if (!is_name("let")) return expression(0);
+  Result<> go_deeper() {
     if (++depth_ > expression_depth_max) return fail("the expression is nested too deeply");
+    return {};
+  }
+  // Returns a name for a value that is needed twice. No expression can spell it.
+  std::string hidden_name() const { return fmt::format("at {}", now().place); }
+
+  // Expressions between semicolons. All are evaluated, and the last one is the result.
+  Result<NodePointer> sequence() {
+    TRY(auto first, expression(0));
+    if (!skip(";") || now().kind == Token::Kind::end) return first;
+    TRY(go_deeper());
+    TRY(auto rest, sequence());
+    --depth_;
+    return make_let("", std::move(first), std::move(rest));
+  }
+
+  // let x = 1; x + 1
+  Result<NodePointer> declaration() {
+    TRY(go_deeper());
     ++at_;
     if (now().kind != Token::Kind::name) return refuse();
     const std::string name = tokens_[at_++].text;
@@ -99,7 +116,7 @@ class ExpressionParser {
 
   // Parses the branches after "if".
   Result<NodePointer> branches() {
-    if (++depth_ > expression_depth_max) return fail("the expression is nested too deeply");
+    TRY(go_deeper());
     TRY(auto condition, expression(0));
     TRY(auto yes, braced_sequence());
     if (!is_name("else")) return refuse();
@@ -112,37 +129,66 @@ class ExpressionParser {
   }
 
   Result<NodePointer> expression(int level_min) {
-    if (++depth_ > expression_depth_max) return fail("the expression is nested too deeply");
+    if (level_min == 0 && is_name("let")) return declaration();
+    TRY(go_deeper());
     TRY(auto left, unary());
     for (int level = level_now(); level >= level_min; level = level_now()) {
-      const std::string mark = tokens_[at_++].text;
-      if (mark == "|") {
+      if (skip("|")) {
         TRY(left, call_with(std::move(left)));
         continue;
       }
+      if (is_ordering()) {
+        TRY(left, orderings(std::move(left)));
+        continue;
+      }
       // "a not in b" is "not (a in b)".
-      const bool is_negated = mark == "not";
-      const std::string operation = is_negated ? tokens_[at_++].text : mark;
-      if (is_negated && level_of_negated(operation) < 0) return refuse();
+      const bool is_negated = is_name("not");
+      at_ += is_negated;
+      if (is_negated && !can_be_negated()) return refuse();
+      const std::string operation = tokens_[at_++].text;
       const bool binds_right = operation == "**" || operation == "^";
       TRY(auto right, expression(binds_right ? level : level + 1));
       TRY(left, make_binary(operation, std::move(left), std::move(right)));
       if (is_negated) left = make_not(std::move(left));
     }
     if (level_min == 0 && skip("?")) {
-      TRY(auto yes, expression(0));
-      TRY(expect(":"));
-      TRY(auto no, expression(0));
-      left = make_conditional(std::move(left), std::move(yes), std::move(no));
+      TRY(left, choice(std::move(left)));
     }
     --depth_;
     return left;
   }
 
-  static int level_of_negated(std::string_view operation) {
-    for (const std::string_view each : {"in", "matches", "contains", "startsWith", "endsWith"})
-      if (each == operation) return 20;
-    return -1;
+  bool is_ordering() const {
+    return is_mark("<") || is_mark("<=") || is_mark(">") || is_mark(">=");
+  }
+  bool can_be_negated() const {
+    return is_name("in") || is_name("matches") || is_name("contains") || is_name("startsWith") ||
+           is_name("endsWith");
+  }
+
+  // "a < b < c" is "a < b and b < c".
+  Result<NodePointer> orderings(NodePointer left) {
+    const std::string mark = tokens_[at_++].text;
+    TRY(auto right, expression(comparison_level + 1));
+    if (!is_ordering()) return make_binary(mark, std::move(left), std::move(right));
+    const std::string middle = hidden_name();
+    TRY(auto first, make_binary(mark, std::move(left), make_local(middle)));
+    TRY(go_deeper());
+    TRY(auto rest, orderings(make_local(middle)));
+    --depth_;
+    TRY(auto both, make_binary("and", std::move(first), std::move(rest)));
+    return make_let(middle, std::move(right), std::move(both));
+  }
+
+  // Parses what follows "?". "a ?: b" is "a ? a : b", in which a is true.
+  Result<NodePointer> choice(NodePointer condition) {
+    NodePointer yes = make_constant(AnyValue::boolean(true));
+    if (!is_mark(":")) {
+      TRY(yes, expression(0));
+    }
+    TRY(expect(":"));
+    TRY(auto no, expression(0));
+    return make_conditional(std::move(condition), std::move(yes), std::move(no));
   }
 
   Result<NodePointer> unary() {
@@ -155,7 +201,7 @@ class ExpressionParser {
       const std::string mark = tokens_[at_++].text;
       TRY(auto operand, expression(unary_sign_level));
       if (mark == "+") return operand;
-      return make_binary("-", make_constant(AnyValue::integer(0)), std::move(operand));
+      return make_binary("*", make_constant(AnyValue::integer(-1)), std::move(operand));
     }
     TRY(auto node, primary());
     return members(std::move(node));
@@ -169,6 +215,9 @@ class ExpressionParser {
       case Token::Kind::text:
         ++at_;
         return make_constant(AnyValue::text(constants_.keep(std::string_view(token.text))));
+      case Token::Kind::bytes:
+        ++at_;
+        return make_constant(AnyValue::bytes(constants_.keep(std::string_view(token.text))));
       case Token::Kind::name:
         return name();
       case Token::Kind::end:
@@ -236,6 +285,7 @@ class ExpressionParser {
     const bool has_predicate = takes_predicate(name);
     for (bool is_first = true; !skip(")"); is_first = false) {
       if (!is_first) TRY(expect(","));
+      if (skip(")")) break;
       const bool is_predicate = has_predicate && arguments.size() == 1;
       const bool has_braces = is_predicate && skip("{");
       in_predicate_ += is_predicate;
@@ -264,6 +314,7 @@ class ExpressionParser {
     std::vector<NodePointer> values;
     while (!skip("}")) {
       if (!keys.empty()) TRY(expect(","));
+      if (skip("}")) break;
       if (now().kind == Token::Kind::name || now().kind == Token::Kind::text ||
           now().kind == Token::Kind::number) {
         keys.push_back(
@@ -284,43 +335,51 @@ class ExpressionParser {
 
   // Parses the parts after a value: .name, ?.name, .Method(), [index], [from:to].
   Result<NodePointer> members(NodePointer node) {
-    for (bool is_next_optional = false;;) {
-      const bool is_optional = is_mark("?.");
-      if (is_optional || is_mark(".")) {
-        ++at_;
-        if (is_optional && is_mark("[")) {
-          is_next_optional = true;
-          continue;
-        }
-        if (now().kind != Token::Kind::name) return refuse();
-        const std::string_view name = tokens_[at_++].text;
-        if (skip("(")) {
-          TRY(auto arguments, list(")"));
-          arguments.insert(arguments.begin(), std::move(node));
-          TRY(node, make_method_call(name, std::move(arguments)));
-          continue;
-        }
-        auto key = make_constant(AnyValue::text(constants_.keep(name)));
-        node = make_member(std::move(node), std::move(key), is_optional);
-        continue;
-      }
-      if (!skip("[")) return node;
-      NodePointer from;
-      NodePointer to;
-      if (!is_mark(":")) {
-        TRY(from, expression(0));
-      }
-      if (skip(":")) {
-        if (!is_mark("]")) {
-          TRY(to, expression(0));
-        }
-        node = make_slice(std::move(node), std::move(from), std::move(to));
-      } else {
-        node =
-            make_member(std::move(node), std::move(from), std::exchange(is_next_optional, false));
-      }
-      TRY(expect("]"));
+    while (true) {
+      if (skip("?.")) return optional_members(std::move(node));
+      if (!skip(".") && !is_mark("[")) return node;
+      TRY(node, member(std::move(node)));
     }
+  }
+
+  // If the value before "?." is nil, so is the whole rest of the chain.
+  Result<NodePointer> optional_members(NodePointer node) {
+    const std::string name = hidden_name();
+    TRY(go_deeper());
+    TRY(auto first, member(make_local(name)));
+    TRY(auto rest, members(std::move(first)));
+    --depth_;
+    TRY(auto is_nil, make_binary("==", make_local(name), make_constant({})));
+    return make_let(name, std::move(node),
+                    make_conditional(std::move(is_nil), make_constant({}), std::move(rest)));
+  }
+
+  // Parses brackets, or what follows a dot.
+  Result<NodePointer> member(NodePointer node) {
+    if (skip("[")) return element(std::move(node));
+    if (now().kind != Token::Kind::name) return refuse();
+    const std::string_view name = tokens_[at_++].text;
+    if (!skip("(")) {
+      return make_member(std::move(node), make_constant(AnyValue::text(constants_.keep(name))));
+    }
+    TRY(auto arguments, list(")"));
+    arguments.insert(arguments.begin(), std::move(node));
+    return make_method_call(name, std::move(arguments));
+  }
+
+  Result<NodePointer> element(NodePointer node) {
+    NodePointer from;
+    NodePointer to;
+    if (!is_mark(":")) {
+      TRY(from, expression(0));
+    }
+    const bool is_slice = skip(":");
+    if (is_slice && !is_mark("]")) {
+      TRY(to, expression(0));
+    }
+    TRY(expect("]"));
+    if (is_slice) return make_slice(std::move(node), std::move(from), std::move(to));
+    return make_member(std::move(node), std::move(from));
   }
 
   const std::vector<Token> tokens_;

@@ -10,7 +10,7 @@
 namespace alloy::otelcol::operators {
 
 struct Token {
-  enum class Kind : uint8_t { end, number, text, name, mark };
+  enum class Kind : uint8_t { end, number, text, bytes, name, mark };
   Kind kind = Kind::end;
   std::string text;  // The value of a text, without quotes and escapes.
   size_t place = 0;

@@ -176,6 +176,12 @@ const CollectionName* find_collection(std::string_view name) {
 
 bool takes_predicate(std::string_view name) { return find_collection(name) != nullptr; }
 
+std::vector<std::string_view> predicate_function_names() {
+  std::vector<std::string_view> names;
+  for (const CollectionName& each : collection_names) names.push_back(each.name);
+  return names;
+}
+
 Result<NodePointer> make_predicate_call(std::string_view name, std::vector<NodePointer> arguments) {
   const CollectionName& known = *find_collection(name);
   const bool is_optional = known.what == Collection::count || known.what == Collection::sum;

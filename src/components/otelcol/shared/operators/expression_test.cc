@@ -36,6 +36,38 @@ TEST_CASE("expressions name values and choose") {
   CHECK(result_of("let x 5; x").contains("unexpected token \"5\""));
 }
 
+TEST_CASE("a chain of comparisons holds if each of them does") {
+  CHECK(result_of("3 < len(body) <= 16") == "true");
+  CHECK(result_of("3 < len(body) < 16") == "false");
+  CHECK(result_of("1 < 2 < 3 > 2 == true") == "true");
+  CHECK(result_of("2 < 1 < attributes.nothing") == "false");
+}
+
+TEST_CASE("expressions have comments, sequences and names anywhere") {
+  CHECK(result_of("1 /* one */ + // two\n 2 // three") == "3");
+  CHECK(result_of("'// no /* comment'") == "// no /* comment");
+  CHECK(result_of("1 /* 2") == "unclosed comment at position 2");
+  CHECK(result_of("1; 2; 3;") == "3");
+  CHECK(result_of("map(split(body, ' '), let w = #; len(w))") == "[6,4,4]");
+  CHECK(result_of("let größe = false; größe ?: max(1, [2, [3]],) + len({a: 1,})") == "4");
+  CHECK(result_of("1 not") == "unexpected end at position 5");
+}
+
+TEST_CASE("a missing value ends a whole optional chain") {
+  CHECK(result_of("attributes.nothing?.a.b[0][1:].Year() ?? 'none'") == "none");
+  CHECK(result_of("attributes?.nothing.b") == "cannot fetch b from nil");
+}
+
+TEST_CASE("expressions convert as Go does") {
+  CHECK(result_of("string([1, 'a', {b: 2.5}, nil])") == "[1 a map[b:2.5] <nil>]");
+  CHECK(result_of("[int('+5'), float('1e3'), [7, 8][1.0], 'ab'[1], len(b'\\xff')]") ==
+        "[5,1000,8,98,1]");
+  CHECK(result_of("groupBy(1..4, # % 2)[0]") == "[2,4]");
+  CHECK(result_of("trim('äöbä', 'ä')") == "öb");
+  CHECK(result_of("splitAfter('a,', ',')") == R"(["a,",""])");
+  CHECK(result_of(R"('\101\xe4\u{1F600}\U000000e4' + `a``b`)") == "Aä😀äa`b");
+}
+
 TEST_CASE("expressions work on lists and maps") {
   CHECK(result_of("reduce([1, 2, 3], #acc + #, 10)") == "16");
   CHECK(result_of("reduce([1, 2, 3], #acc * #)") == "6");

@@ -1,6 +1,7 @@
 // Divides an expression into tokens: names, numbers, texts and symbols.
 #include <array>
 #include <charconv>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -10,61 +11,94 @@
 namespace alloy::otelcol::operators {
 namespace {
 
+// Every character outside of ASCII counts as a letter.
 bool begins_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$' || c == '#';
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$' || c == '#' ||
+         static_cast<unsigned char>(c) >= 0x80;
 }
 bool is_expression_digit(char c) { return c >= '0' && c <= '9'; }
 
 // Longer ones first.
-constexpr std::array<std::string_view, 31> marks = {
-    "**", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "..", "(", ")", "[", "]", "{", "}",
-    "+",  "-",  "*",  "/",  "%",  "^",  "<",  ">",  "!",  "?",  ":", ",", ".", "=", ";",
+constexpr std::array<std::string_view, 32> marks = {
+    "**", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "..", "|", "(", ")", "[", "]", "{",
+    "}",  "+",  "-",  "*",  "/",  "%",  "^",  "<",  ">",  "!",  "?", ":", ",", ".", "=", ";",
 };
 
 std::unexpected<Error> refuse_token(std::string_view why, size_t place) {
   return fail(fmt::format("{} at position {}", why, place), ErrorKind::invalid);
 }
 
-// Takes what follows a backslash.
-Result<> read_escape(std::string_view& rest, std::string& into, size_t place) {
-  constexpr std::string_view names = "nrtabfv0\\\"'";
-  constexpr std::string_view values("\n\r\t\a\b\f\v\0\\\"'", 11);
+// Takes the number of a character that follows a backslash: 101, x41, u0041, u{41} or U00000041.
+std::optional<uint32_t> take_character_number(std::string_view& rest) {
   const char c = rest.front();
-  rest.remove_prefix(1);
-  if (const size_t at = names.find(c); at != std::string_view::npos) {
-    into += values[at];
+  const bool has_braces = rest.starts_with("u{");
+  const bool is_octal = c >= '0' && c <= '3';
+  const size_t begin = has_braces ? 2 : is_octal ? 0 : 1;
+  const size_t size = has_braces             ? rest.find('}') - begin
+                      : is_octal             ? 3
+                      : c == 'x' || c == 'X' ? 2
+                      : c == 'u'             ? 4
+                      : c == 'U'             ? 8
+                                             : 0;
+  if (size == 0 || size > rest.size() - begin) return std::nullopt;
+  const char* end = rest.data() + begin + size;
+  uint32_t number = 0;
+  const auto read = std::from_chars(rest.data() + begin, end, number, is_octal ? 8 : 16);
+  if (read.ec != std::errc() || read.ptr != end || number > 0x10ffff) return std::nullopt;
+  rest.remove_prefix(begin + size + (has_braces ? 1 : 0));
+  return number;
+}
+
+// Takes what follows a backslash.
+Result<> read_escape(std::string_view& rest, Token& into) {
+  constexpr std::string_view names = "nrtabfv0\\\"'`?";
+  constexpr std::string_view values("\n\r\t\a\b\f\v\0\\\"'`?", names.size());
+  if (const auto number = take_character_number(rest)) {
+    if (into.kind == Token::Kind::bytes && *number <= 0xff) {
+      into.text += static_cast<char>(*number);
+    } else {
+      append_utf8(into.text, static_cast<char32_t>(*number));
+    }
     return {};
   }
-  const size_t digits = c == 'x' ? 2 : c == 'u' ? 4 : 0;
-  const std::string_view code = rest.substr(0, digits);
-  uint32_t number = 0;
-  const auto [end, error] = std::from_chars(code.data(), code.data() + code.size(), number, 16);
-  if (digits == 0 || code.size() < digits || error != std::errc() ||
-      end != code.data() + code.size())
-    return refuse_token("invalid char escape", place);
-  rest.remove_prefix(digits);
-  if (c == 'x')
-    into += static_cast<char>(number);
-  else
-    append_utf8(into, static_cast<char32_t>(number));
+  const size_t at = names.find(rest.front());
+  if (at == std::string_view::npos) return refuse_token("invalid char escape", into.place);
+  into.text += values[at];
+  rest.remove_prefix(1);
   return {};
 }
 
-// `rest` begins behind the quote; what is returned ends before the closing one.
-Result<std::string> read_quoted(std::string_view& rest, char quote, size_t place) {
-  std::string text;
-  while (!rest.empty() && rest.front() != quote) {
+// `rest` begins with the quote. Backticks have no escapes, but two of them stand for one.
+Result<> read_quoted(std::string_view& rest, Token& into) {
+  const char quote = rest.front();
+  rest.remove_prefix(1);
+  while (!rest.empty()) {
     const char c = rest.front();
     rest.remove_prefix(1);
+    if (c == quote && (quote != '`' || !rest.starts_with(quote))) return {};
+    if (c == quote) rest.remove_prefix(1);
     if (c != '\\' || quote == '`') {
-      text += c;
+      into.text += c;
     } else if (!rest.empty()) {
-      TRY(read_escape(rest, text, place));
+      TRY(read_escape(rest, into));
     }
   }
-  if (rest.empty()) return refuse_token("literal not terminated", place);
-  rest.remove_prefix(1);
-  return text;
+  return refuse_token("literal not terminated", into.place);
+}
+
+// Returns false if a comment has no end.
+bool skip_blanks_and_comments(std::string_view& rest) {
+  while (true) {
+    rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
+    if (rest.starts_with("//")) {
+      rest.remove_prefix(std::min(rest.find('\n'), rest.size()));
+      continue;
+    }
+    if (!rest.starts_with("/*")) return true;
+    const size_t end = rest.find("*/", 2);
+    if (end == std::string_view::npos) return false;
+    rest.remove_prefix(end + 2);
+  }
 }
 
 }  // namespace
@@ -73,17 +107,21 @@ Result<std::vector<Token>> read_tokens(std::string_view text) {
   std::vector<Token> tokens;
   std::string_view rest = text;
   for (;;) {
-    rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
+    const bool are_comments_closed = skip_blanks_and_comments(rest);
     Token token{.place = text.size() - rest.size()};
+    if (!are_comments_closed) return refuse_token("unclosed comment", token.place);
     if (rest.empty()) {
       tokens.push_back(std::move(token));
       return tokens;
     }
     const char c = rest.front();
     if (c == '"' || c == '\'' || c == '`') {
-      rest.remove_prefix(1);
       token.kind = Token::Kind::text;
-      TRY(token.text, read_quoted(rest, c, token.place));
+      TRY(read_quoted(rest, token));
+    } else if ((c == 'b' || c == 'B') && rest.size() > 1 && (rest[1] == '"' || rest[1] == '\'')) {
+      rest.remove_prefix(1);
+      token.kind = Token::Kind::bytes;
+      TRY(read_quoted(rest, token));
     } else if (begins_name(c)) {
       size_t size = 1;
       while (size < rest.size() && (begins_name(rest[size]) || is_expression_digit(rest[size])))
@@ -113,7 +151,6 @@ Result<std::vector<Token>> read_tokens(std::string_view text) {
         token.text = mark;
         break;
       }
-      if (token.text.empty() && c == '|') token.text = "|";
       if (token.text.empty()) return refuse_token("unrecognized character", token.place);
       rest.remove_prefix(token.text.size());
     }

@@ -25,5 +25,7 @@ Result<NodePointer> make_call(std::string_view name, std::vector<NodePointer> ar
 // Creates a call of a method of times or durations. The object is the first argument.
 Result<NodePointer> make_method_call(std::string_view name, std::vector<NodePointer> arguments);
 bool takes_predicate(std::string_view name);
+// The names of all functions and methods.
+std::vector<std::string_view> function_names();
 
 }  // namespace alloy::otelcol::operators
