@@ -1,4 +1,5 @@
 // Operators that read JSON, CSV, pairs of keys and values, URIs and regular expressions.
+#include <algorithm>
 #include <mutex>
 
 #include <fmt/format.h>
@@ -14,11 +15,34 @@
 #include "ottl/json_text.h"
 #include "ottl/text/csv_row.h"
 #include "ottl/text/key_values.h"
+#include "signals/otlp/attributes_filler.h"
 #include "text/go_strings.h"
 #include "text/search_expression.h"
 
 namespace alloy::otelcol::operators {
 namespace {
+
+// Grafana Alloy accepts line breaks and other control characters inside the strings of JSON, which
+// JsonDocument doesn't. Returns the text with them escaped.
+std::string_view with_controls_escaped(std::string_view json, Scratch& scratch) {
+  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
+  if (std::ranges::none_of(json, is_control)) return json;
+  std::string escaped;
+  bool is_in_string = false;
+  for (size_t at = 0; at < json.size(); ++at) {
+    if (json[at] == '"') is_in_string = !is_in_string;
+    if (is_in_string && is_control(json[at])) {
+      std::string quoted;
+      append_json_string(quoted, json.substr(at, 1));
+      escaped += trim(quoted, "\"");
+    } else if (json[at] == '\\') {
+      escaped += json.substr(at++, 2);
+    } else {
+      escaped += json[at];
+    }
+  }
+  return scratch.keep(std::string_view(escaped));
+}
 
 class JsonParser final : public Parser {
  public:
@@ -30,7 +54,7 @@ class JsonParser final : public Parser {
     TRY(const std::string_view text, text_to_parse(value, "JSON"));
     AnyValue parsed;
     if (has_integers_) {
-      TRY(const auto document, JsonDocument::parse(text));
+      TRY(const auto document, JsonDocument::parse(with_controls_escaped(text, scratch)));
       parsed = to_any_value(document.root(), scratch);
       TRY(document.check());
     } else {
@@ -56,7 +80,7 @@ class JsonArrayParser final : public Parser {
  private:
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override {
     TRY(const std::string_view text, text_to_parse(value, "json array"));
-    TRY(const auto document, JsonDocument::parse(text));
+    TRY(const auto document, JsonDocument::parse(with_controls_escaped(text, scratch)));
     if (!document.root().is_array()) return fail("failed to parse entry");
     const AnyValue list = AnyValue::array(scratch);
     for (const JsonNode& element : document.root().elements()) {
@@ -234,10 +258,7 @@ class UriParser final : public Parser {
       url.path = text.substr(0, text.find('?'));
       url.query = text.substr(std::min(url.path.size() + 1, text.size()));
     } else {
-      std::string request(text);
-      for (size_t at = 0; (at = request.find('#', at)) != std::string::npos;)
-        request.replace(at, 1, "%23");
-      TRY(url, net::parse_url(request));
+      TRY(url, net::parse_url(replace_text(text, "#", "%23", -1)));
       if (url.scheme.empty() && !text.starts_with('/'))
         return fail(fmt::format("parse {}: invalid URI for request", text));
     }
@@ -248,13 +269,14 @@ class UriParser final : public Parser {
     set("path", url.path.empty() ? "" : url.escaped_path());
     if (url.query.empty()) return made;
     const AnyValue query = AnyValue::map(scratch);
+    otlp::AttributesFiller parameters(query.as_map(), scratch);
     for (const auto& [name, parameter] : net::parse_query(url.query)) {
-      const AnyValue* known = query.as_map().find(name);
+      const AnyValue* known = parameters.find(name);
       const AnyValue list = known ? *known : AnyValue::array(scratch);
       list.as_array().push_back(scratch, keep_text(scratch, parameter));
-      if (!known) put(scratch, query.as_map(), scratch.keep(std::string_view(name)), list);
+      if (!known) parameters.set(scratch.keep(std::string_view(name)), list);
     }
-    put(scratch, made.as_map(), "query", query);
+    if (!query.as_map().empty()) put(scratch, made.as_map(), "query", query);
     return made;
   }
 };
