@@ -117,6 +117,12 @@ std::optional<Duration> Chain::flush_interval() const {
   return shortest;
 }
 
+bool Chain::is_cut_line(std::string_view line) const {
+  return has_state_ && std::ranges::any_of(operators_, [&](const OperatorPointer& each) {
+           return each->is_cut_line(line);
+         });
+}
+
 otlp::Part encode(const Batch& batch) {
   using Builder = TelemetryBuilder<otlp::LogRecord>;
   Builder builder;

@@ -26,6 +26,8 @@ class Chain {
   void flush(SteadyTime now, Batch& batch);
   // Returns the interval for calling flush(), or nothing if it isn't needed.
   std::optional<Duration> flush_interval() const;
+  // See Operator::is_cut_line().
+  bool is_cut_line(std::string_view line) const;
 
  private:
   Result<> name_operators();

@@ -101,8 +101,8 @@ class Router final : public Operator {
       } else if (*holds) {
         add_attributes(route, entry, batch.scratch);
         for (size_t i = 0; i < route.outputs.size(); ++i) {
-          // Each gets a record of its own.
-          Entry copy = i == 0 ? entry : keep_entry(entry, batch.scratch);
+          // Each gets a record of its own. Only the last may change the original.
+          Entry copy = i + 1 == route.outputs.size() ? entry : keep_entry(entry, batch.scratch);
           pass(next_[at + i], copy, batch);
         }
         return;

@@ -21,6 +21,7 @@ constexpr std::array<std::string_view, 5> path_attributes = {"k8s.namespace.name
 RecombineSettings cri_recombining(Settings& settings) {
   RecombineSettings read;
   read.between = "";
+  read.stream = Field::attribute("log.iostream");
   read.entries_max = 0;
   read.unmatched_max = 0;
   read.bytes_max = settings.bytes("max_log_size", 1 << 20);
@@ -47,6 +48,11 @@ ContainerParser::ContainerParser(Settings& settings, const Surroundings& around)
   settings.object("cache");  // Paths are read fast enough without one.
   if (!format_.empty() && format_ != "docker" && format_ != "crio" && format_ != "containerd")
     settings.refuse("operator config has an invalid `format` field.");
+}
+
+bool ContainerParser::is_cut_line(std::string_view line) const {
+  take_word(line);
+  return format_ != "docker" && (line.starts_with("stdout P ") || line.starts_with("stderr P "));
 }
 
 void ContainerParser::work(Entry& entry, Batch& batch) {
@@ -86,7 +92,8 @@ Result<AnyValue> ContainerParser::parse(const AnyValue& value, Scratch& scratch)
 Result<> ContainerParser::finish(Entry& entry, Scratch& scratch) {
   const AnyValue* time = entry.attributes.find("time");
   if (time == nullptr || !time->is(AnyKind::text)) return fail("failed to get the time");
-  TRY(entry.time_ns, read_time(time_layout_, time->as_text(), *TimeZone::utc(), clock_));
+  TRY(const ottl::Moment moment, time_parser_.parse(time->as_text(), *TimeZone::utc(), clock_));
+  entry.time_ns = static_cast<uint64_t>(moment.unix_nanoseconds());
   entry.attributes.remove("time");
   const auto take = [&](std::string_view key) -> Result<AnyValue> {
     const AnyValue* found = entry.attributes.find(key);

@@ -16,6 +16,7 @@ class ContainerParser final : public Parser {
   void flush(SteadyTime now, Batch& batch) override {
     recombiner_.flush(now == SteadyTime::max() ? now : now - recombiner_.patience(), batch);
   }
+  bool is_cut_line(std::string_view line) const override;
 
  private:
   void work(Entry& entry, Batch& batch) override;
@@ -27,7 +28,8 @@ class ContainerParser final : public Parser {
   std::string format_;  // Empty: each line tells.
   bool reads_path_;
   SearchExpression path_;
-  TimeLayout time_layout_{"2006-01-02T15:04:05.999999999Z07:00"};
+  ottl::TimeParser time_parser_ =
+      ottl::TimeParser::of_layout("2006-01-02T15:04:05.999999999Z07:00", ottl::MissingDate::today);
   Recombiner recombiner_;
 };
 

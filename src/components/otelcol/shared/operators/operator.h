@@ -41,6 +41,10 @@ class Operator {
   virtual std::optional<Duration> flush_interval() const { return std::nullopt; }
   virtual void flush(SteadyTime, Batch&) {}
 
+  // Tells whether the line is a part that this operator joins with the next one. Blanks at its end
+  // are then in the middle of a record, and the receiver must keep them.
+  virtual bool is_cut_line(std::string_view) const { return false; }
+
   const std::string& type() const { return type_; }
   // The type, unless the settings give another name.
   const std::string& id() const { return id_; }

@@ -19,7 +19,9 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
   const AnyValue* text = settings_.field.get(entry, batch.scratch);
   if (text == nullptr || !text->is(AnyKind::text)) return pass_(entry, batch);
   const AnyValue* source = settings_.source.get(entry, batch.scratch);
-  const std::string key = source == nullptr ? std::string() : source->to_text();
+  std::string key = source == nullptr ? std::string() : source->to_text();
+  const AnyValue* stream = settings_.stream ? settings_.stream->get(entry, batch.scratch) : nullptr;
+  if (stream != nullptr && stream->is(AnyKind::text)) (key += '\0') += stream->as_text();
   auto found = groups_.find(key);
   if (is_match && settings_.matches_first && found != groups_.end()) {
     pass_on(found, batch);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,10 @@ struct RecombineSettings {
   Field field = Field::body();                       // The field that is combined.
   std::string between = "\n";                        // and what stands between.
   Field source = Field::attribute("log.file.path");  // Records of different sources stay apart.
-  bool matches_first = false;  // A match is the first one of its group, rather than the last.
-  bool keeps_newest = false;   // Decides whether the other fields come from the last record.
-  size_t entries_max = 1000;   // 0: no limit.
+  std::optional<Field> stream;  // So do those of different streams of one source.
+  bool matches_first = false;   // A match is the first one of its group, rather than the last.
+  bool keeps_newest = false;    // Decides whether the other fields come from the last record.
+  size_t entries_max = 1000;    // 0: no limit.
   size_t unmatched_max = 100;  // The maximum number of records in a group without a match; 0: none.
   size_t sources_max = 1000;
   int64_t bytes_max = 0;  // 0: no limit.

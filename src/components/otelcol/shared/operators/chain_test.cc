@@ -1,0 +1,66 @@
+#include "components/otelcol/shared/operators/chain.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy::otelcol::operators {
+namespace {
+
+// A chain of one operator whose settings are all texts.
+struct OneOperator {
+  explicit OneOperator(std::initializer_list<std::pair<const char*, const char*>> texts) {
+    std::map<std::string, Value> settings;
+    for (const auto& [name, text] : texts) settings[name] = Value::string(text);
+    chain = Chain::create({settings}, {clock, Logger()}).value();
+  }
+
+  const std::vector<Entry>& process(std::initializer_list<std::string_view> lines) {
+    for (const std::string_view line : lines) {
+      Entry entry;
+      entry.body = AnyValue::text(line);
+      entry.attributes.push_back(batch.scratch,
+                                 {"log.file.path", AnyValue::text("/a_b_c/d/0.log")});
+      chain->process({&entry, 1}, batch);
+    }
+    return batch.entries;
+  }
+
+  ManualClock clock;
+  std::unique_ptr<Chain> chain;
+  Batch batch;
+};
+
+}  // namespace
+
+TEST_CASE("the container operator joins the parts of each stream by themselves") {
+  OneOperator container({{"type", "container"}});
+  const auto& entries = container.process({"2024-07-01T12:00:00Z stdout P select * ",
+                                           "2024-07-01T12:00:00Z stderr F warning",
+                                           "2024-07-01T12:00:00Z stdout F from t"});
+  REQUIRE(entries.size() == 2);
+  CHECK(entries[0].body.as_text() == "warning");
+  CHECK(entries[1].body.as_text() == "select * from t");
+  CHECK(container.chain->is_cut_line("2024-07-01T12:00:00Z stdout P select * "));
+  CHECK_FALSE(container.chain->is_cut_line("2024-07-01T12:00:00Z stdout F from t "));
+}
+
+TEST_CASE("operators read line breaks inside the values of JSON and CSV") {
+  OneOperator json({{"type", "json_array_parser"}, {"header", "id,text"}});
+  const AnyValue* text = json.process({"[1,\n\"a\\\"\n\tb\"]"}).at(0).attributes.find("text");
+  REQUIRE(text != nullptr);
+  CHECK(text->as_text() == "a\"\n\tb");
+  OneOperator csv({{"type", "csv_parser"}, {"header", "id,text"}});
+  text = csv.process({"1,a\nb"}).at(0).attributes.find("text");
+  REQUIRE(text != nullptr);
+  CHECK(text->as_text() == "a\nb");
+}
+
+TEST_CASE("a time with a month and a day in numbers is not taken for one of today") {
+  OneOperator parser({{"type", "time_parser"},
+                      {"parse_from", "body"},
+                      {"layout", "%m-%d %H"},
+                      {"location", "UTC"}});
+  const auto& entries = parser.process({"06-01 10", "06-02 10"});
+  CHECK(entries.at(1).time_ns - entries.at(0).time_ns == 86'400'000'000'000);
+}
+
+}  // namespace alloy::otelcol::operators
