@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "base/url_credentials.h"
 
 namespace alloy {
 namespace {
@@ -40,6 +41,14 @@ uint64_t kind_of(std::string_view message,
   uint64_t kind = hash(message.substr(0, beginning));
   for (const auto& [key, value] : context) kind = kind * 31 + hash(value);
   return kind;
+}
+
+// Errors and addresses quote URLs of the configuration. Other fields may hold users' data, which
+// components such as loki.echo have to show unchanged.
+std::string shown_text(std::string_view key, std::string text) {
+  const bool has_url = key == "err" || key == "error" || key == "endpoint" || key.ends_with("url");
+  if (has_url) return hide_url_secrets(std::move(text));
+  return key == "target" || key == "address" ? hide_url_credentials(std::move(text)) : text;
 }
 
 // RFC 3339 in UTC with the fraction's trailing zeros dropped.
@@ -206,14 +215,14 @@ void LogSink::write(LogLevel level, std::string_view message,
                     std::span<const std::pair<std::string, std::string>> context,
                     std::span<const LogField> fields) {
   auto record = std::make_shared<Pending>(level, clock_.wall(), abridged(message, text_bytes_max));
-  for (const auto& [key, value] : context) record->fields.emplace_back(key, value);
+  for (const auto& [key, value] : context) record->fields.emplace_back(key, shown_text(key, value));
   for (const auto& field : fields)
     record->fields.emplace_back(
         std::string(field.key),
         std::visit(
-            [](const auto& v) -> OwnedValue {
+            [&field](const auto& v) -> OwnedValue {
               if constexpr (std::is_same_v<std::decay_t<decltype(v)>, std::string_view>)
-                return abridged(v, text_bytes_max);
+                return shown_text(field.key, abridged(v, text_bytes_max));
               else
                 return v;
             },

@@ -95,5 +95,15 @@ TEST_CASE("an added listener gets lines as long as it is kept") {
   CHECK(heard == "ts=2030-01-01T00:00:00Z level=info msg=one component_id=a.b");
 }
 
+TEST_CASE("errors and addresses are logged without the secrets in their URLs") {
+  Captured log;
+  log.sink->configure(LogLevel::info, LogFormat::logfmt);
+  log.logger.with({{"url", "http://h/?k=private"}})
+      .warn("failed", {{"err", Error("Post \"http://u:private@h/?k=private\": refused")},
+                       {"entry", "GET http://h/?k=data"}});
+  CHECK_FALSE(log.out.contains("private"));
+  CHECK(log.out.contains("k=data"));
+}
+
 }  // namespace
 }  // namespace alloy

@@ -19,4 +19,15 @@ TEST_CASE("other texts stay as they are") {
     CHECK(hide_url_credentials(text) == text);
 }
 
+TEST_CASE("keys in the query of a URL are hidden") {
+  CHECK(hide_url_credentials("Post \"https://h/p?tenant=a&api-Key=k&sig=s#top\": why?key=v") ==
+        "Post \"https://h/p?tenant=a&api-Key=xxxxx&sig=xxxxx#top\": why?key=v");
+  CHECK(hide_url_credentials(R"("http://h?a=1\u0026token=t")") ==
+        R"("http://h?a=1\u0026token=xxxxx")");
+  CHECK(hide_url_credentials("http://h/probe?target=http://a:b@c/") ==
+        "http://h/probe?target=http://a:xxxxx@c/");
+  CHECK(hide_url_secrets("http://u:***@h/p?k=v&empty=&flag x=1") ==
+        "http://u:***@h/p?k=xxxxx&empty=&flag x=1");
+}
+
 }  // namespace alloy
