@@ -7,9 +7,9 @@
 #include "base/text.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
+#include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "values/capsule.h"
-#include "values/credential_header.h"
 
 namespace alloy {
 namespace {
@@ -177,7 +177,8 @@ class BodyWriter {
   Result<> attribute(std::string_view name, const Value& value, CapsuleNames names);
   Result<> block(std::string_view name, const MemberType& type, const void* member,
                  syntax::Body written);
-  Result<> map_block(std::string_view name, const MemberType& type, const void* member);
+  Result<> map_block(std::string_view name, const MemberType& type, const void* member,
+                     Secrecy secrecy);
   Result<> alternatives(const Field& field, const void* member, syntax::Body written);
   void open_block(std::string_view name, std::string_view label);
 
@@ -233,10 +234,11 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
   switch (field.kind) {
     case FieldKind::attribute: {
       const Value value = encode_value(*field.type, member);
-      return attribute(field.name, field.name == "headers" ? hide_credentials(value) : value,
-                       capsule_names(*field.type));
+      return attribute(field.name, shown_value(field, value), capsule_names(*field.type));
     }
     case FieldKind::block:
+      if (field.type->kind == MemberKind::map)
+        return map_block(field.name, *field.type, member, field.secrecy);
       return block(field.name, *field.type, member, written_block(written, 0, is_meant));
     case FieldKind::blocks: {
       const ListOperations& list = *field.type->list;
@@ -282,7 +284,7 @@ Result<> BodyWriter::block(std::string_view name, const MemberType& type, const 
     const void* content = type.optional->get(const_cast<void*>(member));
     return content == nullptr ? Result<>() : block(name, *type.element, content, written);
   }
-  if (type.kind == MemberKind::map) return map_block(name, type, member);
+  if (type.kind == MemberKind::map) return map_block(name, type, member, Secrecy::none);
   const Schema& schema = type.schema();
   if (is_zero(schema, member)) {
     open_block(name, "");
@@ -296,9 +298,10 @@ Result<> BodyWriter::block(std::string_view name, const MemberType& type, const 
   return {};
 }
 
-Result<> BodyWriter::map_block(std::string_view name, const MemberType& type, const void* member) {
+Result<> BodyWriter::map_block(std::string_view name, const MemberType& type, const void* member,
+                               Secrecy secrecy) {
   open_block(name, "");
-  Value value = encode_value(type, member);
+  const Value value = shown_value(secrecy, encode_value(type, member));
   TRY(array([&]() -> Result<> {
     for (const auto& [key, element] : value.as_object()->members()) {
       TRY(attribute(key, element, capsule_names(*type.element)));

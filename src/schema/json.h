@@ -1,4 +1,5 @@
-// Structs and values as the HTTP API shows them: every value with its type, secrets masked.
+// Structs and values as the HTTP API shows them: every value with its type, secrets masked
+// (hidden.h).
 #pragma once
 
 #include <string>

@@ -1,0 +1,69 @@
+#include "schema/hidden.h"
+
+#include "base/url_credentials.h"
+#include "schema/find_field.h"
+#include "values/credential_header.h"
+#include "values/secret.h"
+
+namespace alloy {
+namespace {
+
+Value shown_text(Secrecy secrecy, const std::string& text) {
+  switch (secrecy) {
+    case Secrecy::none:
+      return Value::string(hide_url_credentials(text));
+    case Secrecy::url:
+      return Value::string(hide_url_secrets(text));
+    case Secrecy::whole:
+      break;
+  }
+  return text.empty() ? Value::string(text) : encapsulate(Secret{text});
+}
+
+// `type` is null where no schema describes the value.
+Value shown_part(const MemberType* type, Secrecy secrecy, const Value& value);
+
+Value shown_object(const MemberType* type, Secrecy secrecy, const Object& object) {
+  const bool has_fields = type != nullptr && type->kind == MemberKind::structure;
+  std::vector<Object::Member> members;
+  for (const auto& [key, value] : object.members()) {
+    const Field* field = has_fields ? find_field(type->schema(), nullptr, key).field : nullptr;
+    if (field != nullptr && secrecy == Secrecy::none)
+      members.push_back({key, shown_value(*field, value)});
+    else
+      members.push_back({key, shown_part(type != nullptr ? type->element : type, secrecy, value)});
+  }
+  return Value::object(Object::ordered(std::move(members)));
+}
+
+Value shown_part(const MemberType* type, Secrecy secrecy, const Value& value) {
+  while (type != nullptr && type->kind == MemberKind::optional) type = type->element;
+  if (value.is_string()) return shown_text(secrecy, value.as_string());
+  if (const SecretText* secret = value.secret(); secret != nullptr && !secret->is_secret()) {
+    const Value shown = shown_text(secrecy, secret->text());
+    return shown.is_string() ? encapsulate(OptionalSecret{shown.as_string()}) : shown;
+  }
+  // Lists of targets and the like are data, and may be long.
+  if (secrecy == Secrecy::none && (type == nullptr || type->kind == MemberKind::custom))
+    return value;
+  if (value.is_object()) return shown_object(type, secrecy, *value.as_object());
+  if (!value.is_array()) return value;
+  std::vector<Value> elements(value.as_array()->size());
+  for (size_t i = 0; i < elements.size(); ++i)
+    elements[i] =
+        shown_part(type != nullptr ? type->element : type, secrecy, value.as_array()->at(i));
+  return Value::array(std::move(elements));
+}
+
+}  // namespace
+
+Value shown_value(const Field& field, const Value& value) {
+  return shown_part(field.type, field.secrecy,
+                    field.name == "headers" ? hide_credentials(value) : value);
+}
+
+Value shown_value(Secrecy secrecy, const Value& value) {
+  return shown_part(nullptr, secrecy, value);
+}
+
+}  // namespace alloy
