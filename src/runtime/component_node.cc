@@ -1,7 +1,9 @@
 #include "runtime/component_node.h"
 
+#include "base/url_credentials.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
+#include "schema/guards.h"
 #include "schema/json.h"
 
 namespace alloy::runtime {
@@ -77,13 +79,18 @@ Task<Outcome> ComponentNode::build(Arguments arguments) {
   instance->component = type_.create(make_options(*instance));
   const auto built = co_await apply(instance->component.get(), arguments);
   if (!built) {
-    Failure failure = Failure::whole("building component: " + built.error().message());
+    Failure failure =
+        Failure::whole("building component: " + hide_url_secrets(built.error().message()));
     failure.may_pass = true;
     co_return std::unexpected(std::move(failure));
   }
-  std::lock_guard lock(mutex_);
-  instance_ = std::move(instance);
-  arguments_ = std::move(arguments);
+  {
+    std::lock_guard lock(mutex_);
+    instance_ = std::move(instance);
+    arguments_ = std::move(arguments);
+  }
+  // Others may be waiting, even if it hasn't exported anything yet.
+  if (type_.exports != nullptr) notify_changed();
   co_return Outcome();
 }
 
@@ -96,12 +103,31 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   std::lock_guard lock(mutex_);
   update_failed_ = !updated;
   if (!updated) {
-    Failure failure = Failure::whole("updating component: " + updated.error().message());
+    Failure failure =
+        Failure::whole("updating component: " + hide_url_secrets(updated.error().message()));
     failure.may_pass = true;
     co_return std::unexpected(std::move(failure));
   }
   arguments_ = std::move(arguments);
   co_return Outcome();
+}
+
+// A component whose guard is empty runs, but refuses everybody.
+void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
+  Arguments arguments;
+  {
+    std::lock_guard lock(mutex_);
+    arguments = arguments_;
+  }
+  const Result<> guarded = outcome ? check_guards(*type_.arguments, arguments.get()) : Result<>();
+  if (guarded) return health_.evaluated(outcome, now);
+  make_logger().warn(guarded.error().message());
+  health_.evaluated(failed(guarded.error().message()), now);
+}
+
+Logger ComponentNode::make_logger() const {
+  return Logger(environment_.options.log_sink)
+      .with({{"component_path", fmt::format("/{}", module_id_)}, {"component_id", id()}});
 }
 
 Options ComponentNode::make_options(Instance& instance) {
@@ -112,9 +138,7 @@ Options ComponentNode::make_options(Instance& instance) {
           .module_path = module_id_,
           .data_path = fmt::format("{}{}{}", options.storage_path,
                                    options.storage_path.ends_with('/') ? "" : "/", path),
-          .logger = Logger(options.log_sink)
-                        .with({{"component_path", fmt::format("/{}", module_id_)},
-                               {"component_id", id()}}),
+          .logger = make_logger(),
           .metrics = instance.metrics,
           .executor = options.executor,
           .strand = strand_,
@@ -186,7 +210,7 @@ std::optional<ComponentValues> ComponentNode::values() const {
 }
 
 void ComponentNode::set_health(HealthState state, std::string message) {
-  health_.report(state, std::move(message), environment_.options.clock.wall());
+  health_.report(state, hide_url_secrets(std::move(message)), environment_.options.clock.wall());
 }
 
 void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {

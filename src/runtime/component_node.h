@@ -25,6 +25,7 @@ class ComponentNode final : public Node, private ComponentHost {
 
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
+  bool lacks_export(std::string_view) const override { return instance() == nullptr; }
   bool is_visible() const override { return true; }
   bool is_started() const override { return true; }
   bool is_component() const override { return true; }
@@ -36,7 +37,7 @@ class ComponentNode final : public Node, private ComponentHost {
   Health health() const override { return health_.get(); }
   std::vector<Health> health_history() const override { return health_.history(); }
   HealthState health_state() const override { return health_.state(); }
-  void evaluated(const Outcome& outcome, WallTime now) override { health_.evaluated(outcome, now); }
+  void evaluated(const Outcome& outcome, WallTime now) override;
   void started(WallTime now) override;
   void ended(std::string_view error, WallTime now) override;
   void describe(ComponentInfo& info, syntax::Body written) const override;
@@ -52,6 +53,7 @@ class ComponentNode final : public Node, private ComponentHost {
 
   Task<Outcome> build(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);
+  Logger make_logger() const;
   Options make_options(Instance& instance);
   std::shared_ptr<Instance> instance() const;
   void set_exports(std::shared_ptr<const void> exports) override;

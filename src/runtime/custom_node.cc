@@ -1,6 +1,7 @@
 #include "runtime/custom_node.h"
 
 #include "base/text.h"
+#include "runtime/value_nodes.h"
 #include "schema/json.h"
 
 namespace alloy::runtime {
@@ -74,6 +75,19 @@ void CustomNode::set_exports(ObjectPointer exports) {
 std::optional<Value> CustomNode::value() const {
   std::lock_guard lock(mutex_);
   return Value::object(exports_);
+}
+
+bool CustomNode::lacks_export(std::string_view name) const {
+  const auto inner = module();
+  const StructurePointer structure = inner != nullptr ? inner->structure() : nullptr;
+  if (structure == nullptr) return true;
+  std::lock_guard lock(mutex_);
+  if (exports_->find(name) != nullptr) return false;
+  return std::ranges::any_of(structure->members, [&](const Member& member) {
+    const std::string_view label = member.node->label();
+    return dynamic_cast<const ExportNode*>(member.node.get()) != nullptr &&
+           (name.empty() || label == name) && exports_->find(label) == nullptr;
+  });
 }
 
 Task<> CustomNode::run(StopToken stop) {

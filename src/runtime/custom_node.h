@@ -20,6 +20,7 @@ class CustomNode final : public Node {
 
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
+  bool lacks_export(std::string_view name) const override;
   bool is_visible() const override { return true; }
   bool is_component() const override { return true; }
   bool is_started() const override { return true; }

@@ -163,20 +163,31 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
     member.node->schedule.is_retried_at_start = false;
   }
   auto [file, block] = member.binding->text.tree();
-  BlockContext context{
-      .block = block,
-      .file = std::move(file),
-      .scope = std::make_shared<NodeScope>(member.binding, structure->content.variables),
-      .declares = structure->declares,
-      .arguments = structure->content.arguments,
-      .occasion = occasion};
+  const auto scope = std::make_shared<NodeScope>(member.binding, structure->content.variables);
+  BlockContext context{.block = block,
+                       .file = std::move(file),
+                       .scope = scope,
+                       .declares = structure->declares,
+                       .arguments = structure->content.arguments,
+                       .occasion = occasion};
   Outcome outcome = co_await member.node->evaluate(std::move(context));
+  const std::string lacking = outcome ? std::string() : scope->lacking_path();
+  if (!lacking.empty()) outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
+  {
+    std::lock_guard lock(mutex_);
+    member.node->schedule.is_waiting = !lacking.empty();
+  }
   member.node->evaluated(outcome, environment_.options.clock.wall());
   co_return outcome;
 }
 
 // Components and services show the place of a mistake, config blocks put it into their own message.
 void Module::report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const {
+  {
+    // The mistake is that of the node that it waits for, which reports it.
+    std::lock_guard lock(mutex_);
+    if (member.node->schedule.is_waiting) return;
+  }
   const bool shows_place =
       member.node->kind() == Node::Kind::component || member.node->kind() == Node::Kind::service;
   if (shows_place && !failure.diagnostics.empty()) {

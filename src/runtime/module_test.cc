@@ -344,4 +344,65 @@ TEST_CASE("10,000 components load, and a change reaches all that depend on it, a
       entries, [](const std::string& entry) { return entry.starts_with("update test.value.m"); }));
 }
 
+TEST_CASE("what refers to a component that was never built keeps its arguments or waits") {
+  const auto text = [](std::string_view password) {
+    return fmt::format(R"(
+      declare "vault" {{
+        argument "v" {{ }}
+        export "out" {{ value = argument.v.value }}
+      }}
+      test.value "password" {{ {} }}
+      test.value "old" {{ value = [test.value.password.value] }}
+      test.value "new" {{ value = [test.value.password.value] }}
+      vault "v" {{ v = test.value.password.value }}
+      test.value "behind" {{ value = [vault.v.out] }}
+      foreach "each" {{
+        collection = ["a"]
+        var = "item"
+        template {{
+          test.value "inside" {{ value = [test.value.password.value] }}
+        }}
+      }})",
+                       password);
+  };
+  const std::vector<std::string> waiting = {"test.value.new", "test.value.behind",
+                                            "foreach.each/foreach_a_1/test.value.inside"};
+  Program program(Stability::experimental);
+  REQUIRE(program.load(R"(test.value "old" { value = 7 })") == "");
+  const std::string errors = program.load(text("fail = true"));
+  CHECK(errors.contains("told to fail"));
+  CHECK_FALSE(errors.contains("does not exist"));
+  CHECK(exported(program, "test.value.old") == "7");
+  CHECK(program.info("test.value.old")
+            .health.message.contains("waiting for test.value.password.value"));
+  for (const std::string& id : waiting) {
+    CHECK_MESSAGE(program.journal.count("update " + id) == 0, id);
+    CHECK_MESSAGE(program.info(id).health.message.contains("waiting for"), id);
+  }
+  REQUIRE(program.load(text("value = 8")) == "");
+  CHECK(exported(program, "test.value.old") == "8");
+  for (const std::string& id : waiting)
+    CHECK_MESSAGE(program.eventually([&] { return program.journal.count("start " + id) == 1; }),
+                  id);
+}
+
+TEST_CASE("an export of a module is lacking while what it refers to was never built") {
+  Program program;
+  REQUIRE(program.load(R"(test.value "user" { value = 7 })") == "");
+  const std::string errors = program.load(R"(
+    declare "vault" {
+      test.value "password" { fail = true }
+      export "lacking" { value = test.value.password.value }
+      export "fine" { value = 1 }
+    }
+    vault "v" { }
+    test.value "user" { value = vault.v.lacking }
+    test.value "other" { value = vault.v.fine }
+  )");
+  CHECK(errors.contains("told to fail"));
+  CHECK_FALSE(errors.contains("does not exist"));
+  CHECK(exported(program, "test.value.user") == "7");
+  CHECK(exported(program, "test.value.other") == "1");
+}
+
 }  // namespace alloy::runtime

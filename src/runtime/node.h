@@ -62,6 +62,7 @@ struct NodeSchedule {
   bool is_pending = false;    // and another one is needed after it.
   Duration retry_delay{};     // Until a failed evaluation that may pass is tried again.
   bool is_retrying = false;
+  bool is_waiting = false;           // Its last evaluation needed an export that is lacking.
   bool is_retried_at_start = false;  // It failed like that before the module ran.
   std::shared_ptr<NodeTask> task;    // Null: not started.
 };
@@ -91,6 +92,9 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
   // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.
   virtual std::optional<Value> value() const { return std::nullopt; }
+  // Tells whether an export (empty: any) has never been had because the node has failed. It is not
+  // the same as an empty one, so nothing is evaluated with it. Thread-safe.
+  virtual bool lacks_export(std::string_view) const { return false; }
 
   // Tells whether expressions can refer to it.
   virtual bool is_visible() const { return false; }

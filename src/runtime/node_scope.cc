@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 namespace alloy::runtime {
 namespace {
 
@@ -69,12 +71,27 @@ NodeScope::Match NodeScope::find(Path path) const {
 
 Scope::Found NodeScope::resolve(Path path) const {
   if (const Match match = find(path); match.node != nullptr) {
+    if (match.node->lacks_export(match.size < path.size() ? path[match.size] : ""))
+      return lacking(path);
     if (auto value = match.node->value()) return {*std::move(value), match.size};
   } else if (Value value = siblings(path.front()); !value.is_null()) {
     // A component's namespace hides what else has its name, such as functions.
     return {std::move(value), 1};
   }
-  return outer_ != nullptr ? outer_->resolve(path) : Found{};
+  if (outer_ == nullptr) return {};
+  Found found = outer_->resolve(path);
+  return found.names == 0 && outer_->knows(path) ? lacking(path) : std::move(found);
+}
+
+Scope::Found NodeScope::lacking(Path path) const {
+  const MutexLock lock(mutex_);
+  lacking_path_ = fmt::format("{}", fmt::join(path, "."));
+  return {};
+}
+
+std::string NodeScope::lacking_path() const {
+  const MutexLock lock(mutex_);
+  return lacking_path_;
 }
 
 Value NodeScope::siblings(std::string_view first) const {
@@ -83,7 +100,7 @@ Value NodeScope::siblings(std::string_view first) const {
   for (auto at = std::ranges::lower_bound(nodes, first, {}, &Node::id); at != nodes.end(); ++at) {
     if (!(*at)->id().starts_with(first)) break;
     const auto names = (*at)->path();
-    if (names.front() != first) continue;
+    if (names.front() != first || (*at)->lacks_export("")) continue;
     if (auto value = (*at)->value())
       object = insert(object, Path(names).subspan(1), *std::move(value));
   }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "runtime/block_text.h"
 #include "runtime/node.h"
 #include "runtime/searchable_scope.h"
@@ -51,6 +52,8 @@ class NodeScope final : public SearchableScope {
 
   Found resolve(Path path) const override;
   bool knows(Path path) const override;
+  // Returns the last path that names a node but has no value yet; empty if there was none.
+  std::string lacking_path() const;
 
  private:
   struct Match {
@@ -60,9 +63,12 @@ class NodeScope final : public SearchableScope {
   // The node that the path begins with; of several, the one with the longest id.
   Match find(Path path) const;
   Value siblings(std::string_view first) const;
+  Found lacking(Path path) const;
 
   std::shared_ptr<const Binding> binding_;
   std::shared_ptr<const SearchableScope> outer_;
+  mutable Mutex mutex_;  // The children of a foreach share its scope.
+  mutable std::string lacking_path_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime
