@@ -219,6 +219,17 @@ TEST_CASE("repositories within a repository are there, too, and follow it") {
   CHECK(remote.text() == "three");
 }
 
+TEST_CASE("keys without values in .gitmodules are passed over") {
+  Remote remote;
+  std::ofstream(remote.url + "/.gitmodules") << "[submodule \"a\"]\n\tpath\n\turl\n";
+  remote.git("add .gitmodules");
+  remote.commit("two");
+  const auto updated = remote.update("main");
+  REQUIRE(updated);
+  CHECK(updated->fetched);
+  CHECK(remote.text() == "two");
+}
+
 TEST_CASE("addresses of submodules may be relative") {
   CHECK(resolve_submodule_url("https://u@h/a/b.git", "../c.git") == "https://u@h/a/c.git");
   CHECK(resolve_submodule_url("https://h/a/b.git/", "../../c/d.git") == "https://h/c/d.git");

@@ -10,33 +10,22 @@
 namespace alloy::runtime {
 namespace {
 
-struct Said {
-  std::string path;
-  std::string url;
-};
-using SaidByName = std::map<std::string, Said, std::less<>>;
+using SubmodulesByName = std::map<std::string, GitSubmodule, std::less<>>;
 
 // "submodule.<name>.path" and "submodule.<name>.url"; the name may have dots.
 int note_setting(const git_config_entry* entry, void* payload) {
-  auto& all = *static_cast<SaidByName*>(payload);
+  auto& all = *static_cast<SubmodulesByName*>(payload);
   std::string_view name = entry->name;
   constexpr std::string_view front = "submodule.";
   const size_t dot = name.rfind('.');
-  if (!name.starts_with(front) || dot < front.size()) return 0;
-  Said& said = all[std::string(name.substr(front.size(), dot - front.size()))];
+  // A key without "=" has no value.
+  if (entry->value == nullptr || !name.starts_with(front) || dot < front.size()) return 0;
+  // The library follows include.path to any file of this machine; git doesn't for this file.
+  if (entry->include_depth > 0) return 0;
+  GitSubmodule& said = all[std::string(name.substr(front.size(), dot - front.size()))];
   if (name.ends_with(".path")) said.path = entry->value;
   if (name.ends_with(".url")) said.url = entry->value;
   return 0;
-}
-
-Result<SaidByName> read_settings(const GitLibrary& git, const std::string& file) {
-  git_config* settings = nullptr;
-  int code = git.config_open_ondisk(&settings, file.c_str());
-  SaidByName said;
-  if (code == 0) code = git.config_foreach_match(settings, "submodule\\..*", note_setting, &said);
-  git.config_free(settings);
-  if (code < 0) return git_failure(git, code);
-  return said;
 }
 
 // The commit that a tree has at this path; empty if there is anything else.
@@ -52,6 +41,19 @@ std::string commit_at(const GitLibrary& git, git_object* tree, const std::string
 
 }  // namespace
 
+Result<std::vector<GitSubmodule>> read_gitmodules(const GitLibrary& git, const std::string& file) {
+  git_config* settings = nullptr;
+  int code = git.config_open_ondisk(&settings, file.c_str());
+  SubmodulesByName by_name;
+  if (code == 0)
+    code = git.config_foreach_match(settings, "submodule\\..*", note_setting, &by_name);
+  git.config_free(settings);
+  if (code < 0) return git_failure(git, code);
+  std::vector<GitSubmodule> all;
+  for (auto& [name, submodule] : by_name) all.push_back(std::move(submodule));
+  return all;
+}
+
 Result<std::vector<GitSubmodule>> find_submodules(const GitLibrary& git, git_object* commit,
                                                   const std::string& folder,
                                                   const std::string& repository) {
@@ -60,12 +62,12 @@ Result<std::vector<GitSubmodule>> find_submodules(const GitLibrary& git, git_obj
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file, ignored)))
     return found;
-  TRY(const SaidByName settings, read_settings(git, file));
+  TRY(const auto named, read_gitmodules(git, file));
   git_object* peeled = nullptr;
   if (const int code = git.object_peel(&peeled, commit, GIT_OBJECT_TREE); code < 0)
     return git_failure(git, code);
   const GitObjectPointer tree(peeled);
-  for (const auto& [name, said] : settings) {
+  for (const GitSubmodule& said : named) {
     std::string id = commit_at(git, tree.get(), said.path);
     if (id.empty() || said.url.empty()) continue;
     found.push_back({.path = said.path,

@@ -19,6 +19,9 @@ Result<std::vector<GitSubmodule>> find_submodules(const GitLibrary& git, git_obj
                                                   const std::string& folder,
                                                   const std::string& repository);
 
+// Returns the paths and addresses as the file has them, without commits.
+Result<std::vector<GitSubmodule>> read_gitmodules(const GitLibrary& git, const std::string& file);
+
 // "../other.git" as seen from "https://host/group/one.git"; other addresses stay.
 std::string resolve_submodule_url(const std::string& repository, const std::string& url);
 
