@@ -3,6 +3,7 @@
 #pragma once
 
 #include <mutex>
+#include <string>
 
 #include "base/error.h"
 
@@ -18,21 +19,32 @@ class DynamicLibrary {
   DynamicLibrary& operator=(const DynamicLibrary&) = delete;
 
   // Loads it unless it is loaded, and says why that is impossible. A failure isn't remembered: it
-  // may have been a lack of memory or descriptors. From any thread.
+  // may have been a lack of memory or descriptors. It also fails once a function has been found
+  // missing, so ask again after binding. From any thread.
   Result<> load() const;
 
-  // The address of a function. Only once load() has succeeded; the name must exist.
+  // The address of a function. Only once load() has succeeded. It is null if the library is too
+  // old.
   void* symbol(const char* name) const;
   // Fills a function pointer declared as decltype(&name).
   template <class Function>
   void bind(Function& function, const char* name) const {
     function = reinterpret_cast<Function>(symbol(name));
   }
+  // Loads it and calls `bind_all`, which has to do its work only once. Fails if a function is
+  // missing.
+  template <class BindAll>
+  Result<> load(BindAll bind_all) const {
+    TRY(load());
+    bind_all();
+    return load();
+  }
 
  private:
   const char* const file_;
-  mutable std::mutex mutex_;  // Guards load().
+  mutable std::mutex mutex_;  // Guards everything below.
   mutable void* handle_ = nullptr;
+  mutable std::string missing_;  // The first function that wasn't found.
 };
 
 }  // namespace alloy

@@ -24,6 +24,16 @@ TEST_CASE("a library that isn't there is named") {
   CHECK(loaded.error().message().starts_with("loading libnowhere.so.7: "));
 }
 
+TEST_CASE("a library that lacks a function is too old, and its package is named") {
+  DynamicLibrary library("libsystemd.so.0");
+  void (*future)() = nullptr;
+  const auto loaded = library.load([&] { library.bind(future, "sd_of_the_future"); });
+  REQUIRE_FALSE(loaded);
+  CHECK(loaded.error().message() ==
+        "loading libsystemd.so.0: it is too old to have sd_of_the_future; upgrade the package "
+        "libsystemd0");
+}
+
 TEST_CASE("a library that can't be loaded for want of descriptors is loaded later" *
           doctest::skip(is_sanitized)) {
   // One that nothing here is linked with: loading it has to open its file.

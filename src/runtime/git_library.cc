@@ -47,6 +47,7 @@ Result<GitLibrary> load() {
   ALLOY_GIT_BIND(credential_ssh_key_new);
   ALLOY_GIT_BIND(credential_ssh_key_memory_new);
 #undef ALLOY_GIT_BIND
+  TRY(library.load());            // It may be too old.
   std::signal(SIGPIPE, SIG_IGN);  // A remote that closes while we write is an error, no more.
   if (const int code = git.libgit2_init(); code < 0) return git_failure(git, code);
   return git;

@@ -144,7 +144,7 @@ Result<std::vector<JournalEntry>> SystemdReader::read(size_t count) {
 }  // namespace
 
 Result<std::unique_ptr<JournalReader>> JournalReader::open(const JournalOptions& options) {
-  TRY(library_file().load());
+  TRY(library_file().load(library));
   const Library& lib = library();
   sd_journal* journal = nullptr;
   const int result = options.path.empty() ? lib.open(&journal, SD_JOURNAL_LOCAL_ONLY)
