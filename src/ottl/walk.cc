@@ -171,10 +171,10 @@ bool Telemetry::is_changed() const {
   return traces_.is_changed() || metrics_.is_changed() || logs_.is_changed();
 }
 
-void Telemetry::append_to(std::string& out) const {
-  if (signal_ == otlp::Signal::traces) return traces_.append_to(out);
-  if (signal_ == otlp::Signal::metrics) return metrics_.append_to(out);
-  logs_.append_to(out);
+void Telemetry::append_to(std::string& out, size_t bytes_max) const {
+  if (signal_ == otlp::Signal::traces) return traces_.append_to(out, bytes_max);
+  if (signal_ == otlp::Signal::metrics) return metrics_.append_to(out, bytes_max);
+  logs_.append_to(out, bytes_max);
 }
 
 std::span<const Level> levels_of(otlp::Signal signal) {

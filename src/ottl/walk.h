@@ -27,7 +27,8 @@ class Telemetry {
                  const otlp::UsedFields* used = nullptr);
 
   bool is_changed() const;
-  void append_to(std::string& out) const;
+  // If `out` is longer than `bytes_max` afterwards, the telemetry may be incomplete.
+  void append_to(std::string& out, size_t bytes_max = SIZE_MAX) const;
 
  private:
   otlp::Signal signal_;

@@ -125,7 +125,7 @@ size_t bytes_of(const AnyValue& value);
 size_t bytes_of(const Attributes& attributes);
 
 // The wire format; nested deeper than depth_max it is refused by validate().
-inline constexpr int any_value_depth_max = 64;
+inline constexpr int any_value_depth_max = 200;
 AnyValue decode_any_value(std::string_view encoded, Scratch& scratch, int depth = 0);
 KeyValue decode_key_value(std::string_view encoded, Scratch& scratch, int depth = 0);
 void encode_any_value(const AnyValue& value, ByteWriter& out);

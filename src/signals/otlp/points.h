@@ -1,6 +1,8 @@
 // The data points of a metric, whatever their kind.
 #pragma once
 
+#include <type_traits>
+
 #include "signals/otlp/messages.h"
 
 namespace alloy::otlp {
@@ -53,6 +55,18 @@ inline MetricType type_of(const Metric& metric) {
   if (metric.histogram.exists()) return MetricType::histogram;
   if (metric.exponential_histogram.exists()) return MetricType::exponential_histogram;
   return metric.summary.exists() ? MetricType::summary : MetricType::none;
+}
+
+// Gauges and summaries have none, even if a sender has written the field that sums have.
+inline Temporality temporality_of(const Metric& metric) {
+  Temporality found = Temporality::unspecified;
+  if (metric.gauge.exists()) return found;
+  visit_data(metric, [&](const auto& data) {
+    if constexpr (!std::is_same_v<decltype(data), const Lazy<Summary>&>) {
+      found = data.read().temporality;
+    }
+  });
+  return found;
 }
 
 // A data point of any kind, borrowed.

@@ -1,0 +1,18 @@
+// Tells from the outline of a batch whether components can afford to look into it.
+#pragma once
+
+#include <cstddef>
+
+#include "base/error.h"
+#include "signals/otlp/batch.h"
+
+namespace alloy::otlp {
+
+// Returns the size of the resources and scopes if each item had its own copy of them.
+size_t repeated_bytes(const Batch& batch);
+
+// Fails like RequestBudget::check() if the batch has too many items, or if it would take seconds
+// just to look at the resource of each item.
+Result<> check_cost(const Batch& batch);
+
+}  // namespace alloy::otlp
