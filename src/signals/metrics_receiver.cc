@@ -26,7 +26,8 @@ void collect_mappings(MetricFamilies& out) {
 
 MetricsFanout::MetricsFanout(MetricRegistry& metrics)
     : forwarded_(metrics.counter("prometheus_forwarded_samples_total",
-                                 "Total number of samples sent to downstream components.")),
+                                 "Total number of samples sent to downstream components.",
+                                 flow::out(flow::metrics))),
       latency_(metrics.histogram("prometheus_fanout_latency",
                                  "Write latency for sending to direct and indirect components",
                                  {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60})) {

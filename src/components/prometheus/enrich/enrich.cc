@@ -150,6 +150,7 @@ extern constexpr ComponentType prometheus_enrich = {
     .name = "prometheus.enrich",
     .doc = "Adds labels of discovered targets to metrics.",
     .stability = Stability::experimental,
+    .is_pure = true,
     .arguments = &schema_of<prometheus::enrich::Arguments>,
     .exports = &schema_of<prometheus::enrich::Exports>,
     .create = create<prometheus::enrich::Enrich>,

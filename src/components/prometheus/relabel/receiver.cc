@@ -7,9 +7,10 @@ Receiver::Receiver(SeriesStore& store, MetricRegistry& metrics, std::string name
     : MetricsRelay(std::move(name), metrics),
       live_(std::move(live)),
       processed_(metrics.counter("alloy_prometheus_relabel_metrics_processed",
-                                 "Total number of metrics processed")),
+                                 "Total number of metrics processed",
+                                 flow::examined(flow::metrics))),
       written_(metrics.counter("alloy_prometheus_relabel_metrics_written",
-                               "Total number of metrics written")),
+                               "Total number of metrics written", flow::kept(flow::metrics))),
       hits_(metrics.counter("alloy_prometheus_relabel_cache_hits", "Total number of cache hits")),
       misses_(
           metrics.counter("alloy_prometheus_relabel_cache_misses", "Total number of cache misses")),

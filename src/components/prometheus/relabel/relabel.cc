@@ -20,8 +20,8 @@ struct Arguments {
     return fields(
         required<&Arguments::forward_to>("forward_to", "Components that receive the metrics."),
         blocks<&Arguments::rules>("rule", "Relabelling rules, applied to each series in order."),
-        optional<&Arguments::max_cache_size>(
-            "max_cache_size", "Has no effect: results are remembered for all active series."),
+        optional<&Arguments::max_cache_size>("max_cache_size", "Number of results to remember.")
+            .ignored("Results are remembered for all active series."),
         optional<&Arguments::cache_ttl>(
             "cache_ttl", "How long to remember the result for a series without samples."));
   }
@@ -158,6 +158,7 @@ extern constexpr ComponentType prometheus_relabel = {
     .name = "prometheus.relabel",
     .doc = "Rewrites the labels of metrics with relabelling rules.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<prometheus::relabel::Arguments>,
     .exports = &schema_of<prometheus::relabel::Exports>,
     .create = create<prometheus::relabel::Relabel>,

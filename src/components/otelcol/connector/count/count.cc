@@ -185,7 +185,7 @@ class Count final : public Processor<Arguments> {
     const std::shared_ptr<const Program> program = program_.get();
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
-    Regrouped<Metric> made(edited.scratch());
+    Regrouped<Metric> made(edited.scratch(), edited.budget());
     const auto scope = Lazy<otlp::Scope>::create(edited.scratch());
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
@@ -217,7 +217,7 @@ class Count final : public Processor<Arguments> {
     }
     if (counted.empty()) return {};
     for (const auto& [key, each] : counted) add(each, made, edited.scratch());
-    const std::string encoded = made.encoded();
+    TRY(const std::string encoded, made.encoded());
     otlp::Batch counts = batch;
     counts.signal = Signal::metrics;
     counts.encoded = encoded;
@@ -275,6 +275,7 @@ extern constexpr ComponentType otelcol_connector_count = {
     .doc = "Counts spans, span events, metrics, data points and log records.",
     .stability = Stability::experimental,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::count::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::count::Count>>,

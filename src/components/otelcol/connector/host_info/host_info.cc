@@ -1,4 +1,5 @@
 // otelcol.connector.host_info names the hosts that send traces, as a metric.
+#include <map>
 #include <mutex>
 #include <set>
 
@@ -41,7 +42,8 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   explicit HostInfo(const Options& options)
       : FlushingProcessor(options),
         dropped_(options.metrics.counter("otelcol_connector_host_info_hosts_dropped_total",
-                                         "Hosts beyond what one interval has room for")) {}
+                                         "Hosts beyond what one interval has room for",
+                                         flow::lost(flow::metrics, "too_many_series"))) {}
 
   bool accepts(otlp::Signal signal) const override { return signal == otlp::Signal::traces; }
   Result<> configure(const Arguments& arguments) override {
@@ -53,36 +55,48 @@ class HostInfo final : public FlushingProcessor<Arguments> {
 
  private:
   static constexpr size_t hosts_max = 100'000;
+  static constexpr size_t bytes_max = size_t{64} << 20;
 
   Duration interval() override {
     const std::lock_guard lock(mutex_);
     return arguments_.metrics_flush_interval;
   }
 
-  Result<> take(const otlp::Batch& batch) override {
+  Result<> hold(const otlp::Batch& batch) override {
+    const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
     const std::lock_guard lock(mutex_);
     return edited.visit(
-        ottl::Level::resource, [this](ottl::Context& context) -> Result<ottl::Verdict> {
+        ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
           for (const std::string& identifier : arguments_.host_identifiers) {
             const AnyValue* host = context.resource->read().attributes.find(identifier);
             if (host == nullptr) continue;
-            if (hosts_.size() < hosts_max) {
-              hosts_.insert(host->to_text());
-            } else {
-              dropped_.add();
-            }
+            add(sender, host->to_text());
           }
           return ottl::Verdict::keep;
         });
   }
 
+  // With the lock.
+  void add(const std::string& sender, std::string host) {
+    const auto known = hosts_.find(sender);
+    if (known != hosts_.end() && known->second.contains(host)) return;
+    if (count_ >= hosts_max || bytes_ >= bytes_max) return dropped_.add();
+    ++count_;
+    bytes_ += host.size() + (known == hosts_.end() ? sender.size() : 0);
+    hosts_[sender].insert(std::move(host));
+  }
+
   // Passes on the hosts since the last time.
-  void flush(bool /*is_end*/) override {
+  void flush(Flush) override {
     std::unique_lock lock(mutex_);
-    const std::set<std::string> hosts = std::exchange(hosts_, {});
+    const auto all = std::exchange(hosts_, {});
+    count_ = bytes_ = 0;
     lock.unlock();
-    if (hosts.empty()) return;
+    for (const auto& [sender, hosts] : all) send(encode(hosts), hosts.size(), sender);
+  }
+
+  std::string encode(const std::set<std::string>& hosts) const {
     Scratch scratch;
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = "traces_host_info";
@@ -104,13 +118,15 @@ class HostInfo final : public FlushingProcessor<Arguments> {
     root.edit().resources.push_back(scratch, resource);
     std::string encoded;
     root.append_to(encoded);
-    pass_metrics(encoded, hosts.size());
+    return encoded;
   }
 
   Counter& dropped_;
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
-  std::set<std::string> hosts_;
+  std::map<std::string, std::set<std::string>> hosts_;  // The key is the sender.
+  size_t count_ = 0;                                    // The number and the size of all hosts.
+  size_t bytes_ = 0;
 };
 
 }  // namespace
@@ -122,6 +138,7 @@ extern constexpr ComponentType otelcol_connector_host_info = {
     .name = "otelcol.connector.host_info",
     .doc = "Lists the hosts that send traces in a metric.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::host_info::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::host_info::HostInfo>>,

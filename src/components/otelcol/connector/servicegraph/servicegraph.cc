@@ -9,7 +9,8 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/recorded_histogram.h"
-#include "components/otelcol/shared/processing/regroup.h"
+#include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::servicegraph {
 namespace {
@@ -56,8 +57,8 @@ struct Arguments {
         optional<&T::dimensions>("dimensions",
                                  "Attributes to add, with the prefixes client_ and server_."),
         block<&T::store>("store", "Calls of which only one side is known."),
-        optional<&T::cache_loop>("cache_loop",
-                                 "Has no effect: expired series are removed continuously."),
+        optional<&T::cache_loop>("cache_loop", "How often to remove expired series.")
+            .ignored("Expired series are removed continuously."),
         optional<&T::store_expiration_loop>(
             "store_expiration_loop", "How often to look for calls that have waited too long."),
         optional<&T::virtual_node_peer_attributes>(
@@ -90,6 +91,7 @@ struct Arguments {
 
 // A call of which one side or both are known.
 struct Call {
+  std::string sender;
   std::string client;
   std::string server;
   std::string connection_type;
@@ -119,7 +121,8 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       : FlushingProcessor(options),
         flushed_(options.clock.steady()),
         dropped_(options.metrics.counter("otelcol_connector_servicegraph_dropped_spans_total",
-                                         "Spans for which there was no room")),
+                                         "Spans for which there was no room",
+                                         flow::lost(flow::traces, "store_is_full"))),
         expired_(options.metrics.counter("otelcol_connector_servicegraph_expired_edges_total",
                                          "Calls whose other side never came")),
         total_(options.metrics.counter("otelcol_connector_servicegraph_edges_total",
@@ -133,8 +136,12 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
     const std::lock_guard lock(mutex_);
+    if (given_ && !differ_besides_output(*given_, arguments)) return {};
+    // The series begin anew, after what they have counted has gone to the new outputs.
+    retired_ = encode_all();
     arguments_ = arguments;
     arguments_.output = {};
+    given_ = arguments_;
     if (arguments_.database_name_attributes.empty()) {
       arguments_.database_name_attributes = Arguments().database_name_attributes;
     }
@@ -143,14 +150,22 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       shape_.bounds.push_back(static_cast<double>(bound.count()) / 1e9);
     }
     series_.clear();
+    series_count_ = series_bytes_ = 0;
     expires_next_ = {};
     return {};
+  }
+  void on_configured() override {
+    FlushingProcessor::on_configured();
+    send_all(std::exchange(retired_, {}));
   }
 
  private:
   static constexpr size_t series_max = 100'000;
+  static constexpr size_t series_bytes_max = size_t{64} << 20;
   static constexpr Duration series_age_max = 15min;
   enum class Side : uint8_t { client, server };
+  using SeriesMap = std::map<otlp::Digest, Series>;   // The key is the hash of the attributes.
+  using Encoded = std::map<std::string, otlp::Part>;  // The key is the sender.
 
   Duration interval() override {
     const std::lock_guard lock(mutex_);
@@ -159,28 +174,50 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
                       : arguments_.store_expiration_loop;
   }
 
-  Result<> take(const otlp::Batch& batch) override {
+  Result<> hold(const otlp::Batch& batch) override {
+    const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
-    std::unique_lock lock(mutex_);
-    TRY(edited.visit(ottl::Level::span, [this](ottl::Context& context) -> Result<ottl::Verdict> {
-      see(context);
+    const std::lock_guard lock(mutex_);
+    // A batch that fails halfway would be counted in part, so its cost is checked first.
+    const Lazy<otlp::Telemetry<otlp::Span>> traces(batch.encoded, edited.scratch());
+    for (const auto& resource : traces.read().resources) {
+      const size_t bytes = bytes_from(resource.read().resource.read().attributes);
+      for (const auto& scope : resource.read().scopes) {
+        edited.budget().add_bytes(bytes * scope.read().items.size());
+      }
+    }
+    TRY(edited.budget().check());
+    TRY(edited.visit(ottl::Level::span, [&](ottl::Context& context) -> Result<ottl::Verdict> {
+      see(context, sender);
       return ottl::Verdict::keep;
     }));
-    const bool flushes = arguments_.metrics_flush_interval <= 0s;
-    lock.unlock();
-    if (flushes) send();
+    if (arguments_.metrics_flush_interval <= 0s) send_all(encode_all());
     return {};
   }
 
-  void see(const ottl::Context& context) {
+  // Returns how much each call copies of its resource.
+  size_t bytes_from(const Attributes& resource) const {
+    const auto bytes_of = [&](std::string_view key) {
+      const AnyValue* value = resource.find(key);
+      return value == nullptr ? 0 : otlp::bytes_of(*value);
+    };
+    size_t bytes = bytes_of("service.name");
+    for (const std::string& key : arguments_.dimensions) bytes += bytes_of(key);
+    for (const std::string& key : arguments_.database_name_attributes) bytes += bytes_of(key);
+    return bytes;
+  }
+
+  void see(const ottl::Context& context, const std::string& sender) {
     enum Kind : uint32_t { server = 2, client = 3, producer = 4, consumer = 5 };
     const otlp::Span& span = context.span->read();
     const Attributes& resource = context.resource->read().attributes;
     const AnyValue* service = resource.find("service.name");
     if (service == nullptr || span.kind < server || span.kind > consumer) return;
     const Side side = span.kind == client || span.kind == producer ? Side::client : Side::server;
-    Call* call = call_of(span, side);
-    if (call == nullptr) return;
+    std::string key = key_of(span, side).append(sender);
+    const auto waiting = waiting_.find(key);
+    Call fresh;
+    Call* call = waiting != waiting_.end() ? &waiting->second : &fresh;
     call->connection_type =
         span.kind == producer || span.kind == consumer ? "messaging_system" : "";
     const uint64_t start = span.start_time_unix_nano;
@@ -213,9 +250,18 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       call->server = service->to_text();
       call->server_seconds = seconds;
     }
-    if (call->client.empty() || call->server.empty()) return;
-    count(*call, context.scratch);
-    waiting_.erase(key_of(span, side));
+    const bool is_complete = !call->client.empty() && !call->server.empty();
+    if (call == &fresh) {
+      fresh.sender = sender;
+      fresh.is_root = side == Side::server &&
+                      span.parent_span_id.find_first_not_of('\0') == std::string_view::npos;
+      // A call that one span completes needs no room.
+      if (!is_complete) return wait_for_other_side(std::move(key), std::move(fresh));
+      total_.add();
+    }
+    if (!is_complete) return;
+    count(*call);
+    if (call != &fresh) waiting_.erase(waiting);
   }
 
   static std::string first_of(const std::vector<std::string>& keys, const Attributes& attributes) {
@@ -229,29 +275,19 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
         .append(side == Side::client ? span.span_id : span.parent_span_id);
   }
 
-  // Null if there is no room.
-  Call* call_of(const otlp::Span& span, Side side) {
-    const std::string key = key_of(span, side);
-    const auto found = waiting_.find(key);
-    if (found != waiting_.end()) return &found->second;
-    if (static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items) {
-      Scratch scratch;
-      expire(scratch);
-      if (static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items) {
-        dropped_.add();
-        return nullptr;
-      }
-    }
+  void wait_for_other_side(std::string key, Call call) {
+    const auto is_full = [this] {
+      return static_cast<int64_t>(waiting_.size()) >= arguments_.store.max_items;
+    };
+    if (is_full()) expire();
+    if (is_full()) return dropped_.add();
     total_.add();
-    Call& call = waiting_[key];
     call.expires = options().clock.steady() + arguments_.store.ttl;
-    call.is_root = side == Side::server &&
-                   span.parent_span_id.find_first_not_of('\0') == std::string_view::npos;
-    return &call;
+    waiting_.emplace(std::move(key), std::move(call));
   }
 
   // The other side of these sends no spans, or they got lost.
-  void expire(Scratch& scratch) {
+  void expire() {
     const SteadyTime now = options().clock.steady();
     if (now < expires_next_) return;  // Avoids searching a full store for each span.
     expires_next_ = now + arguments_.store.ttl;
@@ -262,12 +298,12 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
         continue;
       }
       expired_.add();
-      count_virtual(each->second, scratch);
+      count_virtual(each->second);
       each = waiting_.erase(each);
     }
   }
 
-  void count_virtual(Call& call, Scratch& scratch) {
+  void count_virtual(Call& call) {
     const bool is_lost = call.client.empty() && !call.is_root;
     if (arguments_.virtual_node_peer_attributes.empty() || is_lost) return;
     call.connection_type = "virtual_node";
@@ -278,14 +314,16 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       call.server = call.peer.empty() ? "unknown" : call.peer;
       call.virtual_node = "server";
     }
-    count(call, scratch);
+    count(call);
   }
 
-  void count(const Call& call, Scratch& scratch) {
+  void count(const Call& call) {
+    Scratch& scratch = scratch_of_call_;
+    scratch.reset();
     const auto point = Lazy<otlp::NumberDataPoint>::create(scratch);
     Attributes& attributes = point.edit().attributes;
     const auto add = [&](std::string_view key, std::string_view text) {
-      attributes.push_back(scratch, {scratch.keep(key), AnyValue::text(scratch.keep(text))});
+      attributes.push_back(scratch, {key, AnyValue::text(text)});
     };
     add("client", call.client);
     add("server", call.server);
@@ -294,13 +332,15 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (arguments_.virtual_node_extra_label) add("virtual_node", call.virtual_node);
     for (const auto& [key, text] : call.dimensions) add(key, text);
     const otlp::Digest key = otlp::Digest().add(attributes);
-    if (series_.size() >= series_max && !series_.contains(key)) {
-      dropped_.add();
-      return;
+    if (series_count_ >= series_max || series_bytes_ >= series_bytes_max) {
+      const auto known = series_.find(call.sender);
+      if (known == series_.end() || !known->second.contains(key)) return dropped_.add();
     }
-    Series& series = series_[key];
+    Series& series = series_[call.sender][key];
     if (series.total == 0) {
       point.append_to(series.attributes);
+      ++series_count_;
+      series_bytes_ += series.attributes.size();
       series.start = unix_nano();
     }
     series.seen = options().clock.steady();
@@ -310,46 +350,50 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     series.server.record(shape_, call.server_seconds);
   }
 
-  void flush(bool is_end) override {
-    bool is_due = is_end;
-    {
-      Scratch scratch;
-      const std::lock_guard lock(mutex_);
-      const SteadyTime now = options().clock.steady();
-      expire(scratch);
-      std::erase_if(series_,
-                    [&](const auto& each) { return now - each.second.seen > series_age_max; });
-      is_due = is_due || now - flushed_ >= arguments_.metrics_flush_interval;
-      if (is_due) flushed_ = now;
-    }
-    if (is_due) send();
+  // It sends with the lock, so that totals leave in the order in which they were read.
+  void flush(Flush kind) override {
+    const std::lock_guard lock(mutex_);
+    const SteadyTime now = options().clock.steady();
+    expire();
+    forget_old(now);
+    if (kind != Flush::last && now - flushed_ < arguments_.metrics_flush_interval) return;
+    flushed_ = now;
+    send_all(encode_all());
   }
 
-  void send() {
-    Scratch scratch;
-    std::string encoded;
-    size_t points = 0;
-    {
-      const std::lock_guard lock(mutex_);
-      if (series_.empty()) return;
-      const auto scope = Lazy<otlp::ScopeItems<Metric>>::create(scratch);
-      scope.edit().scope = Lazy<otlp::Scope>::create(scratch);
-      scope.edit().scope.edit().name = "traces_service_graph";
-      add_counts(scope, "traces_service_graph_request_total", &Series::total, scratch);
-      add_counts(scope, "traces_service_graph_request_failed_total", &Series::failed, scratch);
-      add_durations(scope, "traces_service_graph_request_server", &Series::server, scratch);
-      add_durations(scope, "traces_service_graph_request_client", &Series::client, scratch);
-      const auto resource = Lazy<otlp::ResourceItems<Metric>>::create(scratch);
-      resource.edit().scopes.push_back(scratch, scope);
-      const auto root = Lazy<otlp::Telemetry<Metric>>::create(scratch);
-      root.edit().resources.push_back(scratch, resource);
-      root.append_to(encoded);
-      points = otlp::count_items(otlp::Signal::metrics, encoded);
+  void forget_old(SteadyTime now) {
+    for (auto& [sender, all] : series_) {
+      series_count_ -= std::erase_if(all, [&](const auto& each) {
+        const bool is_old = now - each.second.seen > series_age_max;
+        if (is_old) series_bytes_ -= each.second.attributes.size();
+        return is_old;
+      });
     }
-    pass_metrics(encoded, points);
+    std::erase_if(series_, [](const auto& each) { return each.second.empty(); });
   }
 
-  void add_counts(const Lazy<otlp::ScopeItems<Metric>>& scope, std::string_view name,
+  void send_all(Encoded all) {
+    for (auto& [sender, metrics] : all) send(std::move(metrics.encoded), metrics.items, sender);
+  }
+
+  // With the lock.
+  Encoded encode_all() {
+    Encoded encoded;
+    for (const auto& [sender, all] : series_) {
+      TelemetryBuilder<Metric> metrics;
+      auto& scope = metrics.add_scope(metrics.add_resource());
+      Scratch& scratch = metrics.scratch();
+      scope.scope.edit().name = "traces_service_graph";
+      add_counts(scope, "traces_service_graph_request_total", all, &Series::total, scratch);
+      add_counts(scope, "traces_service_graph_request_failed_total", all, &Series::failed, scratch);
+      add_durations(scope, "traces_service_graph_request_server", all, &Series::server, scratch);
+      add_durations(scope, "traces_service_graph_request_client", all, &Series::client, scratch);
+      encoded.emplace(sender, metrics.build());
+    }
+    return encoded;
+  }
+
+  void add_counts(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
                   int64_t Series::* count, Scratch& scratch) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
@@ -357,7 +401,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     otlp::Sum& sum = metric.edit().sum.edit();
     sum.temporality = Temporality::cumulative;
     sum.is_monotonic = true;
-    for (const auto& [key, series] : series_) {
+    for (const auto& [key, series] : all) {
       if (series.*count == 0) continue;
       const Lazy<otlp::NumberDataPoint> point(series.attributes, scratch);
       point.edit().start_time_unix_nano = series.start;
@@ -365,34 +409,39 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       point.edit().value = otlp::NumberValue::of(series.*count);
       sum.points.push_back(scratch, point);
     }
-    if (!sum.points.empty()) scope.edit().items.push_back(scratch, metric);
+    if (!sum.points.empty()) scope.items.push_back(scratch, metric);
   }
 
-  void add_durations(const Lazy<otlp::ScopeItems<Metric>>& scope, std::string_view name,
+  void add_durations(otlp::ScopeItems<Metric>& scope, std::string_view name, const SeriesMap& all,
                      RecordedHistogram Series::* durations, Scratch& scratch) {
     const auto metric = Lazy<Metric>::create(scratch);
     metric.edit().name = name;
     metric.edit().unit = "s";
-    for (const auto& [key, series] : series_) {
+    for (const auto& [key, series] : all) {
       otlp::HistogramDataPoint common;
       common.attributes = Lazy<otlp::NumberDataPoint>(series.attributes, scratch).read().attributes;
       common.start_time_unix_nano = series.start;
       common.time_unix_nano = unix_nano();
       (series.*durations).append_to(metric, shape_, Temporality::cumulative, common, scratch);
     }
-    scope.edit().items.push_back(scratch, metric);
+    scope.items.push_back(scratch, metric);
   }
 
   SteadyTime flushed_;
+  Encoded retired_;  // Between configure() and on_configured().
   Counter& dropped_;
   Counter& expired_;
   Counter& total_;
-  std::mutex mutex_;  // Guards everything below.
+  std::mutex mutex_;                // Guards everything below.
+  std::optional<Arguments> given_;  // As they were written.
   Arguments arguments_;
   HistogramShape shape_;
-  SteadyTime expires_next_;                // No call waits too long before that.
-  std::map<std::string, Call> waiting_;    // The key is the trace and the client's span.
-  std::map<otlp::Digest, Series> series_;  // The key is the hash of the attributes.
+  SteadyTime expires_next_;                  // No call waits too long before that.
+  std::map<std::string, Call> waiting_;      // By the trace, the client's span and the sender.
+  std::map<std::string, SeriesMap> series_;  // The key is the sender.
+  size_t series_count_ = 0;
+  size_t series_bytes_ = 0;
+  Scratch scratch_of_call_{size_t{4} << 10};
 };
 
 }  // namespace
@@ -405,6 +454,7 @@ extern constexpr ComponentType otelcol_connector_servicegraph = {
     .doc = "Measures the calls between services.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::servicegraph::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::servicegraph::ServiceGraph>>,

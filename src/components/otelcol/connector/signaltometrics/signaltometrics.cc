@@ -298,7 +298,7 @@ class SignalToMetrics final : public Processor<Arguments> {
     lock.unlock();
     EditedBatch edited(batch, options().clock);
     ottl::Tally tally(options().logger);
-    Regrouped<Metric> made(edited.scratch());
+    Regrouped<Metric> made(edited.scratch(), edited.budget());
     const auto scope = Lazy<otlp::Scope>::create(edited.scratch());
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
@@ -306,15 +306,19 @@ class SignalToMetrics final : public Processor<Arguments> {
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
     for (const CompiledMetric& metric : *program) {
       if (metric.signal != batch.signal) continue;
+      const Lazy<otlp::Resource>* seen = nullptr;
+      const Lazy<otlp::Resource>* resource = nullptr;  // What is made of it.
       const auto see = [&](ottl::Context& context) -> Result<ottl::Verdict> {
         TRY(const bool holds, metric.conditions.holds(context, mode, tally));
         if (!holds) return ottl::Verdict::keep;
         const auto attributes = chosen(metric.arguments.attributes, attributes_of(context),
                                        Missing::excludes_item, context.scratch);
         if (!attributes) return ottl::Verdict::keep;
-        // Each has a place of its own, by which Regrouped tells them apart.
-        const auto* resource = context.scratch.make(Lazy<otlp::Resource>::create(context.scratch));
-        resource->edit().attributes = resource_attributes(metric.arguments, context);
+        if (std::exchange(seen, context.resource) != context.resource) {
+          // Each has a place of its own, by which Regrouped tells them apart.
+          resource = context.scratch.make(Lazy<otlp::Resource>::create(context.scratch));
+          resource->edit().attributes = resource_attributes(metric.arguments, context);
+        }
         ottl::Context target = context;
         target.resource = resource;
         target.scope = &scope;
@@ -341,7 +345,7 @@ class SignalToMetrics final : public Processor<Arguments> {
       ++points;
     }
     if (points == 0) return {};
-    const std::string encoded = made.encoded();
+    TRY(const std::string encoded, made.encoded());
     otlp::Batch metrics = batch;
     metrics.signal = Signal::metrics;
     metrics.encoded = encoded;
@@ -479,6 +483,7 @@ extern constexpr ComponentType otelcol_connector_signaltometrics = {
     .doc = "Creates metrics from values in telemetry.",
     .stability = Stability::experimental,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::signaltometrics::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::signaltometrics::SignalToMetrics>>,

@@ -4,6 +4,7 @@
 
 #include "base/current.h"
 #include "base/float_text.h"
+#include "base/protobuf.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "text/logfmt.h"
@@ -74,8 +75,7 @@ class Line {
   explicit Line(Scratch& scratch) : scratch_(&scratch) {}
   Line copy() const {
     Line copied(*scratch_);
-    copied.pairs_ =
-        AnyValue::of(const_cast<otlp::Attributes&>(pairs_)).deep_copy(*scratch_).as_map();
+    for (const otlp::KeyValue& pair : pairs_) copied.pairs_.push_back(*scratch_, pair);
     return copied;
   }
   void add(std::string_view key, std::string_view value) {
@@ -127,36 +127,45 @@ class SpanLogs final : public Processor<Arguments> {
   // The lines of one batch, as log records of one scope.
   class Records {
    public:
-    Records(const Arguments& arguments, Scratch& scratch)
-        : arguments_(arguments), scratch_(scratch) {}
+    Records(const Arguments& arguments, otlp::RequestBudget& budget)
+        : arguments_(arguments), budget_(budget) {}
 
     void add(std::string_view of, const Line& line) {
+      if (budget_.is_exceeded()) return;
+      scratch_.reset();
+      const std::string text = line.text();
       const auto record = Lazy<LogRecord>::create(scratch_);
-      record.edit().body = AnyValue::text(scratch_.keep(std::string_view(line.text())));
+      record.edit().body = AnyValue::text(text);
       otlp::Attributes& attributes = record.edit().attributes;
       attributes.set(scratch_, arguments_.overrides.logs_instance_tag, AnyValue::text(of));
       for (const std::string& label : arguments_.labels) {
         if (const AnyValue* value = line.find(label)) attributes.set(scratch_, label, *value);
       }
-      records_.push_back(scratch_, record);
+      record_.clear();
+      record.append_to(record_);
+      if (!budget_.add_repeated(record_.size())) return;
+      protobuf::append_bytes_field(scope_, 2, record_);
+      ++size_;
     }
-    size_t size() const { return records_.size(); }
-    std::string encoded() const {
-      const auto scope = Lazy<otlp::ScopeItems<LogRecord>>::create(scratch_);
-      scope.edit().items = records_;
-      const auto resource = Lazy<otlp::ResourceItems<LogRecord>>::create(scratch_);
-      resource.edit().scopes.push_back(scratch_, scope);
-      const auto root = Lazy<otlp::Telemetry<LogRecord>>::create(scratch_);
-      root.edit().resources.push_back(scratch_, resource);
-      std::string bytes;
-      root.append_to(bytes);
-      return bytes;
+    size_t size() const { return size_; }
+    // Puts the scope into a resource, and that into a request.
+    std::string take_encoded() {
+      for (const uint32_t field : {2U, 1U}) {
+        std::string head;
+        protobuf::append_tag(head, field, WireType::bytes);
+        protobuf::append_varint(head, scope_.size());
+        scope_.insert(0, head);
+      }
+      return std::move(scope_);
     }
 
    private:
     const Arguments& arguments_;
-    Scratch& scratch_;
-    otlp::Messages<LogRecord> records_;
+    otlp::RequestBudget& budget_;
+    Scratch scratch_{size_t{4} << 10};
+    std::string record_;
+    std::string scope_;  // Encoded.
+    size_t size_ = 0;
   };
 
   static void add_process(const Arguments& arguments, const ottl::Context& context, Line& line) {
@@ -168,10 +177,11 @@ class SpanLogs final : public Processor<Arguments> {
     line.add(arguments.overrides.trace_id_key, ottl::hex_of(context.span->read().trace_id));
   }
 
-  static Line span_line(const Arguments& arguments, const ottl::Context& context) {
+  static Line span_line(const Arguments& arguments, const ottl::Context& context,
+                        Scratch& scratch) {
     const otlp::Span& span = context.span->read();
     constexpr std::string_view codes[] = {"Unset", "Ok", "Error"};
-    Line line(context.scratch);
+    Line line(scratch);
     line.add(arguments.overrides.span_name_key, span.name);
     line.add(arguments.overrides.duration_key,
              fmt::format("{}ns", static_cast<int64_t>(span.end_time_unix_nano -
@@ -187,25 +197,28 @@ class SpanLogs final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     EditedBatch edited(batch, options().clock);
-    Records records(*arguments, edited.scratch());
+    Records records(*arguments, edited.budget());
+    Scratch of_span;
     const void* last_scope = nullptr;
     std::string_view last_trace;
     TRY(edited.visit(ottl::Level::span, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const otlp::Span& span = context.span->read();
+      of_span.reset();
       const bool is_new = last_scope != context.scope || last_trace != span.trace_id;
       last_scope = context.scope;
       last_trace = span.trace_id;
       if (arguments->processes && is_new) {
-        Line line(context.scratch);
+        Line line(of_span);
         add_process(*arguments, context, line);
         records.add("process", line);
       }
       const bool is_root = span.parent_span_id.find_first_not_of('\0') == std::string_view::npos;
-      const Line line = span_line(*arguments, context);
+      const Line line = span_line(*arguments, context, of_span);
       if (arguments->spans) records.add("span", line);
       if (arguments->roots && is_root) records.add("root", line);
       if (arguments->events) {
         for (const auto& event : span.events) {
+          if (edited.budget().is_exceeded()) break;
           Line of_event = line.copy();
           of_event.add(arguments->event_attributes, event.read().attributes);
           records.add("event", of_event);
@@ -214,7 +227,7 @@ class SpanLogs final : public Processor<Arguments> {
       return ottl::Verdict::keep;
     }));
     if (records.size() == 0) return {};
-    const std::string encoded = records.encoded();
+    const std::string encoded = records.take_encoded();
     otlp::Batch logs = batch;
     logs.signal = otlp::Signal::logs;
     logs.encoded = encoded;
@@ -234,6 +247,7 @@ extern constexpr ComponentType otelcol_connector_spanlogs = {
     .name = "otelcol.connector.spanlogs",
     .doc = "Writes log lines about spans.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::spanlogs::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::spanlogs::SpanLogs>>,

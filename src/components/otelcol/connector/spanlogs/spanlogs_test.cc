@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -22,6 +22,15 @@ TEST_CASE("otelcol.connector.spanlogs writes a line for each root span, with lab
   CHECK(logs.contains(R"({"key":"svc","value":{"stringValue":"s"}})"));
   CHECK(!logs.contains("missing"));
   CHECK(logs.find(R"("body")") == logs.rfind(R"("body")"));
+}
+
+TEST_CASE("otelcol.connector.spanlogs refuses to write a large attribute for many spans") {
+  TestProcessor logs(otelcol_connector_spanlogs, "spans = true\nprocess_attributes = [\"large\"]");
+  const auto sent = send_encoded(logs.harness(), otlp::Signal::traces,
+                                 items_of_large_resource(otlp::Signal::traces, 1'000'000, 200));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(logs.harness().metric("otelcol_processor_rejected_items_total") == 200);
 }
 
 }  // namespace otelcol

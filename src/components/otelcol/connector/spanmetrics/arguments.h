@@ -123,7 +123,9 @@ struct Arguments {
         optional<&T::exclude_dimensions>(
             "exclude_dimensions",
             "Default dimensions to omit: service.name, span.name, span.kind or status.code."),
-        optional<&T::dimensions_cache_size>("dimensions_cache_size", "Has no effect."),
+        optional<&T::dimensions_cache_size>("dimensions_cache_size",
+                                            "Number of sets of dimensions to remember.")
+            .ignored("The dimensions of all series are remembered."),
         optional<&T::resource_metrics_cache_size>("resource_metrics_cache_size",
                                                   "Maximum number of resources with metrics."),
         optional<&T::resource_metrics_key_attributes>(
@@ -141,7 +143,9 @@ struct Arguments {
             "metrics_expiration", "How long to keep a resource without spans; 0 means for ever."),
         optional<&T::series_expiration>(
             "series_expiration", "How long to keep a series without spans; 0 means for ever."),
-        optional<&T::metric_timestamp_cache_size>("metric_timestamp_cache_size", "Has no effect."),
+        optional<&T::metric_timestamp_cache_size>(
+            "metric_timestamp_cache_size", "Number of delta series whose last time is remembered.")
+            .ignored("Each delta begins with the first span of its interval."),
         optional<&T::name_space>("namespace", "Prefix of the metrics' names."),
         block<&T::exemplars>("exemplars", "Exemplars."),
         block<&T::events>("events", "Counts span events."),

@@ -45,6 +45,7 @@ struct SeriesOfSpan {
 struct ResourceMetrics {
   std::string resource;  // Encoded.
   SteadyTime seen;
+  uint64_t last_use = 0;  // Rises with each use of any resource.
   SeriesMap<CountSeries> calls;
   SeriesMap<DurationSeries> durations;
   SeriesMap<CountSeries> events;
@@ -57,5 +58,7 @@ struct ResourceMetrics {
 
 // The key is the hash of the resource's attributes.
 using Resources = std::map<otlp::Digest, ResourceMetrics>;
+// The key is the sender, from Processor::sender_of().
+using ResourcesBySender = std::map<std::string, Resources>;
 
 }  // namespace alloy::otelcol::spanmetrics

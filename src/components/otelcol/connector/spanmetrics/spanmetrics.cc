@@ -22,6 +22,8 @@ constexpr size_t spans_at_once = 32;
 // that they don't fill the queue of an exporter, which counts requests.
 constexpr size_t batch_points_min = 500;
 constexpr size_t batches_max = 100;
+// Looking up a series costs this much less of the budget than making it.
+constexpr size_t reads_per_copy = 16;
 
 using otlp::AnyValue;
 using otlp::Attributes;
@@ -46,35 +48,65 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     TRY(check_connector_output(arguments.output));
     if (arguments.resource_metrics_cache_size <= 0) return fail("must provide a positive size");
     const std::lock_guard lock(mutex_);
+    if (reader_ && !differ_besides_output(arguments_, arguments)) return {};
+    retired_ = {.arguments = arguments_, .resources = std::exchange(resources_, {})};
     arguments_ = arguments;
     arguments_.output = {};
     reader_.emplace(arguments.program);
-    resources_.clear();
-    series_ = 0;
+    sizes_ = {};
     return {};
+  }
+  // Series begin anew with other arguments, after what they have counted has gone on.
+  void on_configured() override {
+    FlushingProcessor::on_configured();
+    Retired retired = std::exchange(retired_, {});
+    std::unique_lock lock(mutex_);
+    report(retired.arguments, retired.resources, Flush::last, lock);
   }
 
  private:
   // The limit for all resources together. Names of spans may contain numbers, so that each name is
   // another series.
   static constexpr size_t series_max = 500'000;
+  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes and resources.
+  // Resources beyond the size of the cache stay until the next flush. With so many, input waits.
+  static constexpr size_t surplus_resources_max = 100'000;
+
+  // All that is held, including the series that were removed since the last flush.
+  struct Sizes {
+    size_t series = 0;
+    size_t resources = 0;
+    size_t bytes = 0;
+  };
+  struct Retired {
+    Arguments arguments;
+    ResourcesBySender resources;
+  };
 
   Duration interval() override {
     const std::lock_guard lock(mutex_);
     return arguments_.metrics_flush_interval;
   }
 
-  Result<> take(const otlp::Batch& batch) override {
+  Result<> hold(const otlp::Batch& batch) override {
+    const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
     const std::lock_guard lock(mutex_);
+    const auto cache_size = static_cast<size_t>(arguments_.resource_metrics_cache_size);
+    if (sizes_.resources > cache_size &&
+        (sizes_.resources - cache_size > surplus_resources_max || sizes_.bytes > bytes_max)) {
+      return fail("too many resources wait for the next flush", ErrorKind::full);
+    }
     now_ = options().clock.steady();
+    budget_ = otlp::RequestBudget(batch.encoded.size());
     const Lazy<otlp::Telemetry<Span>> telemetry(batch.encoded, edited.scratch());
     for (const auto& resource : telemetry.read().resources)
-      measure_resource(resource.read(), edited.scratch());
+      measure_resource(sender, resource.read(), edited.scratch());
     return {};
   }
 
-  void measure_resource(const otlp::ResourceItems<Span>& items, Scratch& scratch) {
+  void measure_resource(const std::string& sender, const otlp::ResourceItems<Span>& items,
+                        Scratch& scratch) {
     const Attributes& attributes = items.resource.read().attributes;
     if (attributes.find("service.name") == nullptr) return;
     const otlp::Digest hash = otlp::Digest().add(attributes);
@@ -82,7 +114,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     for (const auto& of_scope : items.scopes) {
       const std::span spans = of_scope.read().items.span();
       if (spans.empty()) continue;
-      if (metrics == nullptr) metrics = &find_or_add(items.resource, scratch);
+      if (metrics == nullptr) metrics = &find_or_add(resources_[sender], items.resource, scratch);
       const Place place{attributes, of_scope.read().scope.read(), *metrics, scratch};
       otlp::Digest around = hash;
       if (!arguments_.include_instrumentation_scope.empty())
@@ -126,39 +158,48 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
   }
 
-  ResourceMetrics& find_or_add(const otlp::Lazy<otlp::Resource>& resource, Scratch& scratch) {
+  ResourceMetrics& find_or_add(Resources& resources, const otlp::Lazy<otlp::Resource>& resource,
+                               Scratch& scratch) {
     const Attributes& attributes = resource.read().attributes;
     Attributes key;
     for (const std::string& name : arguments_.resource_metrics_key_attributes) {
       if (const AnyValue* value = attributes.find(name)) key.push_back(scratch, {name, *value});
     }
     const auto [found, is_new] =
-        resources_.try_emplace(otlp::Digest().add(key.empty() ? attributes : key));
+        resources.try_emplace(otlp::Digest().add(key.empty() ? attributes : key));
     found->second.seen = now_;
+    found->second.last_use = ++uses_;
     if (!is_new) return found->second;
     resource.append_to(found->second.resource);
-    if (static_cast<int64_t>(resources_.size()) > arguments_.resource_metrics_cache_size) {
-      auto oldest = resources_.begin();
-      for (auto each = resources_.begin(); each != resources_.end(); ++each) {
-        if (each != found && (oldest == found || each->second.seen < oldest->second.seen)) {
-          oldest = each;
-        }
-      }
-      if (oldest != found) evict(oldest);
-    }
+    ++sizes_.resources;
+    sizes_.bytes += found->second.resource.size();
     return found->second;
   }
 
-  void evict(Resources::iterator resource) {
-    options()
-        .metrics
-        .counter("otelcol_connector_spanmetrics_evicted_series_total",
-                 "Series that were forgotten because there are too many resources.")
-        .add(static_cast<double>(resource->second.size()));
-    resources_.erase(resource);
+  // Removes the resources that were used longest ago, whose counts have just been sent.
+  void evict_surplus() {
+    std::vector<uint64_t> uses;
+    for (const auto& [sender, resources] : resources_) {
+      for (const auto& [key, metrics] : resources) uses.push_back(metrics.last_use);
+    }
+    const int64_t surplus = std::ssize(uses) - arguments_.resource_metrics_cache_size;
+    if (surplus <= 0) return;
+    std::ranges::nth_element(uses, uses.begin() + surplus);
+    // Those that were used during the flush have counts that weren't sent.
+    const uint64_t kept_from = std::min(uses[static_cast<size_t>(surplus)], uses_at_flush_ + 1);
+    Counter& evicted = options().metrics.counter(
+        "otelcol_connector_spanmetrics_evicted_series_total",
+        "Series that were forgotten because there are too many resources.");
+    for (auto& [sender, resources] : resources_) {
+      std::erase_if(resources, [&](const auto& each) {
+        const bool goes = each.second.last_use < kept_from;
+        if (goes) evicted.add(static_cast<double>(each.second.size()));
+        return goes;
+      });
+    }
   }
 
-  Attributes default_dimensions(const Span& span, const Place& place) const {
+  Attributes default_dimensions(const Span& span, const Place& place, Scratch& scratch) const {
     constexpr std::string_view kinds[] = {"SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL",
                                           "SPAN_KIND_SERVER",      "SPAN_KIND_CLIENT",
                                           "SPAN_KIND_PRODUCER",    "SPAN_KIND_CONSUMER"};
@@ -170,7 +211,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     const auto add = [&](std::string_view key, const AnyValue& value) {
       const auto& excluded = arguments_.exclude_dimensions;
       if (std::ranges::find(excluded, key) != excluded.end()) return;
-      dimensions.push_back(place.scratch, {key, value});
+      dimensions.push_back(scratch, {key, value});
     };
     add("service.name", service->is(otlp::AnyKind::text) ? *service : AnyValue::text(""));
     add("span.name", AnyValue::text(span.name));
@@ -190,16 +231,31 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     return dimensions;
   }
 
+  // Values count as their texts: 200 and "200" are the same label in Prometheus.
+  otlp::Digest key_of(const Attributes& attributes) {
+    Attributes texts;
+    scratch_of_key_.reset();
+    for (const otlp::KeyValue& pair : attributes) {
+      AnyValue text = pair.value;
+      if (!text.is(otlp::AnyKind::text))
+        text = AnyValue::text(scratch_of_key_.keep(text.to_text()));
+      texts.push_back(scratch_of_key_, {pair.key, text});
+    }
+    return otlp::Digest().add(texts);
+  }
+
   // Finds or makes a series. A new one shares the attributes of `sibling` if they are the same.
   template <class Kind>
   Kind& series_of(SeriesMap<Kind>& map, const Attributes& attributes, Scratch& scratch,
                   const Series* sibling = nullptr) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
-    otlp::Digest key = otlp::Digest().add(attributes);
+    // Half a request can't be refused, so what is beyond its budget is counted as overflow.
+    const bool is_affordable = budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
+    otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
-    const bool is_full =
-        series_ >= series_max || (limit > 0 && static_cast<int64_t>(map.size()) >= limit);
-    const bool is_overflow = is_full && !map.contains(key);
+    const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||
+                         (limit > 0 && static_cast<int64_t>(map.size()) >= limit);
+    const bool is_overflow = !is_affordable || (is_full && !map.contains(key));
     if (is_overflow) {
       shown = {};
       shown.push_back(scratch, {"otel.metric.overflow", AnyValue::boolean(true)});
@@ -208,7 +264,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     const auto [found, is_new] = map.try_emplace(key);
     Kind& series = found->second;
     if (!is_new) return series;
-    ++series_;
+    ++sizes_.series;
     series.is_overflow = is_overflow;
     series.start = unix_nano();
     const auto point = Lazy<otlp::NumberDataPoint>::create(scratch);
@@ -217,17 +273,20 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     point.append_to(encoded_);
     const bool is_same = sibling != nullptr && *sibling->attributes == encoded_;
     series.attributes = is_same ? sibling->attributes : std::make_shared<std::string>(encoded_);
+    sizes_.bytes += encoded_.size();
+    if (!is_same) budget_.add_bytes(encoded_.size());
     return series;
   }
 
   // Finds the series of a span by its dimensions, and remembers them under this hash.
   SeriesOfSpan learn_series(const Span& span, const otlp::Digest& hash, const Place& place) {
-    Scratch& scratch = place.scratch;
+    Scratch& scratch = scratch_of_series_;
+    scratch.reset();
     ResourceMetrics& metrics = place.metrics;
     const Program& program = *arguments_.program;
     const Attributes* places[] = {&span.attributes, &place.resource};
     const Attributes common =
-        joined(default_dimensions(span, place), program.common, places, scratch);
+        joined(default_dimensions(span, place, scratch), program.common, places, scratch);
     SeriesOfSpan found;
     found.calls =
         &series_of(metrics.calls, joined(common, program.of_calls, places, scratch), scratch);
@@ -246,10 +305,11 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
 
   void count_events(const Lazy<Span>& span, uint64_t represented, double duration,
                     const Place& place) {
-    Scratch& scratch = place.scratch;
+    Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
-    const Attributes defaults = default_dimensions(span.read(), place);
     for (const auto& event : span.read().events) {
+      scratch.reset();
+      const Attributes defaults = default_dimensions(span.read(), place, scratch);
       const Attributes* around[] = {&span.read().attributes, &event.read().attributes,
                                     &place.resource};
       const Attributes common = joined(defaults, program.common, around, scratch);
@@ -284,55 +344,89 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     exemplar.append_to(series.exemplars->emplace_back());
   }
 
-  // Spans may come between two batches. The arguments stay, as they change on the same strand.
-  void flush(bool is_end) override {
+  void flush(Flush kind) override {
     std::unique_lock lock(mutex_);
     forget_old();
-    Report report(arguments_, {.time_unix_nano = unix_nano(),
-                               .points_max = std::max(batch_points_min, series_ / batches_max),
-                               .is_last = is_end});
-    Resources ended;
     if (arguments_.is_delta()) {
-      ended.swap(resources_);
-      series_ = 0;
+      ResourcesBySender ended = std::exchange(resources_, {});
+      sizes_ = {};
+      return report(arguments_, ended, kind, lock);
     }
-    while (const size_t points = report.make_batch(arguments_.is_delta() ? ended : resources_)) {
-      lock.unlock();
-      pass_metrics(report.batch(), points);
-      lock.lock();
+    uses_at_flush_ = uses_;
+    report(arguments_, resources_, kind, lock);
+    evict_surplus();
+    count_sizes();
+  }
+
+  // Spans may come between two batches. The arguments stay, as they change on the same strand, and
+  // so do the senders.
+  void report(const Arguments& arguments, ResourcesBySender& all, Flush kind,
+              std::unique_lock<std::mutex>& lock) {
+    for (auto& [sender, resources] : all) {
+      size_t series = 0;
+      for (const auto& [key, metrics] : resources) series += metrics.size();
+      Report report(arguments, {.time_unix_nano = unix_nano(),
+                                .points_max = std::max(batch_points_min, series / batches_max),
+                                .is_last = kind == Flush::last});
+      while (const size_t points = report.make_batch(resources)) {
+        lock.unlock();
+        send(std::string(report.batch()), points, sender);
+        lock.lock();
+      }
     }
   }
 
-  // Removes what has expired, and counts the rest.
   void forget_old() {
     const SteadyTime now = options().clock.steady();
     const auto older_than = [now](Duration expiration) {
       return [=](const auto& each) { return now - each.second.seen > expiration; };
     };
-    if (arguments_.metrics_expiration > 0s)
-      std::erase_if(resources_, older_than(arguments_.metrics_expiration));
-    series_ = 0;
-    for (auto& [key, metrics] : resources_) {
-      if (arguments_.series_expiration > 0s) {
+    for (auto& [sender, resources] : resources_) {
+      if (arguments_.metrics_expiration > 0s)
+        std::erase_if(resources, older_than(arguments_.metrics_expiration));
+      if (arguments_.series_expiration <= 0s) continue;
+      for (auto& [key, metrics] : resources) {
         const auto is_old = older_than(arguments_.series_expiration);
         const size_t gone = std::erase_if(metrics.calls, is_old) +
                             std::erase_if(metrics.durations, is_old) +
                             std::erase_if(metrics.events, is_old);
         if (gone > 0) metrics.known.clear();
       }
-      series_ += metrics.size();
     }
   }
 
+  void count_sizes() {
+    std::erase_if(resources_, [](const auto& each) { return each.second.empty(); });
+    sizes_ = {};
+    const auto add = [this](const auto& all) {
+      sizes_.series += all.size();
+      for (const auto& [key, series] : all) sizes_.bytes += series.attributes->size();
+    };
+    for (const auto& [sender, resources] : resources_) {
+      sizes_.resources += resources.size();
+      for (const auto& [key, metrics] : resources) {
+        sizes_.bytes += metrics.resource.size();
+        add(metrics.calls);
+        add(metrics.durations);
+        add(metrics.events);
+      }
+    }
+  }
+
+  Retired retired_;  // Between configure() and on_configured().
   const std::string instance_;
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
   std::optional<SpanReader> reader_;
-  Resources resources_;
-  // The number of all series, including those that were removed since the last flush.
-  size_t series_ = 0;
-  SteadyTime now_;       // That of the batch that is being measured.
-  std::string encoded_;  // Room for the attributes of a new series.
+  ResourcesBySender resources_;
+  Sizes sizes_;
+  uint64_t uses_ = 0;  // As in ResourceMetrics::last_use.
+  uint64_t uses_at_flush_ = 0;
+  Scratch scratch_of_series_{size_t{8} << 10};
+  Scratch scratch_of_key_{size_t{4} << 10};
+  otlp::RequestBudget budget_;  // That of the batch that is being measured.
+  SteadyTime now_;              // That of the batch that is being measured.
+  std::string encoded_;         // Room for the attributes of a new series.
 };
 
 }  // namespace
@@ -345,6 +439,7 @@ extern constexpr ComponentType otelcol_connector_spanmetrics = {
     .doc = "Counts spans and measures their duration.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::spanmetrics::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::spanmetrics::SpanMetrics>>,

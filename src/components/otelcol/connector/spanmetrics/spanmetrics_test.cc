@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -78,7 +78,7 @@ TEST_CASE("otelcol.connector.spanmetrics tells spans apart by all that their dim
   const std::string different =
       span("") + span(R"(,"kind":2)") + span(R"(,"status":{"code":2,"message":"one"})") +
       span(R"(,"attributes":[{"key":"size","value":{"intValue":"1"}}])") +
-      span(R"(,"attributes":[{"key":"size","value":{"stringValue":"1"}}])");
+      span(R"(,"attributes":[{"key":"size","value":{"stringValue":"2"}}])");
   const std::string same = span(R"(,"status":{"code":2,"message":"two"})") +
                            span(R"(,"attributes":[{"key":"side","value":{"intValue":"1"}}])");
   metrics.passed(otlp::Signal::traces, spans_json(different + same + R"({"name":"b"})"));
@@ -129,9 +129,9 @@ TEST_CASE("otelcol.connector.spanmetrics counts the series of a resource that ha
   metrics.passed(otlp::Signal::traces, request);
   request.replace(request.find(R"("s")"), 3, R"("other")");
   metrics.passed(otlp::Signal::traces, request);
-  CHECK(metrics.harness().metric("otelcol_connector_spanmetrics_evicted_series_total") == 2);
   metrics.harness().stop();
-  CHECK(metrics.consumer().items() == 2);
+  CHECK(metrics.harness().metric("otelcol_connector_spanmetrics_evicted_series_total") == 2);
+  CHECK(metrics.consumer().items() == 4);
 }
 
 TEST_CASE("otelcol.connector.spanmetrics begins an expired series anew") {
@@ -157,6 +157,81 @@ TEST_CASE("otelcol.connector.spanmetrics begins an expired series anew") {
   passed = metrics.passed();
   CHECK(passed.contains("old"));
   CHECK(!passed.contains(R"("asInt":"3")"));
+}
+
+constexpr std::string_view only_delta_calls = R"(
+    aggregation_temporality = "DELTA"
+    histogram {
+      disable = true
+      explicit {}
+    }
+)";
+
+TEST_CASE("otelcol.connector.spanmetrics keeps deltas until they are taken") {
+  TestProcessor metrics(otelcol_connector_spanmetrics, only_delta_calls);
+  CHECK(pass_after_outage(metrics, otlp::Signal::traces, spans_json("{},{},{}"))
+            .contains(R"("asInt":"3")"));
+}
+
+TEST_CASE("otelcol.connector.spanmetrics counts for each tenant, whatever other headers say") {
+  auto received = check_tenants_stay_apart(
+      otelcol_connector_spanmetrics, only_delta_calls, otlp::Signal::traces,
+      [](const char* tenant) { return spans_json(fmt::format(R"({{"name":"{}"}})", tenant)); });
+  CHECK(received["red"].contains(R"("asInt":"2")"));
+}
+
+TEST_CASE("otelcol.connector.spanmetrics loses no count in a reload") {
+  TestProcessor metrics(otelcol_connector_spanmetrics, only_delta_calls);
+  ComponentHarness& harness = metrics.harness();
+  harness.start();
+  metrics.passed(otlp::Signal::traces, spans_json("{},{}"));
+  const auto renamed = std::make_shared<TestConsumer>();
+  harness.variables().set("renamed", encapsulate<Consumer>(renamed));
+  const std::string arguments =
+      std::string(only_delta_calls) + "output {\n metrics = [renamed]\n}\n";
+  REQUIRE(harness.update(arguments));
+  metrics.passed(otlp::Signal::traces, spans_json("{}"));
+  CHECK(renamed->take().empty());
+  REQUIRE(harness.update(arguments + "namespace = \"other\""));
+  const std::vector<std::string> flushed = renamed->take();
+  REQUIRE(flushed.size() == 1);
+  CHECK(flushed[0].contains("traces.span.metrics.calls"));
+  CHECK(flushed[0].contains(R"("asInt":"3")"));
+  CHECK(metrics.passed().empty());
+}
+
+TEST_CASE("otelcol.connector.spanmetrics reports a resource before the cache pushes it out") {
+  TestProcessor metrics(otelcol_connector_spanmetrics,
+                        "resource_metrics_cache_size = 2\nhistogram {\n explicit {}\n}");
+  ComponentHarness& harness = metrics.harness();
+  harness.start();
+  for (const char* service : {"a", "b", "c", "a"}) {
+    std::string json = spans_json("{}");
+    json.replace(json.find(R"("s")"), 3, fmt::format(R"("{}")", service));
+    metrics.passed(otlp::Signal::traces, json);
+  }
+  REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+  harness.clock().advance(1min);
+  REQUIRE(harness.wait_until(
+      [&] { return harness.metric("otelcol_connector_spanmetrics_evicted_series_total") == 2; }));
+  const std::string first = metrics.passed();
+  for (const char* service : {R"("a")", R"("b")", R"("c")"}) CHECK(first.contains(service));
+  harness.stop();
+  const std::string second = metrics.passed();
+  CHECK(!second.contains(R"("b")"));
+  CHECK(second.contains(R"("asInt":"2")"));
+}
+
+TEST_CASE("otelcol.connector.spanmetrics makes one series of a number and its text") {
+  TestProcessor metrics(otelcol_connector_spanmetrics,
+                        std::string(only_delta_calls) + "dimension {\n name = \"code\"\n}");
+  metrics.harness().start();
+  metrics.passed(otlp::Signal::traces,
+                 spans_json(R"({"attributes":[{"key":"code","value":{"intValue":"200"}}]},)"
+                            R"({"attributes":[{"key":"code","value":{"stringValue":"200"}}]})"));
+  metrics.harness().stop();
+  CHECK(metrics.consumer().items() == 1);
+  CHECK(metrics.passed().contains(R"("asInt":"2")"));
 }
 
 }  // namespace otelcol

@@ -388,6 +388,7 @@ extern constexpr ComponentType otelcol_processor_attributes = {
     .name = "otelcol.processor.attributes",
     .doc = "Changes attributes of spans, log records and data points.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::attributes::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::attributes::AttributesProcessor>>,

@@ -138,7 +138,8 @@ class CumulativeToDelta final : public Processor<Arguments> {
                                        "Series whose last point is remembered")),
         dropped_(options.metrics.counter(
             "otelcol_processor_cumulativetodelta_datapoints_dropped_total",
-            "Points that gave no difference: the first of a series, or after a reset")),
+            "Points that gave no difference: the first of a series, or after a reset",
+            flow::left_out(flow::metrics, "no_difference"))),
         forgotten_(options.metrics.counter(
             "otelcol_processor_cumulativetodelta_streams_forgotten_total",
             "Series that were forgotten before their time because there are too many")) {}
@@ -166,8 +167,9 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
     SeriesSteps steps;
-    std::unique_lock lock(mutex_);
+    const std::lock_guard lock(mutex_);
     const Duration staleness = settings_->arguments.max_staleness;
+    keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - (staleness > 0s ? staleness : Duration(1h)));
     TRY(edited.visit(
         ottl::Level::metric,
@@ -180,7 +182,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
           otlp::visit_data(metric, [&](const auto& data) {
             if constexpr (!std::is_same_v<std::remove_cvref_t<decltype(data)>,
                                           Lazy<otlp::Summary>>) {
-              if (data.read().temporality != otlp::Temporality::cumulative) return;
+              if (otlp::temporality_of(metric) != otlp::Temporality::cumulative) return;
               if (metric.sum.exists() ? !data.read().is_monotonic : data.read().points.empty()) {
                 return;
               }
@@ -192,12 +194,9 @@ class CumulativeToDelta final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    lock.unlock();
+    // With the lock, so that no other batch builds on points that are then refused.
     auto passed = pass(edited.result());
-    if (!passed && batch.delivery) {
-      lock.lock();
-      steps.take_back(table_, options().clock.steady());
-    }
+    if (!passed && batch.delivery) steps.take_back(table_, options().clock.steady());
     return passed;
   }
 
@@ -218,9 +217,8 @@ class CumulativeToDelta final : public Processor<Arguments> {
 
   // A restarted process begins new series, with another start.
   template <class Point>
-  static otlp::Digest key_of(const ottl::Context& context, const Metric& metric,
-                             const Point& point) {
-    otlp::Digest key = series_key(context, metric, point.attributes);
+  otlp::Digest key_of(const ottl::Context& context, const Metric& metric, const Point& point) {
+    otlp::Digest key = keys_.of(context, metric, point.attributes);
     key.add(point.start_time_unix_nano);
     if constexpr (requires { point.value; }) key.add(static_cast<uint64_t>(point.value.kind));
     return key;
@@ -264,6 +262,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   Counter& forgotten_;
   std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<const Settings> settings_;
+  SeriesKeys keys_;  // For the current batch.
   SeriesTable<LastPoint> table_;
 };
 
@@ -277,6 +276,7 @@ extern constexpr ComponentType otelcol_processor_cumulativetodelta = {
     .doc = "Converts cumulative sums and histograms to deltas.",
     .stability = Stability::public_preview,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::cumulativetodelta::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::cumulativetodelta::CumulativeToDelta>>,

@@ -59,5 +59,16 @@ TEST_CASE("otelcol.processor.cumulativetodelta begins again with a process that 
   CHECK(refused.error().message().contains(R"(metric_types must be one of "sum" and "histogram")"));
 }
 
+TEST_CASE("otelcol.processor.cumulativetodelta leaves a gauge alone that has a temporality") {
+  TestProcessor processor(otelcol_processor_cumulativetodelta, "");
+  const std::string passed = processor.passed(
+      otlp::Signal::metrics,
+      metrics_json(
+          R"({"name":"m","gauge":{"aggregationTemporality":2,"dataPoints":[)"
+          R"({"timeUnixNano":"1","asDouble":4.5},{"timeUnixNano":"2","asDouble":2.5}]}})"));
+  CHECK(passed.contains(R"("asDouble":4.5)"));
+  CHECK(passed.contains(R"("asDouble":2.5)"));
+}
+
 }  // namespace otelcol
 }  // namespace alloy

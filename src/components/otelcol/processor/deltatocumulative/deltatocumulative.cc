@@ -73,7 +73,8 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
     SeriesSteps steps;
-    std::unique_lock lock(mutex_);
+    const std::lock_guard lock(mutex_);
+    keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.max_stale);
     TRY(edited.visit(
         ottl::Level::metric,
@@ -83,7 +84,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
           otlp::visit_data(metric, [&](const auto& data) {
             if constexpr (!std::is_same_v<std::remove_cvref_t<decltype(data)>,
                                           Lazy<otlp::Summary>>) {
-              if (data.read().temporality != otlp::Temporality::delta) return;
+              if (otlp::temporality_of(metric) != otlp::Temporality::delta) return;
               auto& changed = data.edit();
               changed.temporality = otlp::Temporality::cumulative;
               changed.points.erase_if(
@@ -95,24 +96,25 @@ class DeltaToCumulative final : public Processor<Arguments> {
         },
         ottl::Hollow::remove));
     tracked_.set(static_cast<double>(table_.size()));
-    lock.unlock();
+    // With the lock, so that totals go on in the order in which they were made.
     auto passed = pass(edited.result());
-    if (!passed && batch.delivery) {
-      lock.lock();
-      steps.take_back(table_, options().clock.steady());
-    }
+    if (!passed && batch.delivery) steps.take_back(table_, options().clock.steady());
     return passed;
   }
 
   void count_error(std::string_view error) {
-    options().metrics.counter(points_name, points_help, {{"error", std::string(error)}}).add();
+    const FlowMeaning meaning =
+        flow::lost(flow::metrics, error == "limit" ? "too_many_series" : "out_of_order");
+    options()
+        .metrics.counter(points_name, points_help, meaning, {{"error", std::string(error)}})
+        .add();
   }
 
   // False: the point can't be added, and goes.
   template <class Point>
   bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
                      SeriesSteps& steps) {
-    const otlp::Digest key = series_key(context, metric, point.read().attributes);
+    const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     LastPoint* total = table_.find_or_add(key, options().clock.steady(),
                                           static_cast<size_t>(arguments_.max_streams));
     if (total == nullptr) {
@@ -152,6 +154,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Counter& points_;
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
+  SeriesKeys keys_;               // For the current batch.
   SeriesTable<LastPoint> table_;  // The last points that were passed on.
 };
 
@@ -165,6 +168,7 @@ extern constexpr ComponentType otelcol_processor_deltatocumulative = {
     .doc = "Adds up the deltas of each series.",
     .stability = Stability::experimental,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::deltatocumulative::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::deltatocumulative::DeltaToCumulative>>,

@@ -55,5 +55,16 @@ TEST_CASE("otelcol.processor.deltatocumulative joins buckets when there are too 
   CHECK(joined.contains(R"("bucketCounts":["1","0")"));
 }
 
+TEST_CASE("otelcol.processor.deltatocumulative leaves a gauge alone that has a temporality") {
+  TestProcessor processor(otelcol_processor_deltatocumulative, "");
+  const std::string passed = processor.passed(
+      otlp::Signal::metrics,
+      metrics_json(
+          R"({"name":"m","gauge":{"aggregationTemporality":1,"dataPoints":[)"
+          R"({"timeUnixNano":"1","asDouble":4.5},{"timeUnixNano":"2","asDouble":2.5}]}})"));
+  CHECK(passed.contains(R"("asDouble":4.5)"));
+  CHECK(passed.contains(R"("asDouble":2.5)"));
+}
+
 }  // namespace otelcol
 }  // namespace alloy

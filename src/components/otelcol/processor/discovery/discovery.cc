@@ -134,6 +134,7 @@ extern constexpr ComponentType otelcol_processor_discovery = {
     .doc = "Adds the labels of targets to resources.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::target_labels::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::target_labels::TargetLabels>>,

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/statement_mistakes.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
@@ -198,7 +199,7 @@ class Filter final : public StatementProcessor<Arguments> {
       };
       TRY(edited.visit(group.level(), judge, ottl::Hollow::remove, group.used_fields()));
     }
-    const otlp::Batch& rest = edited.result();
+    TRY(const otlp::Batch rest, edited.result());
     TRY(pass(rest));
     count(batch.signal, batch.items - rest.items);
     return {};
@@ -212,7 +213,7 @@ class Filter final : public StatementProcessor<Arguments> {
         .metrics
         .counter(fmt::format("otelcol_processor_filter_{}_filtered_total", names[index]),
                  fmt::format("Number of {} dropped by the filter processor", items[index]),
-                 {{"filter", "filter/" + options().id}})
+                 flow::left_out(books_of(signal), "filter"), {{"filter", "filter/" + options().id}})
         .add(static_cast<double>(dropped));
   }
 };
@@ -226,6 +227,7 @@ extern constexpr ComponentType otelcol_processor_filter = {
     .name = "otelcol.processor.filter",
     .doc = "Drops telemetry that matches a condition.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::filter::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::filter::Filter>>,

@@ -110,7 +110,7 @@ class GroupByAttributes final : public Processor<Arguments> {
   template <class Item>
   Result<std::string> regroup(EditedBatch& edited, ottl::Level level,
                               const std::vector<std::string>& keys) {
-    Regrouped<Item> groups(edited.scratch());
+    Regrouped<Item> groups(edited.scratch(), edited.budget());
     Counts counts;
     TRY(edited.visit(level, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const Lazy<Item>* item = nullptr;
@@ -130,7 +130,7 @@ class GroupByAttributes final : public Processor<Arguments> {
   }
 
   Result<std::string> regroup_metrics(EditedBatch& edited, const std::vector<std::string>& keys) {
-    Regrouped<Metric> groups(edited.scratch());
+    Regrouped<Metric> groups(edited.scratch(), edited.budget());
     Counts counts;
     TRY(edited.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       const Metric& metric = context.metric().read();
@@ -161,6 +161,7 @@ extern constexpr ComponentType otelcol_processor_groupbyattrs = {
     .name = "otelcol.processor.groupbyattrs",
     .doc = "Moves attributes of items to their resource.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::groupbyattrs::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::groupbyattrs::GroupByAttributes>>,

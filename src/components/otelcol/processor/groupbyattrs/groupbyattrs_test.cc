@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -26,6 +26,18 @@ TEST_CASE("otelcol.processor.groupbyattrs joins equal metrics again") {
                                 R"({"name":"m","gauge":{"dataPoints":[{"asInt":"2"}]}})"));
   CHECK(metrics.find(R"("name":"m")") == metrics.rfind(R"("name":"m")"));
   CHECK(metrics.contains(R"("asInt":"2")"));
+}
+
+TEST_CASE("otelcol.processor.groupbyattrs refuses to copy a large resource for many groups") {
+  TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
+  const auto sent = send_encoded(groups.harness(), otlp::Signal::traces,
+                                 items_of_large_resource(otlp::Signal::traces, 150'000, 2000));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(groups.harness().metric("otelcol_processor_rejected_items_total") == 2000);
+  CHECK(send_encoded(groups.harness(), otlp::Signal::traces,
+                     items_of_large_resource(otlp::Signal::traces, 1000, 2000)));
+  CHECK(groups.consumer().items() == 2000);
 }
 
 }  // namespace otelcol

@@ -1,10 +1,9 @@
 // otelcol.processor.interval passes on only the last point of each series in an interval.
 #include <mutex>
 
+#include "components/otelcol/processor/interval/last_points.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
-#include "components/otelcol/shared/processing/regroup.h"
-#include "components/otelcol/shared/processing/series_table.h"
 
 namespace alloy::otelcol::interval {
 namespace {
@@ -52,18 +51,11 @@ class Interval final : public FlushingProcessor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     const std::lock_guard lock(mutex_);
     arguments_ = arguments;
+    arguments_.output = {};
     return {};
   }
 
  private:
-  // Points of further series pass at once.
-  static constexpr size_t series_max = 1'000'000;
-
-  struct Kept {
-    uint64_t time = 0;
-    std::string encoded;  // A whole batch with this one point.
-  };
-
   Duration interval() override {
     const std::lock_guard lock(mutex_);
     return arguments_.interval;
@@ -79,18 +71,23 @@ class Interval final : public FlushingProcessor<Arguments> {
     return is_cumulative && (!metric.sum.exists() || metric.sum.read().is_monotonic);
   }
 
-  Result<> take(const otlp::Batch& batch) override {
+  // Points for which there is no room pass at once.
+  Result<> hold(const otlp::Batch& batch) override {
+    const std::string sender = sender_of(batch);
     EditedBatch edited(batch, options().clock);
     std::unique_lock lock(mutex_);
     TRY(edited.visit(
         ottl::Level::metric,
-        [this](ottl::Context& context) -> Result<ottl::Verdict> {
+        [&](ottl::Context& context) -> Result<ottl::Verdict> {
           const Metric& metric = context.metric().read();
           if (!is_kept(metric)) return ottl::Verdict::keep;
+          points_.begin_metric(sender, context);
           bool is_empty = true;
           otlp::visit_data(metric, [&](const auto& data) {
-            data.edit().points.erase_if(
-                [&](const auto& point) { return keep(context, metric, data, point); });
+            data.edit().points.erase_if([&](const auto& point) {
+              return points_.keep(point.read().attributes, point.read().time_unix_nano,
+                                  point.encoded());
+            });
             is_empty = data.read().points.empty();
           });
           return is_empty ? ottl::Verdict::remove : ottl::Verdict::keep;
@@ -100,50 +97,18 @@ class Interval final : public FlushingProcessor<Arguments> {
     return pass(edited.result());
   }
 
-  // False if there is no room for the series.
-  bool keep(const ottl::Context& context, const Metric& metric, const auto& data,
-            const auto& point) {
-    Kept* kept = table_.find_or_add(series_key(context, metric, point.read().attributes),
-                                    options().clock.steady(), series_max);
-    if (kept == nullptr) return false;
-    if (!kept->encoded.empty() && point.read().time_unix_nano <= kept->time) return true;
-    Regrouped<Metric> single(context.scratch);
-    single.add_point(single.scope_for(context), metric, data, point);
-    kept->time = point.read().time_unix_nano;
-    kept->encoded = single.encoded();
-    return true;
-  }
-
-  void flush(bool /*is_end*/) override {
-    std::string all;  // Batches one after another are one batch.
-    {
-      const std::lock_guard lock(mutex_);
-      table_.for_each([&](const Kept& kept) { all += kept.encoded; });
-      table_.clear();
+  void flush(Flush) override {
+    std::unique_lock lock(mutex_);
+    const LastPoints points = std::exchange(points_, {});
+    lock.unlock();
+    for (auto& [sender, metrics] : points.encode()) {
+      send(std::move(metrics.encoded), metrics.items, sender);
     }
-    if (all.empty()) return;
-    Scratch scratch;
-    const otlp::Batch batch{.signal = otlp::Signal::metrics, .encoded = all, .delivery = nullptr};
-    EditedBatch whole(batch, options().clock);
-    Regrouped<Metric> regrouped(scratch);
-    size_t points = 0;
-    const auto joined =
-        whole.visit(ottl::Level::metric, [&](ottl::Context& context) -> Result<ottl::Verdict> {
-          const Metric& metric = context.metric().read();
-          otlp::visit_data(metric, [&](const auto& data) {
-            for (const auto& point : data.read().points) {
-              regrouped.add_point(regrouped.scope_for(context), metric, data, point);
-              ++points;
-            }
-          });
-          return ottl::Verdict::keep;
-        });
-    if (joined) pass_metrics(regrouped.encoded(), points);
   }
 
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
-  SeriesTable<Kept> table_;
+  LastPoints points_;
 };
 
 }  // namespace
@@ -156,6 +121,7 @@ extern constexpr ComponentType otelcol_processor_interval = {
     .doc = "Passes on only the last point of each series per interval.",
     .stability = Stability::experimental,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::interval::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::interval::Interval>>,

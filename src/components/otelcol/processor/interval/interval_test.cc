@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -37,6 +37,33 @@ TEST_CASE("a reload that shortens the interval takes effect at once") {
     harness.clock().advance(1s);
     return processor.passed().contains(R"("name":"m")");
   }));
+}
+
+TEST_CASE("otelcol.processor.interval keeps its points until they are taken") {
+  TestProcessor interval(otelcol_processor_interval, "");
+  const std::string gauge =
+      metrics_json(R"({"name":"m","unit":"s","gauge":{"dataPoints":[{"asInt":"1"}]}})");
+  CHECK(pass_after_outage(interval, otlp::Signal::metrics, gauge)
+            .contains(R"("name":"m","unit":"s","gauge":{"dataPoints":[{"asInt":"1"}]})"));
+}
+
+TEST_CASE("otelcol.processor.interval keeps the same series of two tenants apart") {
+  check_tenants_stay_apart(
+      otelcol_processor_interval, "", otlp::Signal::metrics, [](const char* tenant) {
+        return metrics_json(fmt::format(
+            R"({{"name":"m","description":"{}","gauge":{{"dataPoints":[{{}}]}}}})", tenant));
+      });
+}
+
+TEST_CASE("otelcol.processor.interval keeps a resource once for all its points") {
+  TestProcessor interval(otelcol_processor_interval, "");
+  interval.harness().start();
+  REQUIRE(send_encoded(interval.harness(), otlp::Signal::metrics,
+                       items_of_large_resource(otlp::Signal::metrics, 150'000, 3000)));
+  CHECK(interval.consumer().items() == 0);
+  interval.harness().stop();
+  CHECK(interval.consumer().items() == 3000);
+  CHECK(interval.passed().size() < 500'000);
 }
 
 }  // namespace otelcol

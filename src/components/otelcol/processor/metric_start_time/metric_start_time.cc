@@ -96,6 +96,7 @@ class MetricStartTime final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     EditedBatch edited(batch, options().clock);
     std::unique_lock lock(mutex_);
+    keys_ = SeriesKeys(sender_of(batch));
     table_.forget(options().clock.steady() - arguments_.gc_interval);
     std::optional<uint64_t> process_start;
     if (start_metric_) {
@@ -156,7 +157,7 @@ class MetricStartTime final : public Processor<Arguments> {
     const uint64_t time = point.read().time_unix_nano;
     const uint64_t start = point.read().start_time_unix_nano;
     if (start != 0 && start != time) return true;
-    Series& series = table_.find_or_replace(series_key(context, metric, point.read().attributes),
+    Series& series = table_.find_or_replace(keys_.of(context, metric, point.read().attributes),
                                             options().clock.steady(), series_max, forgotten_);
     std::string now;
     point.append_to(now);
@@ -196,6 +197,7 @@ class MetricStartTime final : public Processor<Arguments> {
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
   std::optional<SearchExpression> start_metric_;
+  SeriesKeys keys_;  // For the current batch.
   SeriesTable<Series> table_;
 };
 
@@ -208,6 +210,7 @@ extern constexpr ComponentType otelcol_processor_metric_start_time = {
     .name = "otelcol.processor.metric_start_time",
     .doc = "Adds missing start times to cumulative metrics.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::metric_start_time::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::metric_start_time::MetricStartTime>>,

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
+#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/policy_totals.h"
 #include "components/otelcol/shared/processing/processor.h"
@@ -318,7 +319,7 @@ class ProbabilisticSampler final : public Processor<Arguments> {
     };
     TRY(edited.visit(is_traces ? ottl::Level::span : ottl::Level::log, judge, ottl::Hollow::remove,
                      is_traces ? &sampler->used_of_spans() : &sampler->used_of_logs()));
-    const otlp::Batch& kept = edited.result();
+    TRY(const otlp::Batch kept, edited.result());
     TRY(pass(kept));
     const size_t dropped = batch.items - kept.items;
     Counts& counts = is_traces ? spans_ : records_;
@@ -331,6 +332,7 @@ class ProbabilisticSampler final : public Processor<Arguments> {
           .counter(fmt::format("otelcol_processor_probabilistic_sampler_count_{}_sampled_total",
                                is_traces ? "traces" : "logs"),
                    "Count of items that were sampled or not",
+                   is_kept ? FlowMeaning() : flow::left_out(books_of(batch.signal), "sampling"),
                    {{"policy", std::string(policy)}, {"sampled", is_kept ? "true" : "false"}})
           .add(static_cast<double>(items));
     }
@@ -367,6 +369,7 @@ extern constexpr ComponentType otelcol_processor_probabilistic_sampler = {
     .name = "otelcol.processor.probabilistic_sampler",
     .doc = "Keeps a share of the traces or log records.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::probabilistic_sampler::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create =

@@ -8,6 +8,7 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/item_matcher.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "text/number_text.h"
 
 namespace alloy::otelcol::span {
 namespace {
@@ -111,8 +112,10 @@ struct Program {
       if (value == nullptr) return;
       if (&key != &name.from_attributes.front()) text += name.separator;
       const bool is_scalar = value->is(otlp::AnyKind::text) || value->is(otlp::AnyKind::integer) ||
-                             value->is(otlp::AnyKind::real) || value->is(otlp::AnyKind::boolean);
-      if (is_scalar) {
+                             value->is(otlp::AnyKind::boolean);
+      if (value->is(otlp::AnyKind::real)) {
+        append_fixed(value->as_real(), text);
+      } else if (is_scalar) {
         value->append_text(text);
       } else {
         text += "<unknown-attribute-type>";
@@ -202,6 +205,7 @@ extern constexpr ComponentType otelcol_processor_span = {
     .name = "otelcol.processor.span",
     .doc = "Names spans after their attributes, and extracts attributes from their names.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::span::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::span::SpanProcessor>>,

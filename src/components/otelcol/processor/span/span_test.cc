@@ -30,5 +30,17 @@ status {
   CHECK(spans.contains(R"("message":"seen")"));
 }
 
+TEST_CASE("otelcol.processor.span writes all digits of a number into the name") {
+  TestProcessor span(otelcol_processor_span, "name {\n from_attributes = [\"n\"]\n}");
+  const auto name_for = [&](std::string_view number) {
+    return span.passed(
+        otlp::Signal::traces,
+        spans_json(fmt::format(R"({{"attributes":[{{"key":"n","value":{{"doubleValue":{}}}}}]}})",
+                               number)));
+  };
+  CHECK(name_for("2.5e22").contains(R"("name":"25000000000000000000000")"));
+  CHECK(name_for("1e-7").contains(R"("name":"0.0000001")"));
+}
+
 }  // namespace otelcol
 }  // namespace alloy

@@ -84,7 +84,9 @@ struct Arguments {
         optional<&T::block_on_overflow>(
             "block_on_overflow",
             "Whether to refuse new traces instead of dropping the oldest when there are too many."),
-        optional<&T::expected_new_traces_per_sec>("expected_new_traces_per_sec", "Has no effect."),
+        optional<&T::expected_new_traces_per_sec>("expected_new_traces_per_sec",
+                                                  "Expected number of new traces per second.")
+            .ignored("Tables grow as needed."),
         optional<&T::sample_on_first_match>(
             "sample_on_first_match", "Whether to skip the remaining policies after a match."),
         optional<&T::drop_pending_traces_on_shutdown>(

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -19,7 +20,7 @@ Counter& decisions(const Options& component, std::string_view prefix, MetricLabe
 
 Judge::Rule::Rule(Policy made, const Options& component)
     : policy(std::move(made)),
-      label("policy", fmt::format("{}.{}", component.id, policy.name)),
+      label(label_of(component, policy.name)),
       matches(decisions(component, "",
                         {label,
                          {"sampled", policy.is_drop ? "false" : "true"},
@@ -31,6 +32,10 @@ Judge::Rule::Rule(Policy made, const Options& component)
       microseconds(component.metrics.counter(
           "otelcol_processor_tail_sampling_sampling_policy_execution_time_sum_microseconds_total",
           "Total time spent (in microseconds) executing a specific sampling policy", {label})) {}
+
+MetricLabel Judge::label_of(const Options& component, std::string_view policy) {
+  return {"policy", fmt::format("{}.{}", component.id, policy)};
+}
 
 Judge::Judge(const Options& component)
     : component_(component),
@@ -47,8 +52,15 @@ Result<std::shared_ptr<const Judge>> Judge::create(const Settings& settings,
   std::shared_ptr<Judge> judge(new Judge(component));
   judge->is_first_match_enough_ = settings.is_first_match_enough;
   std::vector<std::unique_ptr<Rule>> others;  // Those that drop come first.
+  std::set<std::string> names;
   for (const PolicyArguments& each : settings.policies) {
     TRY(Policy policy, Policy::create(each, {component.clock, component.logger}));
+    if (!names.insert(policy.name).second) {
+      component.logger.warn(
+          "two policies have the same name, so they share their metrics; Grafana Alloy would not "
+          "start",
+          {{"policy", policy.name}});
+    }
     auto& rules = policy.is_drop ? judge->rules_ : others;
     rules.push_back(std::make_unique<Rule>(std::move(policy), component));
   }

@@ -20,6 +20,9 @@ class Judge {
   static Result<std::shared_ptr<const Judge>> create(const Settings& settings,
                                                      const Options& component);
 
+  // The label of the metrics about a policy.
+  static MetricLabel label_of(const Options& component, std::string_view policy);
+
   // Returns true if the trace is kept. Not from several threads at once.
   bool keeps(Trace& trace) const;
   // Since it was created. From any thread.

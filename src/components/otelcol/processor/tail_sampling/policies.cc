@@ -206,22 +206,22 @@ Matches trace_state(const TraceStateArguments& arguments) {
   });
 }
 
-// A limit of 0 is none, unless both are.
+// A limit of 0 is none, unless both are. As in Grafana Alloy, all but integers count as 0.
 Matches numeric_attribute(const NumericAttributeArguments& arguments) {
   const bool is_zero = arguments.min_value == 0 && arguments.max_value == 0;
   const int64_t min = arguments.min_value == 0 && !is_zero ? INT64_MIN : arguments.min_value;
   const int64_t max = arguments.max_value == 0 && !is_zero ? INT64_MAX : arguments.max_value;
   return any_attribute(arguments.key, arguments.invert_match, [min, max](const AnyValue& value) {
-    if (value.is(AnyKind::integer)) return value.as_integer() >= min && value.as_integer() <= max;
-    return value.is(AnyKind::real) && value.as_real() >= static_cast<double>(min) &&
-           value.as_real() <= static_cast<double>(max);
+    const int64_t number = value.is(AnyKind::integer) ? value.as_integer() : 0;
+    return number >= min && number <= max;
   });
 }
 
+// As in Grafana Alloy, values of other types count as false.
 Matches boolean_attribute(const BooleanAttributeArguments& arguments) {
   return any_attribute(arguments.key, arguments.invert_match,
                        [wanted = arguments.value](const AnyValue& value) {
-                         return value.is(AnyKind::boolean) && value.as_boolean() == wanted;
+                         return (value.is(AnyKind::boolean) && value.as_boolean()) == wanted;
                        });
 }
 

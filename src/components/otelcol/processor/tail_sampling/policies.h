@@ -84,7 +84,9 @@ struct StringAttributeArguments {
         required<&T::values>("values", "Texts or regular expressions, one of which must match."),
         optional<&T::enabled_regex_matching>("enabled_regex_matching",
                                              "Whether `values` are regular expressions."),
-        optional<&T::cache_max_size>("cache_max_size", "Has no effect: nothing is cached."),
+        optional<&T::cache_max_size>("cache_max_size",
+                                     "Number of results of regular expressions to remember.")
+            .ignored("Matching is as fast as looking up a result."),
         optional<&T::invert_match>("invert_match",
                                    "Whether to match traces without such a value."));
   }

@@ -4,6 +4,9 @@
 #include <span>
 #include <utility>
 
+#include "base/protobuf.h"
+#include "signals/otlp/client_keys.h"
+
 namespace alloy::otelcol::tail_sampling {
 namespace {
 
@@ -163,15 +166,9 @@ Task<> Sharing::send_to(std::string name) {
   while (goes_on) {
     const std::vector<Store::Part> parts = take_out_for(name);
     if (parts.empty()) break;
-    uint8_t hops = 0;
     int64_t spans = 0;
-    for (const Store::Part& part : parts) {
-      hops = std::max(hops, part.spans.hops);
-      spans += part.spans.outline.span_count;
-    }
-    std::string message = head_of(Kind::spans, hops + 1);
-    for (const Store::Part& part : parts) message += part.spans.encoded;
-    const auto sent = co_await calls_.send(name, component_.global_id(), std::move(message));
+    for (const Store::Part& part : parts) spans += part.spans.outline.span_count;
+    const auto sent = co_await calls_.send(name, component_.global_id(), message_of(parts));
     if (sent) {
       sent_.add(static_cast<double>(spans));
       continue;
@@ -248,6 +245,42 @@ std::string Sharing::head_of(Kind kind, uint8_t hops) {
   return {static_cast<char>(kind), static_cast<char>(hops)};
 }
 
+// Spans without senders go in the form that nodes of all versions understand. The other form has
+// each sender (field 1) in front of its spans (field 2).
+std::string Sharing::message_of(const std::vector<Store::Part>& parts) {
+  uint8_t hops = 0;
+  bool has_senders = false;
+  for (const Store::Part& part : parts) {
+    hops = std::max(hops, part.spans.hops);
+    has_senders = has_senders || !part.spans.senders.empty();
+  }
+  std::string message = head_of(has_senders ? Kind::spans_by_sender : Kind::spans, hops + 1);
+  if (!has_senders) {
+    for (const Store::Part& part : parts) message += part.spans.encoded;
+    return message;
+  }
+  SpansBySender all;
+  for (const Store::Part& part : parts) {
+    all.add(part.spans.encoded, part.spans.outline.span_count, part.spans.senders);
+  }
+  for (const auto& [sender, spans] : all.parts()) {
+    protobuf::append_bytes_field(message, 1, sender);
+    protobuf::append_bytes_field(message, 2, spans.encoded);
+  }
+  return message;
+}
+
+Result<> Sharing::take_spans(std::string_view encoded, std::string_view sender, uint8_t hops) {
+  TRY(const size_t spans, otlp::check_and_count(otlp::Signal::traces, encoded));
+  TRY(store_.take_in({.signal = otlp::Signal::traces,
+                      .encoded = encoded,
+                      .items = spans,
+                      .client = otlp::decode_client(sender)},
+                     hops));
+  taken_.add(static_cast<double>(spans));
+  return {};
+}
+
 Result<> Sharing::take(std::string_view message) {
   if (message.size() < 2) return fail("no message of this component", ErrorKind::invalid);
   const auto kind = static_cast<Kind>(message[0]);
@@ -256,12 +289,14 @@ Result<> Sharing::take(std::string_view message) {
   switch (kind) {
     case Kind::greeting:
       return {};
-    case Kind::spans: {
-      TRY(const size_t spans, otlp::check_and_count(otlp::Signal::traces, content));
-      TRY(store_.take_in(
-          {.signal = otlp::Signal::traces, .encoded = content, .items = spans, .delivery = nullptr},
-          hops));
-      taken_.add(static_cast<double>(spans));
+    case Kind::spans:
+      return take_spans(content, {}, hops);
+    case Kind::spans_by_sender: {
+      std::string_view sender;
+      for (ProtobufReader fields(content); fields.next();) {
+        if (fields.field() == 1) sender = fields.bytes();
+        if (fields.field() == 2) TRY(take_spans(fields.bytes(), sender, hops));
+      }
       return {};
     }
     case Kind::kept:

@@ -61,7 +61,7 @@ class Sharing {
   Task<> run(StopToken stop);
 
  private:
-  enum class Kind : char { greeting, spans, kept, dropped };
+  enum class Kind : char { greeting, spans, kept, dropped, spans_by_sender };
   struct Node {
     std::vector<TraceKey> waiting;  // Traces of which spans are to be brought there.
     Store::Decisions decisions;
@@ -70,7 +70,9 @@ class Sharing {
   };
 
   static std::string head_of(Kind kind, uint8_t hops);
+  static std::string message_of(const std::vector<Store::Part>& parts);
   Result<> take(std::string_view message);
+  Result<> take_spans(std::string_view encoded, std::string_view sender, uint8_t hops);
   void look_at_view();
   void sort_out(const std::vector<TraceKey>& keys);
   void ask_left_out(TaskGroup& sending);

@@ -6,6 +6,7 @@
 #include "signals/otlp/byte_writer.h"
 #include "signals/otlp/first_field.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {
@@ -88,18 +89,37 @@ void append(std::span<const PlacedSpan> spans, std::string& encoded) {
   }
 }
 
+// Charges the copies that append() will make. The spans are sorted by their trace.
+Result<> charge_copies(std::span<const PlacedSpan> spans, otlp::RequestBudget budget) {
+  const PlacedSpan* last = nullptr;
+  for (const PlacedSpan& span : spans) {
+    const bool is_new_trace = last == nullptr || last->trace != span.trace;
+    if (is_new_trace || last->resource != span.resource) {
+      const auto& resource = span.resource->read();
+      budget.add_repeated(resource.resource.encoded().size() + resource.schema_url.size());
+    }
+    if (is_new_trace || last->scope != span.scope) {
+      const auto& scope = span.scope->read();
+      budget.add_repeated(scope.scope.encoded().size() + scope.schema_url.size());
+    }
+    last = &span;
+  }
+  return budget.check();
+}
+
 }  // namespace
 
-SpansByTrace spans_by_trace(std::string_view encoded) {
+Result<SpansByTrace> spans_by_trace(const otlp::Batch& batch) {
+  const std::string_view encoded = batch.encoded;
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(encoded, scratch);
   SpansByTrace traces;
   boost::unordered_flat_map<TraceKey, uint32_t, TraceKeyHash> indices;
   std::vector<PlacedSpan> spans;
+  spans.reserve(batch.items);
   uint32_t trace = 0;
   for (const Resource& resource : telemetry.read().resources) {
     for (const Scope& scope : resource.read().scopes) {
-      spans.reserve(spans.size() + scope.read().items.size());
       for (const auto& span : scope.read().items) {
         const OutlinedSpan outlined = outline_of(span.encoded());
         // The spans of a trace often come one after another.
@@ -123,6 +143,7 @@ SpansByTrace spans_by_trace(std::string_view encoded) {
     place += static_cast<size_t>(of_trace.outline.span_count);
   }
   for (const PlacedSpan& span : spans) sorted[places[span.trace]++] = span;
+  TRY(charge_copies(sorted, otlp::RequestBudget(encoded.size())));
   std::span<const PlacedSpan> rest = sorted;
   for (auto& [key, of_trace] : traces) {
     const auto count = static_cast<size_t>(of_trace.outline.span_count);

@@ -1,7 +1,6 @@
 // Takes a request apart into what it has of each trace.
 #pragma once
 
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -11,7 +10,8 @@ namespace alloy::otelcol::tail_sampling {
 
 using SpansByTrace = std::vector<std::pair<TraceKey, Spans>>;
 
-// Each trace once; `encoded` has been checked.
-SpansByTrace spans_by_trace(std::string_view encoded);
+// Each trace once. Each trace gets a copy of its resources, so this
+// fails if these would exceed the budget of the request.
+Result<SpansByTrace> spans_by_trace(const otlp::Batch& batch);
 
 }  // namespace alloy::otelcol::tail_sampling

@@ -1,18 +1,16 @@
 // otelcol.processor.tail_sampling waits for the spans of a trace and then decides whether the whole
 // trace is kept.
 #include <mutex>
-#include <stdexcept>
-
-#include <fmt/format.h>
 
 #include "base/current.h"
 #include "base/memory_budget.h"
 #include "components/otelcol/processor/tail_sampling/arguments.h"
 #include "components/otelcol/processor/tail_sampling/decided_traces.h"
 #include "components/otelcol/processor/tail_sampling/judge.h"
+#include "components/otelcol/processor/tail_sampling/sampling_metrics.h"
 #include "components/otelcol/processor/tail_sampling/sharing.h"
 #include "components/otelcol/processor/tail_sampling/spans_by_trace.h"
-#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/holding_processor.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {
@@ -25,34 +23,11 @@ constexpr uint64_t relief_bytes = 4 << 20;
 // A disk that has refused is left alone for this long.
 constexpr Duration disk_pause = 10s;
 
-constexpr std::string_view late_name =
-    "otelcol_processor_tail_sampling_early_releases_from_cache_decision_total";
-constexpr std::string_view late_help = "Spans that came after the decision about their trace";
-
-class TailSampling final : public Processor<Arguments>, private Sharing::Store {
+class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::Store {
  public:
   explicit TailSampling(const Options& options)
-      : Processor(options),
-        in_memory_(
-            options.metrics.gauge("otelcol_processor_tail_sampling_sampling_traces_on_memory",
-                                  "Traces that wait for their decision in memory")),
-        on_disk_(options.metrics.gauge("otelcol_processor_tail_sampling_traces_on_disk",
-                                       "Traces that wait with spans on disk")),
-        received_(options.metrics.counter(
-            "otelcol_processor_tail_sampling_new_trace_id_received_total", "New traces")),
-        too_early_(options.metrics.counter(
-            "otelcol_processor_tail_sampling_sampling_trace_dropped_too_early_total",
-            "Traces dropped before their time because too many wait")),
-        too_large_(options.metrics.counter(
-            "otelcol_processor_tail_sampling_traces_dropped_too_large_total",
-            "Traces dropped because of their size")),
-        late_kept_(options.metrics.counter(late_name, late_help, {{"sampled", "true"}})),
-        late_dropped_(options.metrics.counter(late_name, late_help, {{"sampled", "false"}})),
-        decision_time_(options.metrics.histogram(
-            "otelcol_processor_tail_sampling_sampling_decision_timer_latency_milliseconds",
-            "Latency (in milliseconds) of each run of the sampling decision timer",
-            {1,   2,   5,    10,   25,   50,   75,   100,   150,   200,   300,  400,
-             500, 750, 1000, 2000, 3000, 4000, 5000, 10000, 20000, 30000, 50000})),
+      : HoldingProcessor(options, otlp::Signal::traces),
+        metrics_(options.metrics),
         traces_(options.data_path) {
     options.metrics.collector([this](MetricFamilies& families) { totals().add_to(families); });
     auto* cluster = options.services.find<Cluster>();
@@ -80,6 +55,7 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
     {
       const std::lock_guard lock(mutex_);
       fault_ = judge ? std::string() : judge.error().message();
+      forget_policies_besides(arguments.policies);
       arguments_ = arguments;
       arguments_.output = {};
       const WaitingTracesArguments waiting =
@@ -96,7 +72,21 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
     return {};
   }
 
-  Task<> run(StopToken stop) override {
+  std::optional<Described> debug_info() const override { return described(totals()); }
+
+ private:
+  // With the lock, after the judge that counts in their metrics has been replaced.
+  void forget_policies_besides(const std::vector<PolicyArguments>& policies) {
+    for (const PolicyArguments& old : arguments_.policies) {
+      const auto is_same = [&](const PolicyArguments& each) {
+        return each.policy.name == old.policy.name;
+      };
+      if (std::ranges::any_of(policies, is_same)) continue;
+      options().metrics.remove_all_with(Judge::label_of(options(), old.policy.name));
+    }
+  }
+
+  Task<Result<>> work(StopToken stop) override {
     auto* memory = options().services.find<MemoryBudget>();
     const auto relief = memory ? memory->on_tight([this] { relieve(); }) : nullptr;
     StopSource over;
@@ -112,78 +102,91 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
       }
       if (!fault.empty() || co_await options().clock.sleep(tick, stop) == Wake::stopped) break;
       const SteadyTime start = options().clock.steady();
-      decide(start);
-      decision_time_.observe(
+      // While the outputs take nothing, traces wait where they are packed and can go to disk.
+      while (!held().is_blocked() && decide_batch(start)) {
+      }
+      metrics_.decision_time.observe(
           std::chrono::duration<double, std::milli>(options().clock.steady() - start).count());
     }
     over.request_stop();
     co_await sharing.join();
-    if (!fault.empty()) throw std::runtime_error("no components started successfully: " + fault);
-    if (!drop_all()) decide(SteadyTime::max());
+    if (!fault.empty()) co_return fail("no components started successfully: " + fault);
+    co_return Result<>();
   }
 
-  std::optional<Described> debug_info() const override { return described(totals()); }
-
- private:
-  Result<> take(const otlp::Batch& batch) override { return take(batch, 0); }
-
-  // `hops` as in Spans.
-  Result<> take(const otlp::Batch& batch, uint8_t hops) {
-    SpansByTrace traces = spans_by_trace(batch.encoded);
-    for (auto& [key, spans] : traces) spans.hops = hops;
-    otlp::Batch late = batch;
-    while (true) {
-      std::string encoded;
-      size_t spans = 0;
-      {
-        const std::lock_guard lock(mutex_);
-        if (!fault_.empty()) return fail(fault_);
-        std::erase_if(traces, [&](const auto& trace) {
-          const bool is_kept = kept_.has(trace.first);
-          if (!is_kept && !dropped_.has(trace.first)) return false;
-          (is_kept ? late_kept_ : late_dropped_)
-              .add(static_cast<double>(trace.second.outline.span_count));
-          if (!is_kept) return true;
-          encoded += trace.second.encoded;
-          spans += static_cast<size_t>(trace.second.outline.span_count);
-          return true;
-        });
-        // Only when nothing can fail any more, so that nothing is added twice.
-        if (encoded.empty()) {
-          TRY(add(traces));
-          break;
-        }
-      }
-      late.encoded = encoded;
-      late.items = spans;
-      TRY(pass(late));
-      late.delivery = nullptr;
+  void send_rest() override {
+    if (drop_all()) return;
+    while (decide_batch(SteadyTime::max())) {
     }
+  }
+
+  Result<> hold(const otlp::Batch& batch) override { return hold(batch, 0); }
+
+  // `hops` as in Spans. After an error nothing is kept, so the same spans may come again.
+  Result<> hold(const otlp::Batch& batch, uint8_t hops) {
+    TRY(SpansByTrace traces, spans_by_trace(batch));
+    std::shared_ptr<const std::string> sender;
+    if (std::string known = sender_of(batch); !known.empty()) {
+      sender = std::make_shared<const std::string>(std::move(known));
+    }
+    for (auto& [key, spans] : traces) {
+      spans.hops = hops;
+      if (sender) spans.senders.push_back({sender, spans.encoded.size(), spans.outline.span_count});
+    }
+    SpansBySender late;
+    {
+      const std::lock_guard lock(mutex_);
+      if (!fault_.empty()) return fail(fault_);
+      TRY(check_overflow(traces));
+      std::erase_if(traces, [&](const auto& trace) {
+        return follow_decision(trace.first, trace.second, late);
+      });
+      add(traces);
+    }
+    send_all(late);
     if (!sharing_) return {};
     for (const auto& [key, spans] : traces) sharing_->note(key, hops);
     return {};
   }
 
   // With the lock.
-  Result<> add(const SpansByTrace& traces) {
-    if (arguments_.block_on_overflow) {
-      size_t count = traces_.size();
-      for (const auto& [key, spans] : traces) count += traces_.has(key) ? 0 : 1;
-      if (count > arguments_.num_traces && traces_.size() > 0) {
-        return fail("too many traces wait for their decision");
-      }
+  Result<> check_overflow(const SpansByTrace& traces) {
+    if (!arguments_.block_on_overflow || traces_.size() == 0) return {};
+    const auto is_new = [this](const auto& trace) {
+      return !traces_.has(trace.first) && !kept_.has(trace.first) && !dropped_.has(trace.first);
+    };
+    const auto added = static_cast<size_t>(std::ranges::count_if(traces, is_new));
+    if (traces_.size() + added <= arguments_.num_traces) return {};
+    return fail("too many traces wait for their decision", ErrorKind::full);
+  }
+
+  // Returns false if the trace hasn't been decided yet. With the lock.
+  bool follow_decision(const TraceKey& key, const Spans& spans, SpansBySender& late) {
+    const auto count = static_cast<double>(spans.outline.span_count);
+    if (kept_.has(key)) {
+      metrics_.late_kept.add(count);
+      late.add(spans.encoded, spans.outline.span_count, spans.senders);
+      return true;
     }
+    if (!dropped_.has(key)) return false;
+    metrics_.late_dropped.add(count);
+    metrics_.unsampled_spans.add(count);
+    return true;
+  }
+
+  // With the lock.
+  void add(const SpansByTrace& traces) {
     const SteadyTime now = options().clock.steady();
     const Duration after_root = arguments_.decision_wait_after_root_received;
     for (const auto& [key, spans] : traces) {
       const bool is_hastened = spans.outline.has_root && after_root > 0s;
       const Duration wait =
           is_hastened ? std::min(after_root, arguments_.decision_wait) : arguments_.decision_wait;
-      if (!traces_.has(key)) received_.add();
+      if (!traces_.has(key)) metrics_.received.add();
       const uint64_t bytes = traces_.add(key, spans, now + wait);
       if (arguments_.maximum_trace_size_bytes > 0 && bytes > arguments_.maximum_trace_size_bytes) {
-        too_large_.add();
-        forget(key);
+        metrics_.too_large.add();
+        forget(key, metrics_.too_large_spans);
       } else if (traces_.size() > arguments_.num_traces) {
         forget_oldest();
       }
@@ -192,19 +195,18 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
       make_room(memory_bytes_max_ - std::min(relief_bytes, memory_bytes_max_ / 4));
     }
     show_sizes();
-    return {};
   }
 
   // With the lock.
-  void forget(const TraceKey& key) {
+  void forget(const TraceKey& key, Counter& spans) {
     dropped_.add(key);
-    traces_.drop(key);
+    spans.add(static_cast<double>(traces_.drop(key)));
   }
   void forget_oldest() {
     const std::optional<TraceKey> oldest = traces_.first_due();
     if (!oldest) return;
-    too_early_.add();
-    forget(*oldest);
+    metrics_.too_early.add();
+    forget(*oldest, metrics_.too_early_spans);
   }
 
   // With the lock. Where the disk refuses, traces stay in memory; where its share is used up, the
@@ -239,84 +241,68 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
 
   // With the lock.
   void show_sizes() {
-    in_memory_.set(static_cast<double>(traces_.size() - traces_.on_disk()));
-    on_disk_.set(static_cast<double>(traces_.on_disk()));
+    metrics_.in_memory.set(static_cast<double>(traces_.size() - traces_.on_disk()));
+    metrics_.waiting_spans.set(static_cast<double>(traces_.spans()));
+    metrics_.on_disk.set(static_cast<double>(traces_.on_disk()));
   }
 
-  // Those whose time has come by then.
-  void decide(SteadyTime by) {
+  // Decides traces whose time has come by then, until they make a batch: the next components have
+  // less to do with a large one than with many small ones. Returns true if more may be due.
+  bool decide_batch(SteadyTime by) {
     bool is_done = false;
-    std::string encoded;
-    size_t spans = 0;
-    while (!is_done) {
-      {
-        const std::lock_guard lock(mutex_);
-        const std::shared_ptr<const Judge> judge = judge_.get();
-        is_done = !judge;  // The component is about to end.
-        for (int i = 0; !is_done && i < decisions_at_once; ++i) {
-          const std::optional<TraceKey> key = traces_.first_due(by);
-          is_done = !key;
-          if (is_done || encoded.size() >= batch_bytes_max) break;
-          spans += decide_one(*judge, *key, encoded);
-        }
-        show_sizes();
+    SpansBySender kept;
+    while (!is_done && kept.bytes() < batch_bytes_max) {
+      const std::lock_guard lock(mutex_);
+      const std::shared_ptr<const Judge> judge = judge_.get();
+      is_done = !judge;  // The component is about to end.
+      for (int i = 0; !is_done && i < decisions_at_once && kept.bytes() < batch_bytes_max; ++i) {
+        const std::optional<TraceKey> key = traces_.first_due(by);
+        is_done = !key;
+        if (key) decide_one(*judge, *key, kept);
       }
-      // The next components have less to do with a large batch than with many small ones.
-      if (encoded.empty() || (!is_done && encoded.size() < batch_bytes_max)) continue;
-      pass_kept(encoded, spans);
-      encoded.clear();
-      spans = 0;
+      show_sizes();
     }
+    send_all(kept);
+    return !is_done;
   }
 
-  // Appends the spans of a trace to `kept` if it is kept, and returns their number. With the lock.
-  size_t decide_one(const Judge& judge, const TraceKey& key, std::string& kept) {
-    size_t spans = 0;
+  // With the lock.
+  void decide_one(const Judge& judge, const TraceKey& key, SpansBySender& kept) {
     {
       Trace trace(traces_, key, options().clock);
       // Another node may have decided already, before the trace came here.
       const bool is_kept = kept_.has(key) || (!dropped_.has(key) && judge.keeps(trace));
       (is_kept ? kept_ : dropped_).add(key);
       if (is_kept && trace.encoded()) {
-        kept += *trace.encoded();
-        spans = static_cast<size_t>(trace.span_count());
+        kept.add(*trace.encoded(), trace.span_count(), traces_.senders_of(key));
       }
-      if (trace.is_lost()) note_loss(trace.encoded().error());
+      if (trace.is_lost()) {
+        note_loss(trace.encoded().error(), trace.span_count());
+      } else if (!is_kept) {
+        metrics_.unsampled_spans.add(static_cast<double>(trace.span_count()));
+      }
     }
     traces_.drop(key);
-    return spans;
   }
 
-  void pass_kept(std::string_view encoded, size_t spans) {
-    const auto passed = pass(
-        {.signal = otlp::Signal::traces, .encoded = encoded, .items = spans, .delivery = nullptr});
-    if (passed) return;
-    lost("refused", "Spans that the next component did not take.", spans);
-    options().logger.error("sampled traces were not taken",
-                           {{"err", passed.error()}, {"spans", spans}});
+  void send_all(SpansBySender& spans) {
+    for (auto& [sender, part] : spans.parts()) send(std::move(part.encoded), part.items, sender);
   }
 
   // The disk doesn't return a trace.
-  void note_loss(const Error& why) {
+  void note_loss(const Error& why, int64_t spans) {
     options().logger.error("a trace is lost", {{"err", why}});
-    too_early_.add();
+    metrics_.too_early.add();
+    metrics_.unreadable_spans.add(static_cast<double>(spans));
   }
 
   // If the arguments say so at the end.
   bool drop_all() {
     const std::lock_guard lock(mutex_);
     if (!arguments_.drop_pending_traces_on_shutdown) return false;
-    int64_t spans = 0;
-    for (const TraceKey& key : traces_.keys()) spans += traces_.drop(key);
-    lost("dropped", "Spans whose traces still waited at the end.", static_cast<size_t>(spans));
+    for (const TraceKey& key : traces_.keys()) forget(key, metrics_.abandoned_spans);
     show_sizes();
     return true;
-  }
-
-  void lost(std::string_view how, std::string_view help, size_t spans) {
-    options()
-        .metrics.counter(fmt::format("otelcol_processor_{}_spans_total", how), help)
-        .add(static_cast<double>(spans));
   }
 
   PolicyTotals totals() const {
@@ -335,9 +321,12 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
   std::optional<Part> take_out(const TraceKey& key) override {
     const std::lock_guard lock(mutex_);
     if (traces_.bytes_of(key) > part_bytes_max) return std::nullopt;
+    const int64_t before = traces_.spans();
     auto trace = traces_.take(key);
+    show_sizes();
     if (!trace) {
-      if (trace.error().kind() != ErrorKind::not_found) note_loss(trace.error());
+      if (trace.error().kind() != ErrorKind::not_found)
+        note_loss(trace.error(), before - traces_.spans());
       return std::nullopt;
     }
     return Part{.key = key, .spans = std::move(trace->spans), .due = trace->due};
@@ -345,22 +334,19 @@ class TailSampling final : public Processor<Arguments>, private Sharing::Store {
   void put_back(const std::vector<Part>& parts) override {
     const std::lock_guard lock(mutex_);
     for (const Part& part : parts) traces_.add(part.key, part.spans, part.due);
+    show_sizes();
   }
-  Result<> take_in(const otlp::Batch& spans, uint8_t hops) override { return take(spans, hops); }
+  Result<> take_in(const otlp::Batch& spans, uint8_t hops) override {
+    TRY(held().check_room());
+    return hold(spans, hops);
+  }
   void take_in(const Decisions& decisions) override {
     const std::lock_guard lock(mutex_);
     for (const TraceKey& key : decisions.kept) kept_.add(key);
     for (const TraceKey& key : decisions.dropped) dropped_.add(key);
   }
 
-  Gauge& in_memory_;
-  Gauge& on_disk_;
-  Counter& received_;
-  Counter& too_early_;
-  Counter& too_large_;
-  Counter& late_kept_;
-  Counter& late_dropped_;
-  Histogram& decision_time_;
+  SamplingMetrics metrics_;
   Current<Judge> judge_;
   mutable std::mutex mutex_;  // Guards everything below, up to `sharing_`.
   Arguments arguments_;
@@ -383,6 +369,7 @@ extern constexpr ComponentType otelcol_processor_tail_sampling = {
     .doc = "Keeps or drops traces after all of their spans have arrived.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::tail_sampling::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::tail_sampling::TailSampling>>,

@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -198,6 +198,85 @@ TEST_CASE("a latency counts above its threshold, and up to the upper one") {
   };
   CHECK(kept("") == "t5001 t9000 t9001 ");
   CHECK(kept("upper_threshold_ms = 9000") == "t5001 t9000 ");
+}
+
+constexpr std::string_view keeps_all = "policy {\n name = \"all\"\n type = \"always_sample\"\n}";
+
+TEST_CASE("otelcol.processor.tail_sampling keeps sampled traces until they are taken") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
+  CHECK(pass_after_outage(sampling, otlp::Signal::traces, spans_json(span(1, "kept")))
+            .contains("kept"));
+}
+
+TEST_CASE("otelcol.processor.tail_sampling keeps the spans of tenants apart within a trace") {
+  check_tenants_stay_apart(otelcol_processor_tail_sampling, keeps_all, otlp::Signal::traces,
+                           [](const char* tenant) { return spans_json(span(1, tenant)); });
+}
+
+TEST_CASE("otelcol.processor.tail_sampling refuses to copy a large resource for many traces") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
+  const auto sent = send_encoded(sampling.harness(), otlp::Signal::traces,
+                                 items_of_large_resource(otlp::Signal::traces, 150'000, 3000));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(sampling.harness().metric("otelcol_processor_rejected_items_total") == 3000);
+  CHECK(sampling.harness().metric("otelcol_processor_tail_sampling_spans_waiting") == 0);
+}
+
+TEST_CASE("otelcol.processor.tail_sampling passes no late span of a request that it refuses") {
+  TestProcessor sampling(otelcol_processor_tail_sampling,
+                         "num_traces = 1\nblock_on_overflow = true\n" + std::string(keeps_all));
+  ComponentHarness& harness = sampling.harness();
+  harness.start();
+  sampling.passed(otlp::Signal::traces, spans_json(span(1, "first")));
+  REQUIRE(harness.wait_until([&] {
+    harness.clock().advance(1s);
+    return !sampling.passed().empty();
+  }));
+  sampling.passed(otlp::Signal::traces, spans_json(span(2, "waits")));
+  CHECK(!sampling.send(otlp::Signal::traces, spans_json(span(1, "late") + "," + span(3, "new"))));
+  CHECK(sampling.passed().empty());
+}
+
+TEST_CASE("otelcol.processor.tail_sampling forgets the metrics of a policy that is gone") {
+  TestProcessor sampling(otelcol_processor_tail_sampling, keeps_all);
+  ComponentHarness& harness = sampling.harness();
+  harness.start();
+  sampling.passed(otlp::Signal::traces, spans_json(span(1, "first")));
+  REQUIRE(harness.wait_until([&] {
+    harness.clock().advance(1s);
+    return !sampling.passed().empty();
+  }));
+  constexpr std::string_view name =
+      "otelcol_processor_tail_sampling_sampling_policy_execution_count_total";
+  CHECK(harness.metric(name) == 1);
+  REQUIRE(sampling.update("policy {\n name = \"other\"\n type = \"always_sample\"\n}"));
+  CHECK(harness.metric(name) == 0);
+}
+
+TEST_CASE("a numeric_attribute reads everything but integers as 0") {
+  const auto is_kept = [](int min, std::string_view value) {
+    TestProcessor sampling(otelcol_processor_tail_sampling, fmt::format(R"(
+      policy {{
+        name = "n"
+        type = "numeric_attribute"
+        numeric_attribute {{
+          key       = "n"
+          min_value = {}
+          max_value = 500
+        }}
+      }})",
+                                                                        min));
+    sampling.harness().start();
+    sampling.passed(
+        otlp::Signal::traces,
+        spans_json(fmt::format(R"({{"attributes":[{{"key":"n","value":{{{}}}}}]}})", value)));
+    sampling.harness().stop();
+    return !sampling.passed().empty();
+  };
+  CHECK(is_kept(100, R"("intValue":"250")"));
+  CHECK(!is_kept(100, R"("doubleValue":250.5)"));
+  CHECK(is_kept(0, R"("stringValue":"a")"));
 }
 
 }  // namespace otelcol

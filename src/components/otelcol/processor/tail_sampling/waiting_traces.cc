@@ -41,10 +41,31 @@ uint64_t WaitingTraces::add(const TraceKey& key, const Spans& spans, SteadyTime 
   memory_bytes_ -= waiting.in_memory.bytes().size();
   waiting.in_memory.add(spans.encoded);
   memory_bytes_ += waiting.in_memory.bytes().size();
+  if (!spans.senders.empty() || !waiting.senders.empty()) add_senders(waiting, spans);
+  spans_ += spans.outline.span_count;
   waiting.bytes += spans.encoded.size();
   waiting.outline.add(spans.outline);
   waiting.hops = std::max(waiting.hops, spans.hops);
   return waiting.bytes;
+}
+
+void WaitingTraces::add_senders(Waiting& waiting, const Spans& spans) {
+  SenderShares& shares = waiting.senders;
+  if (shares.empty() && waiting.bytes > 0) {
+    shares.push_back(
+        {.sender = nullptr, .bytes = waiting.bytes, .spans = waiting.outline.span_count});
+  }
+  if (spans.senders.empty()) {
+    shares.push_back(
+        {.sender = nullptr, .bytes = spans.encoded.size(), .spans = spans.outline.span_count});
+  }
+  for (const SenderShare& share : spans.senders) {
+    const bool continues = !shares.empty() && shares.back().sender && share.sender &&
+                           *shares.back().sender == *share.sender;
+    if (!continues) shares.push_back({.sender = share.sender});
+    shares.back().bytes += share.bytes;
+    shares.back().spans += share.spans;
+  }
 }
 
 std::optional<TraceKey> WaitingTraces::first_due(SteadyTime by) {
@@ -74,7 +95,10 @@ Result<WaitingTraces::Taken> WaitingTraces::take(const TraceKey& key) {
   const auto found = traces_.find(key);
   if (found == traces_.end()) return fail("no such trace waits", ErrorKind::not_found);
   const Waiting& waiting = *found->second;
-  Taken taken{.spans = {.encoded = {}, .outline = waiting.outline, .hops = waiting.hops},
+  Taken taken{.spans = {.encoded = {},
+                        .outline = waiting.outline,
+                        .hops = waiting.hops,
+                        .senders = waiting.senders},
               .due = waiting.due};
   auto encoded = read(key);
   forget(found);
@@ -91,6 +115,7 @@ int64_t WaitingTraces::drop(const TraceKey& key) {
 }
 
 void WaitingTraces::forget(Traces::iterator trace) {
+  spans_ -= trace->second->outline.span_count;
   memory_bytes_ -= trace->second->in_memory.bytes().size();
   if (!trace->second->on_disk.empty()) --on_disk_;
   traces_.erase(trace);

@@ -16,6 +16,7 @@
 #include "components/otelcol/processor/tail_sampling/disk_room.h"
 #include "components/otelcol/processor/tail_sampling/outline.h"
 #include "components/otelcol/processor/tail_sampling/packed_spans.h"
+#include "components/otelcol/processor/tail_sampling/senders.h"
 #include "components/otelcol/processor/tail_sampling/trace_key.h"
 
 namespace alloy::otelcol::tail_sampling {
@@ -24,6 +25,7 @@ struct Spans {
   std::string encoded;
   Outline outline;
   uint8_t hops = 0;  // From how many nodes they were brought here, one after another.
+  SenderShares senders = {};
 };
 
 // Not safe for several threads.
@@ -34,6 +36,7 @@ class WaitingTraces {
   void set_disk_limit(uint64_t bytes_max) { disk_.set_limit(bytes_max); }
 
   size_t size() const { return traces_.size(); }
+  int64_t spans() const { return spans_; }
   size_t on_disk() const { return on_disk_; }
   // Spans are packed, so they take less here and on disk than on their way.
   uint64_t memory_bytes() const { return memory_bytes_; }
@@ -42,8 +45,9 @@ class WaitingTraces {
   std::vector<TraceKey> keys() const;
   // Returns the size of all its spans as they came; 0 if the trace doesn't wait.
   uint64_t bytes_of(const TraceKey& key) const;
-  // These two are only for a trace that waits. The second fails if the disk doesn't return it.
+  // These three are only for a trace that waits. The last fails if the disk doesn't return it.
   const Outline& outline_of(const TraceKey& key) const { return traces_.at(key)->outline; }
+  const SenderShares& senders_of(const TraceKey& key) const { return traces_.at(key)->senders; }
   Result<std::string> read(const TraceKey& key) const;
 
   // If there are several times, the earliest counts. Returns what bytes_of() returns from now on.
@@ -69,6 +73,7 @@ class WaitingTraces {
   struct Waiting {
     PackedSpans in_memory;  // What came after those on disk.
     std::vector<DiskRoom::Piece> on_disk;
+    SenderShares senders;
     uint64_t bytes = 0;
     Outline outline;
     SteadyTime due;
@@ -84,12 +89,14 @@ class WaitingTraces {
     bool is_on_disk = false;  // All there is.
   };
 
+  static void add_senders(Waiting& waiting, const Spans& spans);
   void forget(Traces::iterator trace);
   Result<> write(std::vector<Waiting*>& traces);
 
   Traces traces_;
   std::map<SteadyTime, Moment> moments_;
   DiskRoom disk_;
+  int64_t spans_ = 0;
   uint64_t memory_bytes_ = 0;
   size_t on_disk_ = 0;  // Traces that have spans there.
 };

@@ -138,6 +138,7 @@ extern constexpr ComponentType otelcol_processor_transform = {
     .name = "otelcol.processor.transform",
     .doc = "Changes telemetry with OTTL statements.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::transform::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::transform::Transform>>,

@@ -1,4 +1,4 @@
-#include "components/otelcol/shared/testing/test_processor.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 
@@ -78,6 +78,56 @@ log_statements {
   CHECK(transform.harness().metric("otelcol_statement_applied_total") == 2);
   CHECK(transform.harness().metric("otelcol_statement_changed_total") == 1);
   CHECK(transform.harness().metric("otelcol_statement_dropped_total") == 0);
+}
+
+TEST_CASE("otelcol.processor.transform refuses a request that its statements make too large") {
+  TestProcessor transform(otelcol_processor_transform, R"(
+    metric_statements {
+      context    = "datapoint"
+      statements = [`set(attributes["copy"], resource.attributes["large"])`]
+    })");
+  const auto sent = send_encoded(transform.harness(), otlp::Signal::metrics,
+                                 items_of_large_resource(otlp::Signal::metrics, 150'000, 2000));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(transform.harness().metric("otelcol_processor_rejected_items_total") == 2000);
+}
+
+TEST_CASE("a processor refuses a request of countless empty items before it decodes them") {
+  TestProcessor transform(otelcol_processor_transform, "");
+  const auto sent = transform.harness().exports<ConsumerExports>()->input->receive(
+      {.signal = otlp::Signal::logs, .encoded = std::string(4'000'000, '\0'), .items = 2'000'000});
+  REQUIRE(!sent);
+  CHECK(sent.error().message() ==
+        "the request is too large to process: it has more than 625000 items");
+}
+
+TEST_CASE("an error that depends on the data is final, unless a client waits for it") {
+  TestProcessor transform(otelcol_processor_transform, R"(
+    error_mode = "propagate"
+    log_statements {
+      context    = "log"
+      statements = [`set(body, ParseJSON(body))`]
+    })",
+                          otlp::Signal::logs);
+  const auto client = std::make_shared<otlp::ClientContext>();
+  client->peer_address = "127.0.0.1:1";
+  const std::string broken = encode_log("{");
+  const auto kind_for = [&](otlp::Signal signal, bool is_stored) {
+    const auto sent =
+        transform.harness().exports<ConsumerExports>()->input->receive({.signal = signal,
+                                                                        .encoded = broken,
+                                                                        .items = 1,
+                                                                        .client = client,
+                                                                        .is_stored = is_stored});
+    REQUIRE(!sent);
+    return sent.error().kind();
+  };
+  CHECK(kind_for(otlp::Signal::logs, true) == ErrorKind::invalid);
+  CHECK(transform.harness().metric("otelcol_processor_rejected_items_total") == 1);
+  CHECK(kind_for(otlp::Signal::logs, false) == ErrorKind::failed);
+  CHECK(kind_for(otlp::Signal::traces, true) == ErrorKind::invalid);
+  CHECK(kind_for(otlp::Signal::traces, false) == ErrorKind::failed);
 }
 
 }  // namespace otelcol

@@ -1,6 +1,9 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 
+#include <functional>
 #include <utility>
+
+#include "components/otelcol/shared/processing/data_error.h"
 
 namespace alloy::otelcol {
 
@@ -20,11 +23,12 @@ std::unique_ptr<EditedBatch::Room> EditedBatch::take_room() {
 EditedBatch::EditedBatch(const otlp::Batch& batch, Clock& clock)
     : batch_(batch),
       clock_(clock),
+      budget_(batch.encoded.size()),
       room_(take_room()),
       telemetry_(batch.signal, batch.encoded, room_->scratch) {}
 
 EditedBatch::~EditedBatch() {
-  if (changed_.memory.use_count() == 1) room_->encoded = std::move(*changed_.memory);
+  if (changed_.use_count() == 1) room_->encoded = std::move(*changed_);
   // Large batches are rare, and their memory is worth more than the time.
   constexpr size_t batch_bytes_max = 1 << 20;
   constexpr size_t idle_max = 4;  // Batches within batches: several processors in a row.
@@ -40,22 +44,37 @@ EditedBatch::~EditedBatch() {
 Result<> EditedBatch::visit(ottl::Level level, const ottl::Telemetry::Visit& visit,
                             ottl::Hollow hollow, const otlp::UsedFields* used) {
   ottl::Context context{.scratch = scratch(), .clock = clock_, .client = batch_.client.get()};
-  return telemetry_.visit(level, context, visit, hollow, used);
+  // Decoded items are several times as large as encoded ones, and what a statement replaces stays
+  // in the scratch memory, so it may take more than the result.
+  constexpr size_t growth_max = 4 * otlp::RequestBudget::growth_max;
+  const size_t scratch_max =
+      2 * otlp::RequestBudget::bytes_base + growth_max * batch_.encoded.size();
+  const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
+    if (item.scratch.bytes() > scratch_max) budget_.add_bytes(item.scratch.bytes());
+    if (budget_.is_exceeded()) TRY(budget_.check());
+    return visit(item);
+  };
+  const auto visited = telemetry_.visit(level, context, std::cref(within_budget), hollow, used);
+  TRY(budget_.check());
+  if (!visited) return data_error(batch_, visited.error().message());
+  return {};
 }
 
-const otlp::Batch& EditedBatch::result() {
+Result<otlp::Batch> EditedBatch::result() {
   if (!telemetry_.is_changed()) return batch_;
   // An exporter may go on using it after the call, which saves a copy.
-  const auto memory = std::make_shared<std::string>(std::move(room_->encoded));
-  std::string& encoded = *memory;
+  changed_ = std::make_shared<std::string>(std::move(room_->encoded));
+  std::string& encoded = *changed_;
   encoded.clear();
   encoded.reserve(batch_.encoded.size() + batch_.encoded.size() / 8);
-  telemetry_.append_to(encoded);
-  changed_ = batch_;
-  changed_.encoded = encoded;
-  changed_.memory = memory;
-  changed_.items = otlp::count_items(batch_.signal, encoded);
-  return changed_;
+  telemetry_.append_to(encoded, budget_.bytes_left());
+  budget_.add_bytes(encoded.size());
+  TRY(budget_.check());
+  otlp::Batch changed = batch_;
+  changed.encoded = encoded;
+  changed.memory = changed_;
+  changed.items = otlp::count_items(batch_.signal, encoded);
+  return changed;
 }
 
 }  // namespace alloy::otelcol

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "ottl/walk.h"
 #include "signals/otlp/batch.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 
@@ -19,10 +20,14 @@ class EditedBatch {
   EditedBatch& operator=(const EditedBatch&) = delete;
 
   // Calls `visit(context)` for each item of the level. `used` as in Telemetry::visit().
+  // It fails as soon as the budget is exceeded. Its errors are those of data_error().
   Result<> visit(ottl::Level level, const ottl::Telemetry::Visit& visit,
                  ottl::Hollow hollow = ottl::Hollow::keep, const otlp::UsedFields* used = nullptr);
   // The batch as it is now; it lives as long as this.
-  const otlp::Batch& result();
+  // Fails if it has grown beyond the budget.
+  Result<otlp::Batch> result();
+  // For what a component makes of the batch besides.
+  otlp::RequestBudget& budget() { return budget_; }
   Scratch& scratch() { return room_->scratch; }
 
  private:
@@ -37,9 +42,10 @@ class EditedBatch {
 
   const otlp::Batch& batch_;
   Clock& clock_;
+  otlp::RequestBudget budget_;
   std::unique_ptr<Room> room_;
   ottl::Telemetry telemetry_;
-  otlp::Batch changed_;
+  std::shared_ptr<std::string> changed_;  // What result() has encoded.
 };
 
 }  // namespace alloy::otelcol

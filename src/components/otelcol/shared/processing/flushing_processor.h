@@ -1,19 +1,40 @@
-// A processor that gathers something and passes it on every so often, and when it stops.
+// A processor that gathers metrics and passes them on every so often, and when it stops.
 #pragma once
 
 #include <algorithm>
 
-#include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/holding_processor.h"
+#include "schema/encode.h"
 #include "services/stop_either.h"
 
 namespace alloy::otelcol {
 
 template <class Arguments>
-class FlushingProcessor : public Processor<Arguments> {
+class FlushingProcessor : public HoldingProcessor<Arguments> {
  public:
-  using Processor<Arguments>::Processor;
+  explicit FlushingProcessor(const Options& options)
+      : HoldingProcessor<Arguments>(options, otlp::Signal::metrics) {}
 
-  Task<> run(StopToken stop) override {
+  void on_configured() override { std::exchange(updated_, StopSource()).request_stop(); }
+
+ protected:
+  // Says whether more flushes of the same series will follow.
+  enum class Flush : uint8_t { regular, last };
+
+  virtual Duration interval() = 0;
+  virtual void flush(Flush kind) = 0;
+
+  uint64_t unix_nano() const {
+    return static_cast<uint64_t>(this->options().clock.wall().time_since_epoch().count());
+  }
+  // Tells whether an update changes more than where the metrics go.
+  static bool differ_besides_output(Arguments left, Arguments right) {
+    left.output = right.output = {};
+    return !equal(left, right);
+  }
+
+ private:
+  Task<Result<>> work(StopToken stop) final {
     Clock& clock = this->options().clock;
     SteadyTime flushed = clock.steady();
     while (!stop.stop_requested()) {
@@ -21,37 +42,14 @@ class FlushingProcessor : public Processor<Arguments> {
       const EitherStop pause(stop, updated_.get_token());
       const Duration left = interval() - (clock.steady() - flushed);
       if (co_await clock.sleep(left, pause.token()) != Wake::elapsed) continue;
-      flush(false);
+      // What isn't flushed stays in its series, where it takes no more room.
+      if (!this->held().is_blocked()) flush(Flush::regular);
       flushed = clock.steady();
     }
-    flush(true);
+    co_return Result<>();
   }
-  void on_configured() override { std::exchange(updated_, StopSource()).request_stop(); }
+  void send_rest() final { flush(Flush::last); }
 
- protected:
-  virtual Duration interval() = 0;
-  virtual void flush(bool is_end) = 0;
-
-  uint64_t unix_nano() const {
-    return static_cast<uint64_t>(this->options().clock.wall().time_since_epoch().count());
-  }
-  // For metrics without a waiting sender.
-  void pass_metrics(std::string_view encoded, size_t points) {
-    const auto passed = this->pass({.signal = otlp::Signal::metrics,
-                                    .encoded = encoded,
-                                    .items = points,
-                                    .delivery = nullptr});
-    if (passed) return;
-    this->options()
-        .metrics
-        .counter("otelcol_processor_refused_metric_points_total",
-                 "Metric points that the next component did not take.")
-        .add(static_cast<double>(points));
-    this->options().logger.error("metrics were not taken",
-                                 {{"err", passed.error()}, {"points", points}});
-  }
-
- private:
   StopSource updated_;  // Asked to stop by the next update.
 };
 

@@ -36,6 +36,8 @@ class HeldBatches {
       }
       Refusal refusal;
       refusal.message = passed.error().message();
+      refusal.is_permanent = passed.error().kind() == ErrorKind::invalid;
+      if (refusal.is_permanent) refusal.code = StatusCode::invalid_argument;
       each.batch.delivery->fail(std::move(refusal));
     }
     held_.clear();

@@ -91,9 +91,8 @@ std::string kind_of(const otlp::Metric& metric) {
   const auto type = otlp::type_of(metric);
   bool is_monotonic =
       type == otlp::MetricType::histogram || type == otlp::MetricType::exponential_histogram;
-  auto temporality = otlp::Temporality::unspecified;
   if (metric.sum.exists()) is_monotonic = metric.sum.read().is_monotonic;
-  otlp::visit_data(metric, [&](const auto& data) { temporality = data.read().temporality; });
+  const otlp::Temporality temporality = otlp::temporality_of(metric);
   return {static_cast<char>(type), static_cast<char>(is_monotonic), static_cast<char>(temporality)};
 }
 

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/processing/books.h"
+#include "signals/otlp/request_budget.h"
+
 namespace alloy::otelcol {
 namespace {
 
@@ -38,40 +41,55 @@ ItemCounts::ItemCounts(const Options& options) : registry_(options.metrics) {
   if (type != std::end(counted_types)) processor_ = fmt::format("{}/{}", type->name, options.id);
 }
 
-const ItemCounts::Metrics* ItemCounts::metrics(otlp::Signal signal) {
-  if (processor_.empty()) return nullptr;
+const ItemCounts::Metrics& ItemCounts::metrics(otlp::Signal signal) {
   Metrics& found = metrics_[static_cast<size_t>(signal)];
   std::call_once(found.once, [&] {
-    const MetricLabels labels = {{"otel_signal", std::string(otlp::name_of(signal))},
-                                 {"processor", processor_}};
-    found.incoming = &registry_.counter("otelcol_processor_incoming_items_total",
-                                        "Number of items passed to the processor.", labels);
-    found.outgoing = &registry_.counter("otelcol_processor_outgoing_items_total",
-                                        "Number of items emitted from the processor.", labels);
+    const bool has_own_names = processor_.empty();
+    const std::string_view kind = has_own_names ? "component" : "processor";
+    MetricLabels labels = {{"otel_signal", std::string(otlp::name_of(signal))}};
+    if (!has_own_names) labels.emplace_back("processor", processor_);
+    found.incoming = &registry_.counter(fmt::format("otelcol_{}_incoming_items_total", kind),
+                                        "Number of items passed to the processor.",
+                                        flow::in(books_of(signal)), labels);
+    found.outgoing = &registry_.counter(fmt::format("otelcol_{}_outgoing_items_total", kind),
+                                        "Number of items emitted from the processor.",
+                                        flow::out(books_of(signal)), labels);
+    if (has_own_names) return;
     found.duration = &registry_.histogram(
         "otelcol_processor_internal_duration_seconds",
         "Duration of time taken to process a batch of telemetry data through the processor.",
         duration_bounds, labels);
   });
-  return &found;
+  return found;
 }
 
 void ItemCounts::add_incoming(const otlp::Batch& batch) {
-  if (const Metrics* found = metrics(batch.signal)) {
-    found->incoming->add(static_cast<double>(batch.items));
-  }
+  metrics(batch.signal).incoming->add(static_cast<double>(batch.items));
 }
 
 void ItemCounts::add_outgoing(const otlp::Batch& batch) {
-  if (const Metrics* found = metrics(batch.signal)) {
-    found->outgoing->add(static_cast<double>(batch.items));
-  }
+  metrics(batch.signal).outgoing->add(static_cast<double>(batch.items));
 }
 
 void ItemCounts::add_duration(otlp::Signal signal, std::chrono::steady_clock::duration duration) {
-  if (const Metrics* found = metrics(signal)) {
-    found->duration->observe(std::chrono::duration<double>(duration).count());
+  if (Histogram* histogram = metrics(signal).duration) {
+    histogram->observe(std::chrono::duration<double>(duration).count());
   }
+}
+
+std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal signal, size_t items,
+                                       Error error) {
+  const char* reason = otlp::RequestBudget::is_refusal(error) ? "too_large"
+                       : error.kind() == ErrorKind::full      ? "full"
+                       : error.kind() == ErrorKind::stopped   ? "stopped"
+                                                              : "not_processable";
+  metrics
+      .counter("otelcol_processor_rejected_items_total",
+               "Items that the component did not take. Their sender was told.",
+               flow::refused(books_of(signal)),
+               {{"otel_signal", std::string(otlp::name_of(signal))}, {"reason", reason}})
+      .add(static_cast<double>(items));
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace alloy::otelcol

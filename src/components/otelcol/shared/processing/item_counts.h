@@ -12,9 +12,15 @@
 
 namespace alloy::otelcol {
 
+// Counts the items of a batch that a component itself doesn't take, by the reason, in
+// `otelcol_processor_rejected_items_total`. Returns the error.
+std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal signal, size_t items,
+                                       Error error);
+
 class ItemCounts {
  public:
-  // Processors that Grafana Alloy doesn't count, and connectors, have no such metrics.
+  // Connectors, and processors that Grafana Alloy doesn't count, have names of our own:
+  // `otelcol_component_incoming_items_total` and `..._outgoing_items_total`.
   explicit ItemCounts(const Options& options);
 
   void add_incoming(const otlp::Batch& batch);
@@ -28,10 +34,9 @@ class ItemCounts {
     std::once_flag once;
     Counter* incoming = nullptr;
     Counter* outgoing = nullptr;
-    Histogram* duration = nullptr;
+    Histogram* duration = nullptr;  // Null if Grafana Alloy doesn't count the processor.
   };
-  // Null if the processor isn't counted.
-  const Metrics* metrics(otlp::Signal signal);
+  const Metrics& metrics(otlp::Signal signal);
 
   MetricRegistry& registry_;
   std::string processor_;  // "filter/otelcol.processor.filter.f"; empty if it isn't counted.

@@ -16,7 +16,10 @@
 #include <utility>
 
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "signals/otlp/batch_cost.h"
+#include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
 
@@ -33,7 +36,8 @@ class Processor : public ExportedReceiver<otlp::Batch> {
 
   // Called before anything else and whenever the arguments change, while batches may be coming.
   virtual Result<> configure(const Arguments& arguments) = 0;
-  // Called after that, on the strand of run().
+  // Called after that, on the strand of run(), in this order.
+  virtual void set_outputs(const OutputArguments& output) { outputs_.set(output); }
   virtual void on_configured() {}
   // Tells whether telemetry of a signal has somewhere to go. Other telemetry is refused, because it
   // would be lost.
@@ -48,21 +52,45 @@ class Processor : public ExportedReceiver<otlp::Batch> {
   }
   // Returns the debug information that the API shows. Thread-safe.
   virtual std::optional<Described> debug_info() const { return std::nullopt; }
+  // Returns what it and the next components use of the sender's identity. Thread-safe.
+  virtual otlp::ClientKeys client_keys() const {
+    otlp::ClientKeys keys = outputs_.client_keys(otlp::Signal::traces);
+    keys.add(outputs_.client_keys(otlp::Signal::metrics));
+    keys.add(outputs_.client_keys(otlp::Signal::logs));
+    return keys;
+  }
   Outputs& outputs() { return outputs_; }
 
  protected:
   const Options& options() const { return options_; }
   // Hands a batch on. One that is kept or changed keeps the delivery of what it came from.
   Result<> pass(const otlp::Batch& batch);
+  // The same for one that may have been too large to make.
+  Result<> pass(const Result<otlp::Batch>& made) {
+    return made ? pass(*made) : std::unexpected(made.error());
+  }
+  // Returns the sender of a batch as far as the next components care (otlp::encode_client()). The
+  // data of different senders must not be joined.
+  std::string sender_of(const otlp::Batch& batch) const {
+    const otlp::ClientContext* client = batch.client.get();
+    if (client == nullptr || (client->metadata.empty() && client->authenticated.empty())) return {};
+    return otlp::encode_client(client, client_keys());
+  }
+  ItemCounts& counts() { return counts_; }
 
  private:
   using SteadyClock = std::chrono::steady_clock;
 
-  // Returns the time that this thread has spent in the next components during the current batch.
-  static SteadyClock::duration& time_outside() {
-    thread_local SteadyClock::duration time{};
-    return time;
+  // What has happened in the next components during the current batch of this thread.
+  struct Outside {
+    SteadyClock::duration time{};
+    bool has_failed = false;
+  };
+  static Outside& outside() {
+    thread_local Outside outside;
+    return outside;
   }
+  Result<> check_and_take(const otlp::Batch& batch);
 
   const Options options_;
   Outputs outputs_;
@@ -71,32 +99,45 @@ class Processor : public ExportedReceiver<otlp::Batch> {
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::receive_input(const otlp::Batch& batch) {
-  if (!this->is_closed() && !accepts(batch.signal)) return fail("telemetry type is not supported");
+  // The metrics may be gone by then.
+  if (this->is_closed()) return this->receive(batch);
   counts_.add_incoming(batch);
-  time_outside() = {};
+  outside() = {};
   const auto start = SteadyClock::now();
-  auto received = this->receive(batch);
-  counts_.add_duration(batch.signal, SteadyClock::now() - start - time_outside());
-  return received;
+  auto received = check_and_take(batch);
+  counts_.add_duration(batch.signal, SteadyClock::now() - start - outside().time);
+  if (received || outside().has_failed) return received;
+  return count_rejection(options_.metrics, batch.signal, batch.items, std::move(received).error());
+}
+
+template <class ArgumentsType>
+Result<> Processor<ArgumentsType>::check_and_take(const otlp::Batch& batch) {
+  // A component that has just exited has no outputs either, which says nothing about the data.
+  if (!accepts(batch.signal) && !this->is_closed()) {
+    return data_error(batch, "telemetry type is not supported");
+  }
+  TRY(otlp::check_cost(batch));
+  return this->receive(batch);
 }
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch) {
   counts_.add_outgoing(batch);
-  const auto before = time_outside();
+  const auto before = outside().time;
   const auto start = SteadyClock::now();
   auto received = outputs_.receive(batch);
-  time_outside() = before + (SteadyClock::now() - start);
+  outside() = {.time = before + (SteadyClock::now() - start), .has_failed = !received};
   return received;
 }
 
 // A processor exports this consumer, which passes telemetry to it.
 template <class ProcessorType>
-class ProcessorInput final : public Consumer {
+class ProcessorInput final : public Consumer, public otlp::ReadsClient {
  public:
   explicit ProcessorInput(std::shared_ptr<ProcessorType> processor)
       : processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
+  otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }
 
@@ -117,8 +158,8 @@ class ProcessorComponent final
 
   Result<> update(Arguments arguments) override {
     TRY(processor_->configure(arguments));
+    processor_->set_outputs(arguments.output);
     processor_->on_configured();
-    processor_->outputs().set(arguments.output);
     this->set_exports({.input = input_});
     return {};
   }

@@ -7,14 +7,19 @@
 
 #include "ottl/context.h"
 #include "signals/otlp/digest.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 
 template <class Item>
 class Regrouped {
  public:
-  explicit Regrouped(Scratch& scratch)
-      : scratch_(scratch), root_(otlp::Lazy<otlp::Telemetry<Item>>::create(scratch)) {}
+  // Each copy of a resource is charged to the budget. Once that is exceeded, encoded() fails.
+  Regrouped(Scratch& scratch, otlp::RequestBudget& budget)
+      : scratch_(scratch),
+        budget_(budget),
+        bytes_max_(budget.bytes_left()),
+        root_(otlp::Lazy<otlp::Telemetry<Item>>::create(scratch)) {}
 
   // The scope of the context, in a resource that has the given attributes besides its own.
   const otlp::Lazy<otlp::ScopeItems<Item>>& scope_for(const ottl::Context& context,
@@ -25,6 +30,10 @@ class Regrouped {
     if (last_ != nullptr && place == last_place_) return *last_;
     if (const auto known = places_.find(place); known != places_.end()) return *known->second;
     const otlp::Resource& resource = context.resource->read();
+    const otlp::Scope& scope = context.scope->read();
+    if (last_ != nullptr && budget_.is_exceeded()) return *last_;
+    budget_.add_bytes(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
+                      scope.name.size() + scope.version.size());
     const otlp::AnyValue attributes =
         otlp::AnyValue::of(const_cast<otlp::Attributes&>(resource.attributes)).deep_copy(scratch_);
     for (const otlp::KeyValue& pair : added) {
@@ -41,7 +50,6 @@ class Regrouped {
       items.resource.edit().attributes = attributes.as_map();
       root_.edit().resources.push_back(scratch_, found->second);
     }
-    const otlp::Scope& scope = context.scope->read();
     const otlp::Digest scope_key =
         otlp::Digest(key).add(scope.name).add(scope.version).add(scope.attributes);
     const auto [scope_found, is_new_scope] = scopes_.try_emplace(scope_key);
@@ -55,7 +63,7 @@ class Regrouped {
     }
     last_place_ = place;
     last_ = &scope_found->second;
-    if (!added.empty()) places_.emplace(place, last_);
+    places_.emplace(place, last_);
     return *last_;
   }
 
@@ -87,9 +95,13 @@ class Regrouped {
   }
 
   size_t resources() const { return resources_.size(); }
-  std::string encoded() const {
+  Result<std::string> encoded() const {
+    TRY(budget_.check());
     std::string bytes;
-    root_.append_to(bytes);
+    root_.append_to(bytes, bytes_max_);
+    // The resources were charged already.
+    if (bytes.size() > bytes_max_) budget_.add_bytes(bytes.size());
+    TRY(budget_.check());
     return bytes;
   }
 
@@ -99,10 +111,12 @@ class Regrouped {
   using MetricPlace = std::tuple<const void*, otlp::MetricType, std::string_view>;
 
   Scratch& scratch_;
+  otlp::RequestBudget& budget_;
+  const size_t bytes_max_;
   otlp::Lazy<otlp::Telemetry<Item>> root_;
   std::map<otlp::Digest, otlp::Lazy<otlp::ResourceItems<Item>>> resources_;
   std::map<otlp::Digest, otlp::Lazy<otlp::ScopeItems<Item>>> scopes_;
-  std::map<Place, const otlp::Lazy<otlp::ScopeItems<Item>>*> places_;  // With something added.
+  std::map<Place, const otlp::Lazy<otlp::ScopeItems<Item>>*> places_;
   std::map<MetricPlace, otlp::Lazy<otlp::Metric>> metrics_;
   Place last_place_;  // For which scope_for() gave last_.
   const otlp::Lazy<otlp::ScopeItems<Item>>* last_ = nullptr;

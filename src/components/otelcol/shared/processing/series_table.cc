@@ -2,17 +2,19 @@
 
 namespace alloy::otelcol {
 
-otlp::Digest series_key(const ottl::Context& context, const otlp::Metric& metric,
-                        const otlp::Attributes& attributes) {
-  const otlp::Scope& scope = context.scope->read();
-  return otlp::Digest()
-      .add(context.resource->read().attributes)
-      .add(scope.name)
-      .add(scope.version)
-      .add(metric.name)
-      .add(metric.unit)
-      .add(static_cast<uint64_t>(otlp::type_of(metric)))
-      .add(attributes);
+otlp::Digest SeriesKeys::of(const ottl::Context& context, const otlp::Metric& metric,
+                            const otlp::Attributes& attributes) {
+  if (std::exchange(metric_, &metric) != &metric) {
+    const otlp::Scope& scope = context.scope->read();
+    of_metric_ = otlp::Digest(sender_)
+                     .add(context.resource->read().attributes)
+                     .add(scope.name)
+                     .add(scope.version)
+                     .add(metric.name)
+                     .add(metric.unit)
+                     .add(static_cast<uint64_t>(otlp::type_of(metric)));
+  }
+  return otlp::Digest(of_metric_).add(attributes);
 }
 
 }  // namespace alloy::otelcol

@@ -13,9 +13,21 @@
 
 namespace alloy::otelcol {
 
-// Everything that tells a series from others.
-otlp::Digest series_key(const ottl::Context& context, const otlp::Metric& metric,
-                        const otlp::Attributes& attributes);
+// Makes keys of everything that tells a series from others, for the points of one batch.
+class SeriesKeys {
+ public:
+  // `sender` is from Processor::sender_of().
+  explicit SeriesKeys(std::string_view sender = {}) { sender_.add(sender); }
+
+  otlp::Digest of(const ottl::Context& context, const otlp::Metric& metric,
+                  const otlp::Attributes& attributes);
+
+ private:
+  otlp::Digest sender_;
+  // The points of a metric come one after another, so what they share is only read once.
+  const otlp::Metric* metric_ = nullptr;
+  otlp::Digest of_metric_;
+};
 
 // Series that nothing came of for some time are forgotten. Not safe for several threads.
 template <class State>

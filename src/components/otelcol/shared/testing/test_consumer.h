@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "components/otelcol/shared/consumer.h"
+#include "values/scope.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {

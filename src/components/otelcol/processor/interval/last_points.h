@@ -1,0 +1,61 @@
+// The last point of each series. Resources, scopes and metrics are kept once for all their points.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "ottl/context.h"
+#include "signals/otlp/batch.h"
+#include "signals/otlp/digest.h"
+
+namespace alloy::otelcol::interval {
+
+// Not safe for several threads.
+class LastPoints {
+ public:
+  // Points of further series are refused.
+  static constexpr size_t series_max = 1'000'000;
+  static constexpr size_t bytes_max = size_t{256} << 20;
+
+  // Tells where the next points come from. The context has to live until the next call.
+  void begin_metric(const std::string& sender, const ottl::Context& context);
+  // Keeps a point of that metric unless a later one is there. False if there is no room.
+  bool keep(const otlp::Attributes& attributes, uint64_t time, std::string_view encoded);
+
+  struct OfSender {
+    std::string sender;
+    otlp::Part metrics;
+  };
+  std::vector<OfSender> encode() const;
+
+ private:
+  enum class Level : uint8_t { sender, resource, scope, metric, data };
+  // A message without those that it lists.
+  struct Node {
+    uint32_t field = 0;  // Its number in the message around it.
+    std::string own;     // Encoded; for a sender, its identity.
+    uint64_t time = 0;   // That of a point.
+    std::vector<Node*> inner;
+  };
+
+  // Returns the node of the current metric at a level, which is made if necessary.
+  Node& node_at(Level level);
+  Node make_node(Level level) const;
+  static void append(const Node& node, std::string& out);
+
+  std::deque<Node> nodes_;
+  std::vector<Node*> senders_;
+  boost::unordered_flat_map<otlp::Digest, Node*, otlp::DigestHash> by_key_;
+  size_t series_ = 0;
+  size_t bytes_ = 0;
+  // The current metric, and its keys down to the level `data`.
+  const std::string* sender_ = nullptr;
+  const ottl::Context* context_ = nullptr;
+  std::array<otlp::Digest, 5> keys_;
+};
+
+}  // namespace alloy::otelcol::interval

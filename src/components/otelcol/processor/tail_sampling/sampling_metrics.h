@@ -1,0 +1,29 @@
+// The metrics that otelcol.processor.tail_sampling has about its traces as a whole.
+#pragma once
+
+#include "base/metrics.h"
+
+namespace alloy::otelcol::tail_sampling {
+
+struct SamplingMetrics {
+  explicit SamplingMetrics(MetricRegistry& metrics);
+
+  // These count traces.
+  Gauge& in_memory;
+  Gauge& on_disk;
+  Counter& received;
+  Counter& too_early;
+  Counter& too_large;
+  // These count spans.
+  Counter& late_kept;
+  Counter& late_dropped;
+  Gauge& waiting_spans;
+  Counter& unsampled_spans;
+  Counter& too_large_spans;
+  Counter& too_early_spans;
+  Counter& unreadable_spans;
+  Counter& abandoned_spans;
+  Histogram& decision_time;
+};
+
+}  // namespace alloy::otelcol::tail_sampling
