@@ -1,10 +1,15 @@
 // otelcol.exporter.loki turns log records of OpenTelemetry into entries for loki components.
+#include <array>
+
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
+#include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
+#include "signals/otlp/batch_cost.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::exporter_loki {
 namespace {
@@ -33,12 +38,15 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
+        metrics_(options.metrics),
         not_logs_(options.metrics.counter("otelcol_exporter_loki_ignored_items_total",
-                                          "Items that came here and aren't log records.")),
+                                          "Items that came here and aren't log records.",
+                                          flow::left_out(flow::logs, "other_signal"))),
         received_(options.metrics.counter("otelcol_exporter_loki_entries_total",
-                                          "Log records that came here.")),
+                                          "Log records that came here.", flow::in(flow::logs))),
         converted_(options.metrics.counter("otelcol_exporter_loki_entries_processed",
-                                           "Log records that became entries.")) {
+                                           "Log records that became entries.",
+                                           flow::out(flow::logs))) {
     // Every record can be converted, so this one stays 0.
     options.metrics.counter("otelcol_exporter_loki_entries_failed",
                             "Log records that could not become entries.");
@@ -52,8 +60,15 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       not_logs_.add(static_cast<double>(batch.items));
       return {};
     }
+    // Each line has the resource, so this is known before the first one is made.
+    otlp::RequestBudget budget(batch.encoded.size());
+    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch));
+    if (auto fits = budget.check(); !fits) {
+      return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
+    }
     Scratch scratch;
     Scratch scratch_of_record;
+    size_t parts = 0;
     LogBatchBuilder builder;
     size_t bytes = 0;  // The size of the lines in the builder.
     const int64_t now = clock_.wall().time_since_epoch().count();
@@ -68,7 +83,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
           scratch_of_record.reset();
           bytes += add(record.read(), resource, scope, scratch_of_record, builder);
           if (bytes < batch_bytes_max) continue;
-          TRY(fanout_.receive(builder.batch(part_of(batch.delivery), now)));
+          TRY(pass_part(builder, batch.delivery, parts++, now));
           builder.clear();
           bytes = 0;
         }
@@ -81,11 +96,19 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   // may become very much text, which goes on in several batches.
   static constexpr size_t batch_bytes_max = 16 << 20;
 
-  static DeliveryPointer part_of(DeliveryPointer whole) {
-    if (whole == nullptr) return nullptr;
-    return Delivery::create([whole = std::move(whole)](const Delivery::Settlement& settlement) {
+  // Each part has a delivery of its own, and the whole remembers which parts were taken. So a batch
+  // that comes again because a later part was refused doesn't repeat the earlier ones.
+  Result<> pass_part(LogBatchBuilder& builder, const DeliveryPointer& whole, size_t index,
+                     int64_t now) {
+    if (whole == nullptr) return fanout_.receive(builder.batch(nullptr, now));
+    const void* const mark = index < part_marks_.size() ? &part_marks_[index] : nullptr;
+    if (mark != nullptr && whole->is_taken_by(mark, nullptr)) return {};
+    auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
       if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
     });
+    TRY(fanout_.receive(builder.batch(std::move(part), now)));
+    if (mark != nullptr) whole->mark_taken_by(mark, nullptr);
+    return {};
   }
 
   // Returns the size of the line.
@@ -110,10 +133,12 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   SeriesStore& store_;
   Clock& clock_;
+  MetricRegistry& metrics_;
   Counter& not_logs_;
   Counter& received_;
   Counter& converted_;
   LogsFanout fanout_;
+  const std::array<char, 256> part_marks_ = {};  // Their addresses stand for the parts of a batch.
 };
 
 }  // namespace
@@ -125,6 +150,7 @@ extern constexpr ComponentType otelcol_exporter_loki = {
     .name = "otelcol.exporter.loki",
     .doc = "Converts OpenTelemetry log records to entries for loki components.",
     .stability = Stability::generally_available,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::exporter_loki::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<

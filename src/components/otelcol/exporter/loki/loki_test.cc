@@ -3,6 +3,7 @@
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 
 namespace alloy {
 extern const ComponentType otelcol_exporter_loki;
@@ -81,10 +82,12 @@ TEST_CASE("hints name the attributes that become labels, also members of maps") 
 class BatchSizes final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch& batch) override {
+    if (sizes.size() == room) return fail("full", ErrorKind::full);
     sizes.push_back(batch.entries.size());
     return {};
   }
   std::vector<size_t> sizes;
+  size_t room = SIZE_MAX;
 };
 
 TEST_CASE("a resource that makes every line large leads to several batches") {
@@ -100,6 +103,31 @@ TEST_CASE("a resource that makes every line large leads to several batches") {
                         R"({"stringValue":")" +
                             value + R"("}}]},"scopeLogs":[{"logRecords":[{},{},{}]}]}]})"));
   CHECK(next->sizes == std::vector<size_t>{2, 1});
+
+  // If the last one is refused, the request comes again without the first.
+  next->sizes.clear();
+  next->room = 1;
+  const std::string encoded = items_of_large_resource(otlp::Signal::logs, 9 << 20, 3);
+  const DeliveryPointer delivery = Delivery::create([](Delivery::Outcome) {});
+  CHECK(!exporter.send_encoded(otlp::Signal::logs, encoded, delivery));
+  next->room = SIZE_MAX;
+  CHECK(exporter.send_encoded(otlp::Signal::logs, encoded, delivery));
+  CHECK(next->sizes == std::vector<size_t>{2, 1});
+}
+
+TEST_CASE("a request whose lines would be too much is refused before the first one goes on") {
+  SeriesStore store;
+  TestExporter exporter(otelcol_exporter_loki);
+  exporter.harness().services().add<SeriesStore>(store);
+  const auto next = std::make_shared<BatchSizes>();
+  exporter.harness().variables().set("next", encapsulate<LogsReceiver>(next));
+  exporter.start("forward_to = [next]");
+  const auto sent = send_encoded(exporter.harness(), otlp::Signal::logs,
+                                 items_of_large_resource(otlp::Signal::logs, 150'000, 3000));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(exporter.harness().metric("otelcol_processor_rejected_items_total") == 3000);
+  CHECK(next->sizes.empty());
 }
 
 }  // namespace alloy::otelcol::exporter_loki

@@ -28,9 +28,9 @@ struct Arguments {
             "include_target_info", "Whether to create a metric target_info for each resource."),
         optional<&T::include_scope_info>(
             "include_scope_info", "Whether to create a metric otel_scope_info for each scope."),
-        optional<&T::include_scope_labels>(
-            "include_scope_labels",
-            "Has no effect: as in Grafana Alloy, samples have no labels for the scope."),
+        optional<&T::include_scope_labels>("include_scope_labels",
+                                           "Whether samples have labels for their scope.")
+            .ignored("As in Grafana Alloy, samples never have them."),
         optional<&T::gc_frequency>(
             "gc_frequency",
             "How often to forget the newest times of series without samples for five minutes."),

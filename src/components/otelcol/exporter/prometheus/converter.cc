@@ -68,10 +68,12 @@ void fill_buckets(std::span<const uint64_t> counts, int32_t first, std::vector<B
 }  // namespace
 
 void Converter::add_labels(const otlp::Attributes& attributes, Labels& labels) {
+  if (budget_.is_exceeded() || !budget_.add_bytes(otlp::bytes_of(attributes))) return;
   for (const otlp::KeyValue& pair : attributes) labels[label_name(pair.key)] = pair.value.to_text();
 }
 
-Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) const {
+Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) {
+  if (budget_.is_exceeded()) return {};
   Labels labels = identity_;
   add_labels(attributes, labels);
   if (arguments_.resource_to_telemetry_conversion) add_labels(*resource_attributes_, labels);
@@ -80,6 +82,17 @@ Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) const
 
 const Series* Converter::series(std::string_view suffix, const Labels& labels,
                                 std::string_view extra_name, std::string_view extra_value) {
+  if (budget_.is_exceeded()) return nullptr;
+  // The texts of labels are kept once for all series, so they cost time and little memory.
+  constexpr size_t reads_per_copy = 16;
+  size_t bytes = name_.size();
+  for (const auto& [label, value] : labels) bytes += label.size() + value.size() + sizeof(Label);
+  if (!budget_.add_repeated(sizeof(OfferedSample) + bytes / reads_per_copy)) return nullptr;
+  // A server would refuse the whole request because of it.
+  if (!labels.empty() && labels.begin()->first.empty() && !labels.begin()->second.empty()) {
+    ++nameless_;
+    return nullptr;
+  }
   const std::string name = name_ + std::string(suffix);
   LabelBuilder builder;
   for (const auto& [label, value] : labels) builder.set(label, value);
@@ -91,49 +104,25 @@ const Series* Converter::series(std::string_view suffix, const Labels& labels,
   return made;
 }
 
-// The time of the newest sample, in this batch or before it.
-int64_t& Converter::newest_of(const Series* series) {
-  const auto [newest, is_first] = newest_.try_emplace(series);
-  if (is_first) newest->second = times_.newest(*series);
-  return newest->second;
-}
-
-// False: a newer sample has gone on already.
-bool Converter::advances(const Series* series, uint64_t time_unix_nano) {
-  int64_t& newest = newest_of(series);
-  if (to_ms(time_unix_nano) < newest) {
-    ++late_;
-    return false;
-  }
-  if (to_ms(time_unix_nano) <= credible_until_ms_) newest = to_ms(time_unix_nano);
-  return true;
+int64_t Converter::start_of(uint64_t start_unix_nano) const {
+  const bool is_marked = arguments_.start_timestamp_zero_ingestion && start_unix_nano != 0;
+  return is_marked ? to_ms(start_unix_nano) : OfferedSample::no_start;
 }
 
 template <class Point>
 const Series* Converter::sample(const Series* series, const Point& point, double value) {
-  if (!advances(series, point.time_unix_nano)) return series;
+  if (series == nullptr) return nullptr;
   const bool is_gone = (point.flags & otlp::no_recorded_value) != 0;
-  samples_.push_back({series, to_ms(point.time_unix_nano), is_gone ? stale_marker() : value});
+  samples_.push_back({.series = series,
+                      .time_ms = to_ms(point.time_unix_nano),
+                      .value = is_gone ? stale_marker() : value});
   return series;
-}
-
-// Tells whether the start of a series isn't marked yet. If it is known, receivers hear of it.
-bool Converter::begins(const Series* series, uint64_t start_unix_nano, uint64_t time_unix_nano) {
-  if (!arguments_.start_timestamp_zero_ingestion || start_unix_nano == 0) return false;
-  const int64_t start_ms = to_ms(start_unix_nano);
-  const int64_t time_ms = to_ms(time_unix_nano);
-  const int64_t newest_ms = newest_of(series);
-  if (time_ms < newest_ms) return false;
-  created_.push_back({series, start_ms, time_ms});
-  return start_ms < time_ms && start_ms > newest_ms;
 }
 
 template <class Point>
 const Series* Converter::counting(const Series* series, const Point& point, double value) {
-  if (begins(series, point.start_time_unix_nano, point.time_unix_nano)) {
-    samples_.push_back({series, to_ms(point.start_time_unix_nano), 0});
-  }
-  return sample(series, point, value);
+  if (sample(series, point, value)) samples_.back().start_ms = start_of(point.start_time_unix_nano);
+  return series;
 }
 
 template <class Point>
@@ -150,22 +139,13 @@ void Converter::native(const Point& point, NativeHistogram histogram) {
     return;
   }
   const Series* made = series("", labels_of(point.attributes));
-  const bool is_start = begins(made, point.start_time_unix_nano, point.time_unix_nano);
-  if (!advances(made, point.time_unix_nano)) return;
-  if (is_start) {
-    NativeHistogram& empty = natives_.emplace_back();
-    empty.reset_hint = NativeHistogram::ResetHint::yes;
-    empty.schema = histogram.schema;
-    empty.zero_threshold = histogram.zero_threshold;
-    empty.custom_bounds = histogram.custom_bounds;
-    histograms_.push_back({made, to_ms(point.start_time_unix_nano), &empty});
-  }
-  histograms_.push_back(
-      {made, to_ms(point.time_unix_nano), &natives_.emplace_back(std::move(histogram))});
+  if (counting(made, point, 0) == nullptr) return;
+  samples_.back().histogram = &natives_.emplace_back(std::move(histogram));
   for (const auto& exemplar : point.exemplars) add_exemplar(made, exemplar.read());
 }
 
 void Converter::add_exemplar(const Series* series, const otlp::Exemplar& exemplar) {
+  if (series == nullptr) return;
   auto& labels = exemplar_labels_.emplace_back();
   const auto id = [&](std::string_view name, std::string_view bytes) {
     if (bytes.find_first_not_of('\0') == std::string_view::npos) return;
@@ -309,6 +289,12 @@ void Converter::add_metric(const otlp::Metric& metric) {
   }
 }
 
+void Converter::add_info(const Labels& labels) {
+  const Series* made = series("", labels);
+  if (made != nullptr)
+    samples_.push_back({.series = made, .time_ms = OfferedSample::now, .value = 1});
+}
+
 void Converter::add_scope_info(const otlp::Scope& scope) {
   Labels labels = identity_;
   labels["otel_scope_name"] = scope.name;
@@ -316,7 +302,7 @@ void Converter::add_scope_info(const otlp::Scope& scope) {
   add_labels(scope.attributes, labels);
   name_ = "otel_scope_info";
   metadata_ = {.type = FamilyType::gauge, .help = {}, .unit = {}};
-  samples_.push_back({series("", labels), to_unix_milliseconds(clock_.wall()), 1});
+  add_info(labels);
 }
 
 void Converter::add_target_info(const otlp::Attributes& attributes) {
@@ -330,7 +316,7 @@ void Converter::add_target_info(const otlp::Attributes& attributes) {
   }
   name_ = "target_info";
   metadata_ = {.type = FamilyType::gauge, .help = "Target metadata", .unit = {}};
-  samples_.push_back({series("", labels), to_unix_milliseconds(clock_.wall()), 1});
+  add_info(labels);
 }
 
 void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) {
@@ -347,21 +333,15 @@ void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) 
   }
   if (arguments_.include_target_info) add_target_info(attributes);
   for (const auto& scope : resource.scopes) {
+    if (budget_.is_exceeded()) return;
     if (arguments_.include_scope_info) add_scope_info(scope.read().scope.read());
     for (const auto& metric : scope.read().items) add_metric(metric.read());
   }
 }
 
-void Converter::add(const otlp::Telemetry<otlp::Metric>& metrics) {
+Result<> Converter::add(const otlp::Telemetry<otlp::Metric>& metrics) {
   for (const auto& resource : metrics.resources) add_resource(resource.read());
-}
-
-MetricBatch Converter::batch() const {
-  return {.samples = samples_,
-          .histograms = histograms_,
-          .exemplars = exemplars_,
-          .created = created_,
-          .metadata = described_};
+  return budget_.check();
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus

@@ -3,36 +3,34 @@
 
 #include <deque>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "base/clock.h"
 #include "components/otelcol/exporter/prometheus/arguments.h"
 #include "components/otelcol/exporter/prometheus/names.h"
-#include "components/otelcol/exporter/prometheus/series_times.h"
+#include "components/otelcol/exporter/prometheus/ordered_samples.h"
 #include "signals/native_histogram.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::exporter_prometheus {
 
 // Makes one batch. What it hands out lives as long as it does.
 class Converter {
  public:
-  Converter(SeriesStore& store, const Arguments& arguments, SeriesTimes& times, Clock& clock)
-      : store_(store),
-        arguments_(arguments),
-        times_(times),
-        clock_(clock),
-        credible_until_ms_(to_unix_milliseconds(clock.wall() + 10min)) {}
+  Converter(SeriesStore& store, const Arguments& arguments, otlp::RequestBudget budget)
+      : store_(store), arguments_(arguments), budget_(budget) {}
 
-  void add(const otlp::Telemetry<otlp::Metric>& metrics);
-  MetricBatch batch() const;
+  // Fails if the samples would exceed the budget.
+  Result<> add(const otlp::Telemetry<otlp::Metric>& metrics);
+  std::span<const OfferedSample> samples() const { return samples_; }
+  std::span<const Exemplar> exemplars() const { return exemplars_; }
+  std::span<const SeriesMetadata> metadata() const { return described_; }
   // Data points that Prometheus has no place for: deltas.
   size_t dropped() const { return dropped_; }
-  // Samples that were left out because they are older than the newest one of their series.
-  size_t late() const { return late_; }
-  // For SeriesTimes, once receivers have taken the batch.
-  const SeriesTimes::Newest& newest() const { return newest_; }
+  // Samples that were left out because an attribute has no name.
+  size_t nameless() const { return nameless_; }
 
  private:
   using Labels = std::map<std::string, std::string, std::less<>>;
@@ -49,8 +47,10 @@ class Converter {
   void add_exemplar(const Series* series, const otlp::Exemplar& exemplar);
 
   // Labels for attributes; an attribute wins over an earlier one and over what is there.
-  static void add_labels(const otlp::Attributes& attributes, Labels& labels);
-  Labels labels_of(const otlp::Attributes& attributes) const;
+  void add_labels(const otlp::Attributes& attributes, Labels& labels);
+  Labels labels_of(const otlp::Attributes& attributes);
+  void add_info(const Labels& labels);
+  // Returns null if there can be no such series, or the budget is exceeded.
   const Series* series(std::string_view suffix, const Labels& labels,
                        std::string_view extra_name = {}, std::string_view extra_value = {});
   // Adds a sample; of something that counts up also a zero at its start, if that is asked for.
@@ -60,33 +60,25 @@ class Converter {
   const Series* counting(const Series* series, const Point& point, double value);
   template <class Point>
   void native(const Point& point, NativeHistogram histogram);
-  bool begins(const Series* series, uint64_t start_unix_nano, uint64_t time_unix_nano);
-  int64_t& newest_of(const Series* series);
-  bool advances(const Series* series, uint64_t time_unix_nano);
+  int64_t start_of(uint64_t start_unix_nano) const;
 
   SeriesStore& store_;
   const Arguments& arguments_;
-  SeriesTimes& times_;
-  Clock& clock_;
-  // Samples from after this time have a wrong clock: later ones may well be older.
-  const int64_t credible_until_ms_;
+  otlp::RequestBudget budget_;
   const otlp::Attributes* resource_attributes_ = nullptr;
   Labels identity_;   // The labels job and instance of the current resource.
   std::string name_;  // The name of the current metric.
   FamilyMetadata metadata_;
   bool is_counter_ = false;
   size_t dropped_ = 0;
-  size_t late_ = 0;
-  SeriesTimes::Newest newest_;
+  size_t nameless_ = 0;
 
   std::vector<SeriesRef> held_;
   std::deque<std::string> texts_;
   std::deque<std::vector<Label>> exemplar_labels_;
   std::deque<NativeHistogram> natives_;
-  std::vector<Sample> samples_;
-  std::vector<HistogramSample> histograms_;
+  std::vector<OfferedSample> samples_;
   std::vector<Exemplar> exemplars_;
-  std::vector<CreatedTimestamp> created_;
   std::vector<SeriesMetadata> described_;
 };
 

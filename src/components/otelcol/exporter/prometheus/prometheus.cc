@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
+#include "base/mutex.h"
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
+#include "components/otelcol/shared/processing/item_counts.h"
+#include "signals/otlp/batch_cost.h"
 
 namespace alloy::otelcol::exporter_prometheus {
 namespace {
@@ -16,16 +19,24 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
+        metrics_(options.metrics),
         stability_min_(options.stability_min),
         times_(store_),
         fanout_(options.metrics),
         dropped_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
                                          "Data points that Prometheus has no place for.",
+                                         flow::lost(flow::metrics),
                                          {{"reason", "delta_or_scale"}})),
+        nameless_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
+                                          "Data points that Prometheus has no place for.",
+                                          flow::lost(flow::metrics),
+                                          {{"reason", "empty_label_name"}})),
         late_(options.metrics.counter("otelcol_exporter_prometheus_late_samples_total",
-                                      "Samples older than the newest one of their series.")),
+                                      "Samples older than the newest one of their series.",
+                                      flow::lost(flow::metrics, "out_of_order"))),
         not_metrics_(options.metrics.counter("otelcol_exporter_prometheus_ignored_items_total",
-                                             "Items that came here and aren't metrics.")) {}
+                                             "Items that came here and aren't metrics.",
+                                             flow::left_out(flow::metrics, "other_signal"))) {}
 
   Result<> check(const Arguments& arguments) const {
     for (const auto& [name, is_on] :
@@ -54,23 +65,45 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
-    times_.tidy(clock_.steady(), arguments->gc_frequency);
-    Converter converter(store_, *arguments, times_, clock_);
-    converter.add(metrics.read());
+    Converter converter(store_, *arguments, otlp::RequestBudget(batch.encoded.size()));
+    Result<> converted = otlp::check_cost(batch);
+    if (converted) converted = converter.add(metrics.read());
+    if (!converted) {
+      return count_rejection(metrics_, batch.signal, batch.items, std::move(converted).error());
+    }
+    TRY(pass_news(converter, batch.delivery, arguments->gc_frequency));
     dropped_.add(static_cast<double>(converter.dropped()));
-    late_.add(static_cast<double>(converter.late()));
-    const MetricBatch made = converter.batch();
+    nameless_.add(static_cast<double>(converter.nameless()));
+    return {};
+  }
+
+  // Checking, passing on and remembering are one step. Otherwise, two batches could both pass the
+  // check and then overtake each other.
+  Result<> pass_news(const Converter& converter, const DeliveryPointer& delivery,
+                     Duration gc_frequency) {
+    const MutexLock lock(mutex_);
+    times_.tidy(clock_.steady(), gc_frequency);
+    OrderedSamples news(times_, to_unix_milliseconds(clock_.wall()));
+    for (const OfferedSample& sample : converter.samples()) news.offer(sample);
+    MetricBatch made = news.batch();
+    made.exemplars = converter.exemplars();
+    made.metadata = converter.metadata();
+    made.delivery = delivery;
     if (!made.empty()) TRY(fanout_.receive(made));
-    times_.remember(converter.newest(), clock_.steady());
+    times_.remember(news.newest(), clock_.steady());
+    late_.add(static_cast<double>(news.late()));
     return {};
   }
 
   SeriesStore& store_;
   Clock& clock_;
+  MetricRegistry& metrics_;
   const Stability stability_min_;
-  SeriesTimes times_;
+  Mutex mutex_;
+  SeriesTimes times_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
   Counter& dropped_;
+  Counter& nameless_;
   Counter& late_;
   Counter& not_metrics_;
   Current<Arguments> arguments_;
@@ -85,6 +118,7 @@ extern constexpr ComponentType otelcol_exporter_prometheus = {
     .name = "otelcol.exporter.prometheus",
     .doc = "Converts OpenTelemetry metrics to samples for prometheus components.",
     .stability = Stability::generally_available,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::exporter_prometheus::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ConverterComponent<otelcol::exporter_prometheus::Input,

@@ -1,8 +1,16 @@
+#include <thread>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
 #include "components/otelcol/exporter/prometheus/converter.h"
+#include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_requests.h"
 #include "wire/otlp_json.h"
+
+namespace alloy {
+extern const ComponentType otelcol_exporter_prometheus;
+}
 
 namespace alloy::otelcol::exporter_prometheus {
 namespace {
@@ -23,16 +31,18 @@ struct Fixture {
     REQUIRE_MESSAGE(encoded, encoded.error().message());
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(*encoded, scratch);
-    Converter converter(store, arguments, times, real_clock());
-    converter.add(metrics.read());
+    Converter converter(store, arguments, otlp::RequestBudget());
+    REQUIRE(converter.add(metrics.read()));
+    OrderedSamples news(times, to_unix_milliseconds(real_clock().wall()));
+    for (const OfferedSample& sample : converter.samples()) news.offer(sample);
     dropped = converter.dropped();
-    late = converter.late();
-    if (is_taken) times.remember(converter.newest(), real_clock().steady());
+    late = news.late();
+    if (is_taken) times.remember(news.newest(), real_clock().steady());
     std::vector<std::string> lines;
-    for (const Sample& sample : converter.batch().samples) {
+    for (const Sample& sample : news.batch().samples) {
       lines.push_back(store.describe(*sample.series) + " " + std::to_string(sample.value));
     }
-    for (const HistogramSample& sample : converter.batch().histograms) {
+    for (const HistogramSample& sample : news.batch().histograms) {
       std::string line = store.describe(*sample.series);
       for (const BucketSpan& span : sample.histogram->positive_spans)
         line += fmt::format(" {}+{}", span.offset, span.length);
@@ -196,6 +206,91 @@ TEST_CASE("a zero marks each start of a counter once") {
   CHECK(count(10, 20) == 2);
   CHECK(count(10, 30) == 1);
   CHECK(count(35, 40) == 2);
+}
+
+TEST_CASE("a point with an attribute without a name is left out") {
+  CHECK(
+      Fixture()
+          .convert_metric(
+              R"({"name":"m","gauge":{"dataPoints":[)"
+              R"({"asInt":"1","attributes":[{"key":"","value":{"stringValue":"x"}}]},{"asInt":"2"}]}})")
+          .size() == 1);
+}
+
+namespace {
+
+// Notes the times of samples, and keeps the last delivery. The component has to keep calls apart.
+class SampleTimes final : public MetricsReceiver {
+ public:
+  Result<> receive(const MetricBatch& batch) override {
+    std::this_thread::yield();
+    for (const Sample& sample : batch.samples) times.push_back(sample.timestamp_ms);
+    delivery = batch.delivery;
+    return {};
+  }
+  std::vector<int64_t> times;
+  DeliveryPointer delivery;
+};
+
+struct RunningBridge {
+  explicit RunningBridge(std::string_view arguments) {
+    exporter.harness().services().add<SeriesStore>(store);
+    exporter.harness().variables().set("next", encapsulate<MetricsReceiver>(next));
+    exporter.start(fmt::format("forward_to = [next]\ninclude_target_info = false\n{}", arguments));
+  }
+  static std::string point_at(int64_t ms) {
+    return *wire::otlp_from_json(
+        otlp::Signal::metrics,
+        metrics_json(fmt::format(
+            R"({{"name":"m","gauge":{{"dataPoints":[{{"timeUnixNano":"{}000000"}}]}}}})", ms)));
+  }
+
+  SeriesStore store;
+  std::shared_ptr<SampleTimes> next = std::make_shared<SampleTimes>();
+  TestExporter exporter{otelcol_exporter_prometheus};
+};
+
+}  // namespace
+
+TEST_CASE("no sample goes on behind a newer one, however many clients send at once") {
+  RunningBridge bridge("");
+  std::atomic<int64_t> clock_ms = 0;
+  std::atomic<int> refused = 0;
+  std::vector<std::jthread> clients;
+  for (int i = 0; i < 4; ++i) {
+    clients.emplace_back([&] {
+      for (int each = 0; each < 200; ++each) {
+        refused += !bridge.exporter.send_encoded(otlp::Signal::metrics,
+                                                 RunningBridge::point_at(++clock_ms));
+      }
+    });
+  }
+  clients.clear();
+  CHECK(refused == 0);
+  CHECK(std::ranges::is_sorted(bridge.next->times));
+  CHECK(bridge.exporter.harness().metric("otelcol_exporter_prometheus_late_samples_total") ==
+        static_cast<double>(800 - bridge.next->times.size()));
+}
+
+TEST_CASE("a client is answered when the receivers let go of its samples") {
+  RunningBridge bridge("");
+  bool is_answered = false;
+  REQUIRE(bridge.exporter.send_encoded(
+      otlp::Signal::metrics, RunningBridge::point_at(1),
+      Delivery::create([&](Delivery::Outcome) { is_answered = true; })));
+  CHECK(!is_answered);
+  bridge.next->delivery.reset();
+  CHECK(is_answered);
+}
+
+TEST_CASE("a request whose labels would be too much is refused") {
+  RunningBridge bridge("resource_to_telemetry_conversion = true");
+  const auto sent = send_encoded(bridge.exporter.harness(), otlp::Signal::metrics,
+                                 items_of_large_resource(otlp::Signal::metrics, 1'000'000, 200));
+  REQUIRE(!sent);
+  CHECK(sent.error().kind() == ErrorKind::invalid);
+  CHECK(bridge.exporter.harness().metric("otelcol_processor_rejected_items_total") == 200);
+  CHECK(bridge.next->times.empty());
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <mutex>
 #include <unordered_map>
 
 #include "base/clock.h"
@@ -12,6 +11,7 @@
 
 namespace alloy::otelcol::exporter_prometheus {
 
+// Not safe for several threads.
 class SeriesTimes {
  public:
   using Newest = std::unordered_map<const Series*, int64_t>;  // Unix time in milliseconds.
@@ -19,15 +19,13 @@ class SeriesTimes {
 
   explicit SeriesTimes(SeriesStore& store) : store_(store) {}
 
-  int64_t newest(const Series& series) {
-    const std::lock_guard lock(mutex_);
+  int64_t newest(const Series& series) const {
     const auto known = known_.find(&series);
     return known == known_.end() ? none : known->second.newest_ms;
   }
 
   // Takes the times of a batch that receivers have taken. One that failed may come again.
   void remember(const Newest& newest, SteadyTime now) {
-    const std::lock_guard lock(mutex_);
     for (const auto& [series, time_ms] : newest) {
       Known& known = known_[series];
       if (!known.reference) known.reference = store_.share(*series);
@@ -38,7 +36,6 @@ class SeriesTimes {
 
   // Forgets series without recent samples, at most once per interval.
   void tidy(SteadyTime now, Duration interval) {
-    const std::lock_guard lock(mutex_);
     if (now - tidied_at_ < interval) return;
     tidied_at_ = now;
     std::erase_if(known_, [&](const auto& each) { return now - each.second.seen_at > unseen_max; });
@@ -54,7 +51,6 @@ class SeriesTimes {
   };
 
   SeriesStore& store_;
-  std::mutex mutex_;  // Guards everything below.
   std::unordered_map<const Series*, Known> known_;
   SteadyTime tidied_at_;
 };

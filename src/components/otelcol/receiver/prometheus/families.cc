@@ -73,6 +73,13 @@ std::string_view bound_label(Kind kind) {
   return kind == Kind::summary ? "quantile" : "";
 }
 
+// The same name may be there in several forms: classic and native, or without its metadata.
+std::string key_of_family(std::string_view name, Kind kind) {
+  std::string key(name);
+  key += {'\0', static_cast<char>(kind)};
+  return key;
+}
+
 }  // namespace
 
 std::string_view family_name(std::string_view name) {
@@ -102,6 +109,10 @@ Result<Families::Place> Families::place_of(const Series& series) {
   if (place.name.empty()) return fail("metricName not found from labels");
   std::erase_if(labels,
                 [](const Label& label) { return label.value.empty() || tells_origin(label.name); });
+  // A source may name each text once for all series, but here each point has its own.
+  size_t bytes = 0;
+  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
+  if (!budget_.add_bytes(bytes)) TRY(budget_.check());
   place.labels = std::move(labels);
   return place;
 }
@@ -132,10 +143,12 @@ Family& Families::family_of(const Series& series, const Place& place,
     kind = Kind::exponential_histogram;  // Only the end of a native one comes as a sample.
   }
   ScopeFamilies& scope = place.target->scopes[place.scope];
-  // The same name may be there in several forms: classic and native, or without its metadata.
-  std::string key(name);
-  key += {'\0', static_cast<char>(kind)};
-  Family*& known = scope.by_name[std::move(key)];
+  // The start time of a counter joins it if the counter has the family's name, without "_total".
+  if (metadata.type == FamilyType::counter && name.ends_with(created_suffix)) {
+    const auto counter = scope.by_name.find(key_of_family(family_name(name), kind));
+    if (counter != scope.by_name.end() && known_.find(series) == nullptr) return *counter->second;
+  }
+  Family*& known = scope.by_name[key_of_family(name, kind)];
   if (known == nullptr) {
     known = scope.families.emplace_back(std::make_unique<Family>()).get();
     known->name = name;
@@ -199,7 +212,8 @@ void Families::add_sample(const Sample& sample, const Place& place) {
       point.sum = sample.value;
       break;
     case Kind::sum:
-      if (is_created && family.is_monotonic) {
+      // A counter with metadata of its own may just have such a name.
+      if (is_created && family.is_monotonic && known_.find(*sample.series) == nullptr) {
         point.created_ms = static_cast<int64_t>(sample.value * 1000);
       } else {
         point.value = sample.value;
@@ -212,6 +226,9 @@ void Families::add_sample(const Sample& sample, const Place& place) {
 }
 
 Result<> Families::add(const MetricBatch& batch) {
+  constexpr size_t usual_sample_bytes = 256;
+  budget_ =
+      otlp::RequestBudget((batch.samples.size() + batch.histograms.size()) * usual_sample_bytes);
   for (const Sample& sample : batch.samples) {
     TRY(Place place, place_of(*sample.series));
     if (place.name == "target_info") {

@@ -11,6 +11,7 @@
 
 #include "components/otelcol/receiver/prometheus/known_metadata.h"
 #include "signals/batch_target.h"
+#include "signals/otlp/request_budget.h"
 #include "signals/series.h"
 
 namespace alloy::otelcol::receiver_prometheus {
@@ -71,7 +72,8 @@ class Families {
   Families(const SeriesStore& store, const KnownMetadata& known, const BatchTarget* scraped)
       : store_(store), known_(known), scraped_(scraped) {}
 
-  // Fails for a series without name, job or instance: then nothing of the batch counts.
+  // Fails for a series without name, job or instance, or if the labels exceed the budget: then
+  // nothing of the batch counts.
   Result<> add(const MetricBatch& batch);
 
   const std::map<TargetKey, Target>& targets() const { return targets_; }
@@ -101,6 +103,7 @@ class Families {
   const BatchTarget* const scraped_;
   std::map<TargetKey, Target> targets_;
   std::unordered_map<const Series*, Point*> points_;  // For what refers to samples.
+  otlp::RequestBudget budget_;
   size_t dropped_ = 0;
   size_t too_wide_ = 0;
   uint64_t empty_buckets_ = 0;  // The number of empty buckets in all accepted histograms.

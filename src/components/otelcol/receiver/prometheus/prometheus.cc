@@ -15,7 +15,7 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(required_block<&T::output>("output", "Components that receive the metrics."),
-                  block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+                  block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
   bool operator==(const Arguments&) const = default;
 };
@@ -45,7 +45,7 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
   static Counter& counter_of_dropped(const Options& options, std::string_view reason) {
     return options.metrics.counter("otelcol_receiver_prometheus_dropped_samples_total",
                                    "Samples that OpenTelemetry has no place for.",
-                                   {{"reason", std::string(reason)}});
+                                   flow::lost(flow::metrics), {{"reason", std::string(reason)}});
   }
 
   Result<> take(const MetricBatch& batch) override {
@@ -92,6 +92,7 @@ extern constexpr ComponentType otelcol_receiver_prometheus = {
     .doc = "Converts samples of prometheus components to OpenTelemetry metrics.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::receiver_prometheus::Arguments>,
     .exports = &schema_of<otelcol::receiver_prometheus::Exports>,
     .create = create<otelcol::ConverterComponent<otelcol::receiver_prometheus::Converter,

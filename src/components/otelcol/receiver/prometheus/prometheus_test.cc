@@ -189,5 +189,16 @@ TEST_CASE("units in words are those of UCUM") {
   CHECK(word_of_unit("Cel") == "celsius");
 }
 
+TEST_CASE_FIXTURE(Fixture, "_created is the start of a counter whose name has no _total") {
+  add("jobs", 12, {}, FamilyType::counter);
+  add("jobs_created", 0.5);
+  add("pods_created", 7, {}, FamilyType::counter);
+  const std::string text = sent();
+  CHECK(!text.contains("jobs_created"));
+  CHECK(text.contains(
+      R"("startTimeUnixNano":"500000000","timeUnixNano":"1000000000","asDouble":12)"));
+  CHECK(text.contains(R"("asDouble":7)"));
+}
+
 }  // namespace otelcol
 }  // namespace alloy

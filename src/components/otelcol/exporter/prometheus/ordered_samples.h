@@ -1,0 +1,52 @@
+// The samples of a batch that are news for their series, in the order in which they were offered.
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "components/otelcol/exporter/prometheus/series_times.h"
+#include "signals/metric_batch.h"
+
+namespace alloy::otelcol::exporter_prometheus {
+
+// A sample before it is compared with the newest one of its series.
+struct OfferedSample {
+  static constexpr int64_t no_start = INT64_MIN;
+  static constexpr int64_t now = INT64_MAX;  // The time at which the batch goes on.
+
+  const Series* series = nullptr;
+  int64_t time_ms = 0;
+  int64_t start_ms = no_start;  // The start that is to be marked by a zero.
+  double value = 0;
+  const NativeHistogram* histogram = nullptr;  // In place of the value.
+};
+
+// What it hands out lives as long as it and the offered samples do.
+class OrderedSamples {
+ public:
+  OrderedSamples(const SeriesTimes& times, int64_t now_ms) : times_(times), now_ms_(now_ms) {}
+
+  void offer(const OfferedSample& offered);
+
+  MetricBatch batch() const {
+    return {.samples = samples_, .histograms = histograms_, .created = created_};
+  }
+  // Samples that were left out because they are older than the newest one of their series.
+  size_t late() const { return late_; }
+  // For SeriesTimes, once receivers have taken the batch.
+  const SeriesTimes::Newest& newest() const { return newest_; }
+
+ private:
+  void mark_start(const OfferedSample& offered);
+
+  const SeriesTimes& times_;
+  const int64_t now_ms_;
+  SeriesTimes::Newest newest_;
+  size_t late_ = 0;
+  std::deque<NativeHistogram> zeros_;
+  std::vector<Sample> samples_;
+  std::vector<HistogramSample> histograms_;
+  std::vector<CreatedTimestamp> created_;
+};
+
+}  // namespace alloy::otelcol::exporter_prometheus
