@@ -57,7 +57,7 @@ struct DatabaseArguments {
     using T = DatabaseArguments;
     return fields(
         optional<&T::sanitize_span_name>("sanitize_span_name",
-                                         "Whether to sanitise the names of client spans as well."),
+                                         "Whether to sanitise the names of spans as well."),
         block<&T::sql>("sql", "MySQL, PostgreSQL and others."), block<&T::redis>("redis", "Redis."),
         block<&T::valkey>("valkey", "Valkey."), block<&T::memcached>("memcached", "Memcached."),
         block<&T::mongo>("mongo", "MongoDB."), block<&T::opensearch>("opensearch", "OpenSearch."),

@@ -42,6 +42,25 @@ bool any_matches(const Expressions& expressions, std::string_view text) {
   return std::ranges::any_of(expressions, [&](const auto& each) { return each.matches(text); });
 }
 
+bool is_of_http(const Attributes& attributes) {
+  constexpr std::string_view keys[] = {"http.method",
+                                       "http.request.method",
+                                       "http.request.method_original",
+                                       "http.response.status_code",
+                                       "http.route",
+                                       "http.scheme",
+                                       "http.target",
+                                       "http.url",
+                                       "url.full"};
+  return std::ranges::any_of(keys,
+                             [&](std::string_view key) { return attributes.find(key) != nullptr; });
+}
+
+// A message that merely contains a URL isn't one: sanitizing it would destroy its words.
+bool is_url(std::string_view text) {
+  return text.contains('/') && text.find_first_of(" \t\r\n\"") == std::string_view::npos;
+}
+
 // Where a value is. Logs often don't say which database a query is for.
 enum class Place : uint8_t { attribute, log_attribute, log_body };
 
@@ -114,16 +133,23 @@ class Redactor {
 
   void redact_name(const otlp::Lazy<otlp::Span>& span, std::optional<Database> database,
                    Scratch& scratch) const {
+    constexpr uint32_t internal = 1;
     constexpr uint32_t server = 2;
     constexpr uint32_t client = 3;
     const otlp::Span& read = span.read();
     std::string name(read.name);
     const bool is_request = read.kind == server || read.kind == client;
     const UrlArguments& urls = arguments_.url_sanitizer;
-    if (urls.enabled && urls.sanitize_span_name && is_request && name.contains('/')) {
-      name = sanitize_url(name);
-    } else if (arguments_.db_sanitizer.sanitize_span_name && read.kind == client && database &&
-               arguments_.db_sanitizer.of(*database).enabled && name.contains(' ')) {
+    if (urls.enabled && urls.sanitize_span_name && is_request &&
+        (name.contains('/') || is_of_http(read.attributes))) {
+      // A name of nothing but asterisks would say less than the one that is there.
+      std::string sanitized = sanitize_url(name);
+      const bool is_void = sanitized.contains('*') && trim(sanitized, "*/").empty();
+      if (!is_void) name = std::move(sanitized);
+    }
+    const DatabaseArguments& queries = arguments_.db_sanitizer;
+    if (queries.sanitize_span_name && (is_request || read.kind == internal) && database &&
+        queries.of(*database).enabled && may_be_query(*database, name)) {
       name = sanitize_query(*database, name);
     }
     if (name != read.name) span.edit().name = scratch.keep(std::string_view(name));
@@ -223,7 +249,8 @@ class Redactor {
     return AnyValue::text(scratch.keep(std::string_view(result)));
   }
 
-  // Most texts of logs are no queries: what surely is none for the database has to stay.
+  // Most texts of logs and names of spans are no queries: what surely is none for the database has
+  // to stay.
   static bool may_be_query(Database database, std::string_view text) {
     switch (database) {
       case Database::sql:
@@ -249,7 +276,9 @@ class Redactor {
     const auto is_in = [&](const std::vector<std::string>& keys) {
       return std::ranges::find(keys, key) != keys.end();
     };
-    if (arguments_.url_sanitizer.enabled && is_in(arguments_.url_sanitizer.attributes)) {
+    const UrlArguments& urls = arguments_.url_sanitizer;
+    if (urls.enabled &&
+        (is_in(urls.attributes) || (origin.place == Place::log_body && is_url(text)))) {
       text = sanitize_url(text);
     }
     const auto sanitize_for = [&](Database database) {
@@ -353,10 +382,11 @@ class Redaction final : public Processor<Arguments> {
     const std::shared_ptr<const Redactor> redactor = redactor_.get();
     EditedBatch edited(batch, options().clock);
     // Redacts the attributes of a message.
-    const auto redact = [&](const auto& message, const Origin& origin = {}) {
+    const auto redact = [&](const auto& message, Place place = Place::attribute) {
+      const Attributes& attributes = message.read().attributes;
       redactor->redact(
-          message.read().attributes, [&]() -> Attributes& { return message.edit().attributes; },
-          origin, edited.scratch());
+          attributes, [&]() -> Attributes& { return message.edit().attributes; },
+          {.place = place, .database = database_of(attributes)}, edited.scratch());
     };
     TRY(edited.visit(ottl::Level::resource, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       redact(*context.resource);
@@ -371,13 +401,12 @@ class Redaction final : public Processor<Arguments> {
                                                                    : ottl::Level::datapoint;
     TRY(edited.visit(level, [&](ottl::Context& context) -> Result<ottl::Verdict> {
       if (context.span != nullptr) {
-        const auto database = database_of(context.span->read().attributes);
-        redactor->redact_name(*context.span, database, context.scratch);
-        redact(*context.span, {.database = database});
+        redactor->redact_name(*context.span, database_of(context.span->read().attributes),
+                              context.scratch);
+        redact(*context.span);
         for (const auto& event : context.span->read().events) redact(event);
       } else if (context.log != nullptr) {
-        redact(*context.log, {.place = Place::log_attribute,
-                              .database = database_of(context.log->read().attributes)});
+        redact(*context.log, Place::log_attribute);
         redactor->redact_body(*context.log, context.scratch);
       } else {
         context.point.visit([&](const auto& point) { redact(point); });

@@ -51,6 +51,32 @@ TEST_CASE("otelcol.processor.redaction masks numbers, too") {
   CHECK(spans.contains(R"({"key":"token","value":{"stringValue":"****"}})"));
 }
 
+TEST_CASE("otelcol.processor.redaction leaves names of spans that would lose all meaning") {
+  TestProcessor redaction(otelcol_processor_redaction, R"(
+    allow_all_keys = true
+    url_sanitizer {
+      enabled = true
+    }
+    db_sanitizer {
+      mongo {
+        enabled = true
+      }
+      redis {
+        enabled = true
+      }
+    })");
+  const std::string spans = redaction.passed(otlp::Signal::traces, spans_json(R"(
+    {"name":"/17/4","kind":2},
+    {"name":"/users/17","kind":2},
+    {"name":"find orders","kind":3,
+     "attributes":[{"key":"db.system","value":{"stringValue":"mongodb"}}]},
+    {"name":"AUTH secret","kind":1,
+     "attributes":[{"key":"db.system","value":{"stringValue":"Redis"}}]})"));
+  for (const char* name : {"/17/4", "/users/*", "find orders", "AUTH ?"}) {
+    CHECK_MESSAGE(spans.contains(name), name);
+  }
+}
+
 TEST_CASE("otelcol.processor.redaction leaves the text of logs that is no query") {
   TestProcessor redaction(otelcol_processor_redaction, R"(
     allow_all_keys = true
@@ -67,6 +93,28 @@ TEST_CASE("otelcol.processor.redaction leaves the text of logs that is no query"
     {"body":{"stringValue":"{\"find\":\"secret\"}"}})"));
   CHECK(logs.contains(R"(logged in\nfrom here)"));
   CHECK(!logs.contains("secret"));
+}
+
+TEST_CASE("otelcol.processor.redaction finds URLs in bodies and queries in events") {
+  TestProcessor redaction(otelcol_processor_redaction, R"(
+    allow_all_keys = true
+    url_sanitizer {
+      enabled = true
+    }
+    db_sanitizer {
+      redis {
+        enabled    = true
+        attributes = ["db.statement"]
+      }
+    })");
+  const std::string logs = redaction.passed(otlp::Signal::logs, logs_json(R"(
+    {"body":{"stringValue":"/users/2"}}, {"body":{"stringValue":"read 3 of /var/x7k"}})"));
+  CHECK(logs.contains(R"("/users/*")"));
+  CHECK(logs.contains("read 3 of /var/x7k"));
+  const std::string spans = redaction.passed(otlp::Signal::traces, spans_json(R"(
+    {"events":[{"attributes":[{"key":"db.system","value":{"stringValue":"redis"}},
+                              {"key":"db.statement","value":{"stringValue":"AUTH secret"}}]}]})"));
+  CHECK(spans.contains("AUTH ?"));
 }
 
 }  // namespace otelcol

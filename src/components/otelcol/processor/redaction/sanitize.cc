@@ -1,29 +1,30 @@
 #include "components/otelcol/processor/redaction/sanitize.h"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <vector>
 
 #include "base/text.h"
+#include "components/otelcol/processor/redaction/redis_commands.h"
+#include "components/otelcol/processor/redaction/words.h"
+#include "text/go_strings.h"
 
 namespace alloy::otelcol::redaction {
 namespace {
 
 bool is_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0; }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_name(char c) { return is_letter(c) || is_digit(c) || c == '_' || c == '$' || c < 0; }
-
-// Words stay, and versions such as "v1"; so does the method in the name of a span.
-bool is_plain(std::string_view part) {
-  if (part.size() == 2 && is_letter(part[0])) return true;
-  return std::ranges::all_of(part, [](char c) { return is_letter(c) || c == ' ' || c == '.'; });
+bool is_name(char c) {
+  return is_letter(c) || is_digit(c) || c == '_' || c == '$' ||
+         static_cast<unsigned char>(c) >= 0x80;
 }
 
-std::string upper(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return result;
+// Words stay. Their second character may be anything, as in "v1" and "k8s-nodes".
+bool is_plain(std::string_view part) {
+  for (size_t i = 0; i < part.size(); ++i) {
+    if (i != 1 && !is_letter(part[i]) && !std::string_view("-_. ").contains(part[i])) return false;
+  }
+  return looks_like_words(part);
 }
 
 // The dialects of SQL differ in what is quoted text, which may be private.
@@ -70,6 +71,14 @@ size_t end_of_dollar_quoted(std::string_view query, size_t at) {
   return end == std::string_view::npos ? query.size() : end + tag.size();
 }
 
+size_t end_of_number(std::string_view query, size_t at) {
+  const auto is_exponent_sign = [&] {
+    return (query[at] == '-' || query[at] == '+') && (query[at - 1] == 'e' || query[at - 1] == 'E');
+  };
+  while (at < query.size() && (is_name(query[at]) || query[at] == '.' || is_exponent_sign())) ++at;
+  return at;
+}
+
 // Returns the place behind the literal at `at`, or `at` if there is none.
 size_t end_of_literal(std::string_view query, size_t at, const SqlDialect& dialect) {
   const char c = query[at];
@@ -83,15 +92,30 @@ size_t end_of_literal(std::string_view query, size_t at, const SqlDialect& diale
   if (c == '"' && dialect.has_text_in_double_quotes) {
     return end_of_quoted(query, at, dialect.has_backslashes);
   }
-  if (c == '$' && dialect.has_dollar_quotes) return end_of_dollar_quoted(query, at);
-  if (is_digit(c) || (c == '.' && at + 1 < query.size() && is_digit(query[at + 1]))) {
-    while (at < query.size() && (is_name(query[at]) || query[at] == '.')) ++at;
+  if (c == '$' && at + 1 < query.size() && is_digit(query[at + 1])) {
+    return end_of_number(query, at + 1);
   }
+  if (c == '$' && dialect.has_dollar_quotes) return end_of_dollar_quoted(query, at);
+  // A sign belongs to the number, unless it is the end of an operator, as in "a=-1".
+  const bool is_sign = (c == '-' || c == '+') &&
+                       (at == 0 || !std::string_view("+-/=<>!&|^%~@:#").contains(query[at - 1]));
+  const std::string_view number = query.substr(at + (is_sign ? 1 : 0));
+  const size_t digit = is_sign && number.starts_with('.') ? 1 : 0;
+  if (digit < number.size() && is_digit(number[digit])) return end_of_number(query, at + 1);
   return at;
+}
+
+// Tells whether the word from `at` to `end` is a value rather than a part of a name.
+bool is_constant(std::string_view query, size_t at, size_t end) {
+  const std::string word = to_upper(query.substr(at, end - at));
+  if (word != "NULL" && word != "TRUE" && word != "FALSE") return false;
+  return at == 0 || !std::string_view(".@").contains(query[at - 1]);
 }
 
 // Literals become "?"; names, keywords and comments stay.
 std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
+  // By convention, this quote of PostgreSQL stands around statements rather than a value.
+  constexpr std::string_view function_body = "$func$";
   std::string result;
   size_t at = 0;
   const auto copy_to = [&](size_t end) {
@@ -107,6 +131,8 @@ std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
     } else if (rest.starts_with("/*")) {
       const size_t end = query.find("*/", at + 2);
       copy_to(end == std::string_view::npos ? end : end + 2);
+    } else if (rest.starts_with(function_body)) {
+      copy_to(at + function_body.size());
     } else if (const size_t literal_end = end_of_literal(query, at, dialect); literal_end > at) {
       result += '?';
       at = literal_end;
@@ -116,140 +142,16 @@ std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
     } else if (is_name(c)) {
       size_t end = at;
       while (end < query.size() && is_name(query[end])) ++end;
+      if (is_constant(query, at, end)) {
+        result += '?';
+        at = end;
+      }
       copy_to(end);
     } else {
       copy_to(at + 1);
     }
   }
-  return result;
-}
-
-// Selects the arguments of a Redis command that are values, counted from 0 after the command.
-enum class Values : uint8_t {
-  all,
-  from_second,
-  second,
-  third,
-  fourth,
-  every_second,
-  pairs_behind_key,
-  members_behind_key,
-  triples_behind_key
-};
-struct RedisCommand {
-  std::string_view name;
-  Values values;
-};
-constexpr auto redis_commands = std::to_array<RedisCommand>({
-    {"AUTH", Values::all},
-    {"APPEND", Values::second},
-    {"GETSET", Values::second},
-    {"LPUSHX", Values::second},
-    {"RPUSHX", Values::second},
-    {"GEORADIUSBYMEMBER", Values::second},
-    {"SET", Values::second},
-    {"SETNX", Values::second},
-    {"SISMEMBER", Values::second},
-    {"ZRANK", Values::second},
-    {"ZREVRANK", Values::second},
-    {"ZSCORE", Values::second},
-    {"GEOHASH", Values::from_second},
-    {"GEOPOS", Values::from_second},
-    {"GEODIST", Values::from_second},
-    {"LPUSH", Values::from_second},
-    {"RPUSH", Values::from_second},
-    {"SREM", Values::from_second},
-    {"ZREM", Values::from_second},
-    {"SADD", Values::from_second},
-    {"HSETNX", Values::third},
-    {"LREM", Values::third},
-    {"LSET", Values::third},
-    {"SETBIT", Values::third},
-    {"SETEX", Values::third},
-    {"PSETEX", Values::third},
-    {"SETRANGE", Values::third},
-    {"ZINCRBY", Values::third},
-    {"SMOVE", Values::third},
-    {"RESTORE", Values::third},
-    {"LINSERT", Values::fourth},
-    {"MSET", Values::every_second},
-    {"MSETNX", Values::every_second},
-    {"HSET", Values::pairs_behind_key},
-    {"HMSET", Values::pairs_behind_key},
-    {"ZADD", Values::members_behind_key},
-    {"GEOADD", Values::triples_behind_key},
-});
-
-bool is_value(Values values, size_t argument) {
-  switch (values) {
-    case Values::all:
-      return true;
-    case Values::from_second:
-      return argument >= 1;
-    case Values::second:
-      return argument == 1;
-    case Values::third:
-      return argument == 2;
-    case Values::fourth:
-      return argument == 3;
-    case Values::every_second:
-      return argument % 2 == 1;
-    case Values::pairs_behind_key:
-    case Values::members_behind_key:
-      return argument >= 1 && argument % 2 == 0;
-    case Values::triples_behind_key:
-      return argument >= 1 && argument % 3 == 0;
-  }
-  return false;
-}
-
-// Words apart; what stands in quotes is one.
-std::vector<std::string_view> words_of(std::string_view line) {
-  std::vector<std::string_view> words;
-  size_t at = 0;
-  while ((at = line.find_first_not_of(" \t\r", at)) != std::string_view::npos) {
-    const size_t start = at;
-    char quote = 0;
-    for (; at < line.size(); ++at) {
-      const char c = line[at];
-      if (c == '\\') {
-        at = std::min(at + 1, line.size() - 1);
-      } else if (quote != 0) {
-        if (c == quote) quote = 0;
-      } else if (c == '"' || c == '\'') {
-        quote = c;
-      } else if (c == ' ' || c == '\t' || c == '\r') {
-        break;
-      }
-    }
-    words.push_back(line.substr(start, at - start));
-  }
-  return words;
-}
-
-std::string sanitize_redis(std::string_view commands) {
-  std::string result;
-  for (const std::string_view line : split(commands, '\n')) {
-    const auto words = words_of(line);
-    if (words.empty()) continue;
-    if (!result.empty()) result += '\n';
-    result += words[0];
-    const auto* command = std::ranges::find(redis_commands, upper(words[0]), &RedisCommand::name);
-    const bool sets_configuration =
-        words.size() > 2 && upper(words[0]) == "CONFIG" && upper(words[1]) == "SET";
-    for (size_t i = 1; i < words.size(); ++i) {
-      const bool is_private =
-          sets_configuration ? i == 3
-                             : command != redis_commands.end() && is_value(command->values, i - 1);
-      result += ' ';
-      result += is_private ? "?" : words[i];
-      const bool is_list =
-          command != redis_commands.end() &&
-          (command->values == Values::all || command->values == Values::from_second);
-      if (is_private && is_list) break;  // One for all that follow.
-    }
-  }
-  return result;
+  return std::string(trim(result));
 }
 
 // JSON without blanks, and with "?" for every value; anything else becomes "?" as a whole.
@@ -286,14 +188,14 @@ std::string sanitize_json(std::string_view query) {
       result += is_key ? query.substr(start, at - start) : std::string_view("\"?\"");
     }
   }
-  return open.empty() && result.starts_with('{') ? result : "?";
+  return open.empty() && (result.starts_with('{') || result.starts_with('[')) ? result : "?";
 }
 
 }  // namespace
 
 std::string sanitize_url(std::string_view url) {
   std::string result;
-  if (const size_t scheme = url.find("://"); scheme != std::string_view::npos) {
+  if (const size_t scheme = url.find("://"); scheme < url.find_first_of("/?#")) {
     const size_t end = std::min(url.find_first_of("/?#", scheme + 3), url.size());
     const size_t user = url.substr(0, end).rfind('@');
     result += url.substr(0, scheme + 3);
@@ -301,12 +203,14 @@ std::string sanitize_url(std::string_view url) {
     result += url.substr(host, end - host);
     url.remove_prefix(end);
   }
-  url = url.substr(0, url.find_first_of("?#"));
-  while (true) {
+  url = url.substr(0, url.find_first_of("?&#"));
+  // Deeper parts would make too many different names.
+  constexpr int parts_max = 10;
+  for (int parts = result.empty() ? 1 : 3;; ++parts) {
     const size_t slash = std::min(url.find('/'), url.size());
     const std::string_view part = url.substr(0, slash);
     result += is_plain(part) ? part : "*";
-    if (slash == url.size()) return result;
+    if (slash == url.size() || parts == parts_max) return result;
     result += '/';
     url.remove_prefix(slash + 1);
   }
@@ -341,7 +245,7 @@ std::optional<Database> database_named(std::string_view system) {
       {"opensearch", Database::opensearch},
       {"elasticsearch", Database::elasticsearch},
   };
-  const auto* found = std::ranges::find(names, system, &Name::system);
+  const auto* found = std::ranges::find(names, to_lower(system), &Name::system);
   return found == std::end(names) ? std::nullopt : std::optional(found->database);
 }
 
@@ -356,7 +260,7 @@ std::string sanitize_query(Database database, std::string_view query) {
     case Database::valkey:
       return sanitize_redis(query);
     case Database::memcached:  // Values stand on lines of their own.
-      return std::string(query.substr(0, query.find_first_of("\r\n")));
+      return std::string(trim(query.substr(0, query.find_first_of("\r\n"))));
     case Database::mongo:
     case Database::opensearch:
     case Database::elasticsearch:
