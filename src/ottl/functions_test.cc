@@ -218,6 +218,8 @@ TEST_CASE("ottl: XML keeps what an editor doesn't select") {
          {R"-(GetXML("<a><![CDATA[1 < 2]]></a>", "/a/text()"))-", "1 &lt; 2"},
          {R"(ConvertAttributesToElementsXML("<a z='1' xmlns:p='u' p:b=''/>"))",
           R"(<a xmlns:p="u"><z>1</z><p:b></p:b></a>)"},
+         {R"(ConvertAttributesToElementsXML("<?xml version='1.0'?><a/>"))",
+          R"(<?xml version="1.0"?><a></a>)"},
          {R"(ConvertAttributesToElementsXML("<a z='1'/>", "/a"))", R"(<a z="1"></a>)"},
          {R"(ConvertTextToElementsXML("<q>a<!--n-->c</q>"))",
           "<q><value>a</value><!--n--><value>c</value></q>"},
@@ -229,6 +231,8 @@ TEST_CASE("ottl: XML keeps what an editor doesn't select") {
 TEST_CASE("ottl: a document type is passed over, and its entities don't exist") {
   check({{R"(ParseXML("<!DOCTYPE e SYSTEM 'e.dtd'><e>a</e>")["content"])", "a"},
          {R"(ParseXML("<!DOCTYPE e [<!ENTITY x 'y'>]><e>&x;</e>"))", "error"},
+         {R"(ParseXML("<e>a<!ENTITY x '>'><![CDATA[<!b>]]><!--<!c--></e>")["content"])", "a<!b>"},
+         {R"(ParseXML("<e><!open</e>"))", "error"},
          {R"(ParseXML("<e>&amp;x;</e>")["content"])", "&x;"},
          {R"(ParseXML("<e/>lost"))", "error"}});
 }

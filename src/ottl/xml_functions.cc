@@ -38,7 +38,8 @@ AnyValue element_map(pugi::xml_node element, Context& context) {
 Result<Value> parse_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
   pugi::xml_document document;
-  TRY(read_xml(text, document));
+  TRY(text.contains("<!") ? read_xml(without_xml_directives(text), document)
+                          : read_xml(text, document));
   const pugi::xml_node root = document.document_element();
   for (pugi::xml_node next = root.next_sibling(); !next.empty(); next = next.next_sibling()) {
     if (is_xml_element(next) || (is_xml_text(next) && !trim(next.value()).empty())) {

@@ -157,6 +157,8 @@ Result<std::vector<pugi::xpath_node>> XPath::find(const pugi::xml_document& docu
     pugi::xpath_node_set matches = query.evaluate_node_set(document);
     matches.sort();
     for (const pugi::xpath_node& match : matches) {
+      // pugixml takes the version and the encoding in a declaration for attributes.
+      if (match.parent().type() == pugi::node_declaration) continue;
       const void* part = match.attribute().internal_object();
       if (part == nullptr) part = match.node().internal_object();
       const bool is_new = alternatives_.size() == 1 || known.insert(part).second;

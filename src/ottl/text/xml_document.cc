@@ -50,6 +50,23 @@ void append_attributes(pugi::xml_node node, std::string& out, const XmlParts& le
   }
 }
 
+// Returns the length of the directive that `text` begins with, or npos if it has no end.
+size_t directive_length(std::string_view text) {
+  size_t depth = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text.substr(at).starts_with("<!--")) {
+      at = std::min(text.find("-->", at), text.size()) + 2;
+    } else if (text[at] == '"' || text[at] == '\'') {
+      at = std::min(text.find(text[at], at + 1), text.size());
+    } else if (text[at] == '<') {
+      ++depth;
+    } else if (text[at] == '>' && --depth == 0) {
+      return at + 1;
+    }
+  }
+  return std::string_view::npos;
+}
+
 }  // namespace
 
 Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into) {
@@ -71,6 +88,22 @@ Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into) {
     into.remove_child(into.first_child());
   }
   return shape;
+}
+
+std::string without_xml_directives(std::string_view text) {
+  std::string kept;
+  for (size_t start = 0; (start = text.find("<!")) != std::string_view::npos;) {
+    kept += text.substr(0, start);
+    text.remove_prefix(start);
+    const std::string_view end = text.starts_with("<!--")        ? "-->"
+                                 : text.starts_with("<![CDATA[") ? "]]>"
+                                                                 : "";
+    const size_t length = end.empty() ? directive_length(text) : text.find(end);
+    if (length == std::string_view::npos) break;
+    kept += end.empty() ? "<!---->" : text.substr(0, length);
+    text.remove_prefix(length);
+  }
+  return kept.append(text);
 }
 
 bool is_xml_element(pugi::xml_node node) { return node.type() == pugi::node_element; }

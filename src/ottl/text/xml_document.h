@@ -23,6 +23,9 @@ struct XmlShape {
 // define entities nor name files.
 Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into);
 
+// Replaces directives such as <!ELEMENT a ANY>, which read_xml() refuses, by empty comments.
+std::string without_xml_directives(std::string_view text);
+
 bool is_xml_element(pugi::xml_node node);
 // Also true for CDATA.
 bool is_xml_text(pugi::xml_node node);
