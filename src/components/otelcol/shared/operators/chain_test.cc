@@ -13,10 +13,11 @@ struct OneOperator {
     chain = Chain::create({settings}, {clock, Logger()}).value();
   }
 
-  const std::vector<Entry>& process(std::initializer_list<std::string_view> lines) {
+  const std::vector<Entry>& process(std::initializer_list<std::string_view> lines,
+                                    AnyKind kind = AnyKind::text) {
     for (const std::string_view line : lines) {
       Entry entry;
-      entry.body = AnyValue::text(line);
+      entry.body = kind == AnyKind::text ? AnyValue::text(line) : AnyValue::bytes(line);
       entry.attributes.push_back(batch.scratch,
                                  {"log.file.path", AnyValue::text("/a_b_c/d/0.log")});
       chain->process({&entry, 1}, batch);
@@ -52,6 +53,25 @@ TEST_CASE("operators read line breaks inside the values of JSON and CSV") {
   text = csv.process({"1,a\nb"}).at(0).attributes.find("text");
   REQUIRE(text != nullptr);
   CHECK(text->as_text() == "a\nb");
+}
+
+TEST_CASE("the parsers of CSV, lists of JSON and times also read bytes") {
+  OneOperator csv({{"type", "csv_parser"}, {"header", "id,text"}});
+  CHECK(csv.process({"1,a"}, AnyKind::bytes).at(0).attributes.find("text") != nullptr);
+  OneOperator json({{"type", "json_array_parser"}, {"header", "id,text"}});
+  CHECK(json.process({"[1,2]"}, AnyKind::bytes).at(0).attributes.find("text") != nullptr);
+  OneOperator date({{"type", "time_parser"}, {"parse_from", "body"}, {"layout", "%Y-%m-%d %z"}});
+  CHECK(date.process({"1970-01-02 Z"}, AnyKind::bytes).at(0).time_ns == 86'400'000'000'000);
+  OneOperator epoch(
+      {{"type", "time_parser"}, {"parse_from", "body"}, {"layout_type", "epoch"}, {"layout", "s"}});
+  CHECK(epoch.process({"2"}, AnyKind::bytes).at(0).time_ns == 2'000'000'000);
+}
+
+TEST_CASE("uri_parser fails for a malformed query without a path") {
+  OneOperator parser({{"type", "uri_parser"}, {"on_error", "drop"}});
+  const auto& entries = parser.process({"?a=1&b;c", "?a=%zz", "/p?a=1&b;c"});
+  REQUIRE(entries.size() == 1);
+  CHECK(entries[0].attributes.find("query")->to_text() == R"({"a":["1"]})");
 }
 
 TEST_CASE("a time with a month and a day in numbers is not taken for one of today") {

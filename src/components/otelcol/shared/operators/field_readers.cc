@@ -105,6 +105,7 @@ Result<> TimeReader::read_epoch(const AnyValue& value, const Epoch& epoch, Entry
     if (value.is(AnyKind::real) && has_fraction)
       return fmt::format("{:.{}f}", value.as_real(), epoch.fraction_digits);
     if (value.is(AnyKind::real)) return std::to_string(static_cast<int64_t>(value.as_real()));
+    if (value.is(AnyKind::bytes)) return std::string(value.as_bytes());
     return value.to_text() + (value.is(AnyKind::integer) && has_fraction ? ".0" : "");
   }();
   const size_t point = std::min(has_fraction ? text.find('.') : text.size(), text.size());
@@ -123,9 +124,9 @@ Result<> TimeReader::read(Entry& entry, Scratch& scratch) const {
   const AnyValue* value = from_.get(entry, scratch);
   if (value == nullptr) return missing(from_);
   if (const auto* epoch = std::get_if<Epoch>(&format_)) return read_epoch(*value, *epoch, entry);
-  if (!value->is(AnyKind::text))
+  if (!value->is(AnyKind::text) && !value->is(AnyKind::bytes))
     return fail(fmt::format("type {} cannot be parsed as a time", kind_name(*value)));
-  const std::string_view text = value->as_text();
+  const std::string_view text = value->is(AnyKind::text) ? value->as_text() : value->as_bytes();
   TRY(const ottl::Moment time,
       std::get<ottl::TimeParser>(format_).parse(text, zone_of(text), clock_));
   entry.time_ns = static_cast<uint64_t>(time.unix_nanoseconds());

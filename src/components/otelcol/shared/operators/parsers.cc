@@ -44,6 +44,12 @@ std::string_view with_controls_escaped(std::string_view json, Scratch& scratch) 
   return scratch.keep(std::string_view(escaped));
 }
 
+// Some parsers also take the bytes that a receiver gives with the encoding "nop".
+Result<std::string_view> text_or_bytes_to_parse(const AnyValue& value, std::string_view as) {
+  if (value.is(AnyKind::bytes)) return value.as_bytes();
+  return text_to_parse(value, as);
+}
+
 class JsonParser final : public Parser {
  public:
   JsonParser(Settings& settings, const Surroundings& around)
@@ -79,7 +85,7 @@ class JsonArrayParser final : public Parser {
 
  private:
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override {
-    TRY(const std::string_view text, text_to_parse(value, "json array"));
+    TRY(const std::string_view text, text_or_bytes_to_parse(value, "json array"));
     TRY(const auto document, JsonDocument::parse(with_controls_escaped(text, scratch)));
     if (!document.root().is_array()) return fail("failed to parse entry");
     const AnyValue list = AnyValue::array(scratch);
@@ -191,7 +197,7 @@ class CsvParser final : public Parser {
   }
 
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override {
-    TRY(const std::string_view text, text_to_parse(value, "csv"));
+    TRY(const std::string_view text, text_or_bytes_to_parse(value, "csv"));
     TRY(const auto fields, ottl::parse_csv_row(text, delimiter_, quotes_));
     if (fields.size() != names_.size()) {
       return fail(fmt::format("wrong number of fields: expected {}, found {}", names_.size(),
@@ -253,6 +259,11 @@ class UriParser final : public Parser {
     net::Url url;
     if (text.starts_with('?')) {
       url.query = text.substr(1);
+      // Behind a path, malformed parameters are left out. Here they would be all that there is.
+      if (text.contains(';')) return fail("invalid semicolon separator in query");
+      TRY(net::unescape_query(url.query));
+    } else if (text == "*") {
+      set("path", text);
     } else if (text.starts_with("//")) {
       // A request has no host here, as it has no fragment.
       url.path = text.substr(0, text.find('?'));
