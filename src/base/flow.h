@@ -21,6 +21,8 @@ struct FlowMeaning {
     examined,
     kept,
     kept_and_out,
+    // A gauge of the files that a source reads. The overview points out a source that has none.
+    inputs,
   };
 
   // The constructor keeps a list of labels in braces from being taken for a meaning.
@@ -59,6 +61,7 @@ constexpr FlowMeaning kept(Signal signal) { return FlowMeaning(signal, FlowMeani
 constexpr FlowMeaning kept_and_out(Signal signal) {
   return FlowMeaning(signal, FlowMeaning::kept_and_out);
 }
+constexpr FlowMeaning inputs(Signal signal) { return FlowMeaning(signal, FlowMeaning::inputs); }
 
 }  // namespace flow
 }  // namespace alloy

@@ -61,7 +61,10 @@ std::vector<Flow>& FlowSink::flows_of(const MetricView& metric) {
 void FlowSink::add(const MetricView& metric) {
   using Meaning = FlowMeaning::Part;
   if (metric.flow.part == Meaning::none || !metric.suffix.empty()) return;
-  if (metric.value == 0 && zeros_ == Zeros::skipped) return;
+  const bool is_news = metric.flow.part == Meaning::inputs
+                           ? metric.value == 0
+                           : metric.value != 0 || zeros_ == Zeros::kept;
+  if (!is_news) return;
   std::vector<Flow>& flows = flows_of(metric);
   const auto count = [&](Part part, double value, std::string_view reason = {}) {
     add_flow(flows, metric.flow.signal, part, reason, value);
@@ -69,6 +72,8 @@ void FlowSink::add(const MetricView& metric) {
   switch (metric.flow.part) {
     case Meaning::none:
       return;
+    case Meaning::inputs:
+      return count(Part::no_input, 1);
     case Meaning::refused:
       return count(Part::refused, metric.value, reason_of(metric));
     case Meaning::in:

@@ -23,6 +23,7 @@ enum class Part : unsigned char {
   lost,      // Dropped although it was needed.
   left_out,  // Dropped by the configuration.
   refused,   // Not taken; the sender still has it.
+  no_input,  // A source has nothing to read, right now.
 };
 
 struct Flow {

@@ -9,6 +9,9 @@ constexpr int64_t rate_steps = 6;  // Two minutes: two scrapes at the default in
 
 size_t place_of(int64_t step) { return static_cast<size_t>(step) % history_steps; }
 
+// These parts say how things are now; the others count.
+bool is_level(Part part) { return part == Part::waiting || part == Part::no_input; }
+
 double seconds_in(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
 }  // namespace
@@ -73,7 +76,7 @@ void FlowMeter::take(FlowsByComponent flows) {
       const double before = meter->flow.total;
       // The counters of a component that was created again start at 0.
       const double added = flow.total >= before ? flow.total - before : flow.total;
-      if (flow.part == Part::waiting)
+      if (is_level(flow.part))
         meter->counted[place_of(step_)] = static_cast<float>(flow.total);
       else
         book(*meter, added, elapsed);
@@ -83,7 +86,7 @@ void FlowMeter::take(FlowsByComponent flows) {
     for (Meter& meter : meters) {
       const bool is_gone =
           std::ranges::none_of(now, [&](const Flow& flow) { return flow.is_same(meter.flow); });
-      if (!is_gone || meter.flow.part != Part::waiting) continue;
+      if (!is_gone || !is_level(meter.flow.part)) continue;
       meter.flow.total = 0;
       meter.counted[place_of(step_)] = 0;
     }
@@ -103,16 +106,16 @@ FlowRate FlowMeter::rate_of(const Meter& meter) const {
                 .part = meter.flow.part,
                 .reason = meter.flow.reason,
                 .total = meter.flow.total};
-  const bool is_level = meter.flow.part == Part::waiting;
-  rate.rate = is_level ? meter.flow.total : rate_over(rate_steps);
+  const bool is_amount = is_level(meter.flow.part);
+  rate.rate = is_amount ? meter.flow.total : rate_over(rate_steps);
   const auto step_seconds = static_cast<float>(seconds_in(history_step));
   for (size_t i = 0; i < history_steps; ++i) {
     const int64_t step = step_ - static_cast<int64_t>(history_steps - 1 - i);
     if (step < 0) continue;
-    rate.history[i] = meter.counted[place_of(step)] / (is_level ? 1 : step_seconds);
+    rate.history[i] = meter.counted[place_of(step)] / (is_amount ? 1 : step_seconds);
   }
   // The present step may have only just begun, so the one before it counts too.
-  if (!is_level) rate.history.back() = static_cast<float>(rate_over(2));
+  if (!is_amount) rate.history.back() = static_cast<float>(rate_over(2));
   return rate;
 }
 

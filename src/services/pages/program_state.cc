@@ -99,7 +99,9 @@ bool finds_nothing(const ProgramSources& sources, const ComponentState& componen
 
 std::string_view nothing_found_text(std::string_view name) {
   if (name == "discovery.relabel") return "its rules drop every target";
-  return name.ends_with(".scrape") ? "it has no targets" : "its patterns match no file";
+  return name.ends_with(".scrape")     ? "it has no targets"
+         : name.contains("file_match") ? "its patterns match no file"
+                                       : "it has no file to read";
 }
 
 void judge(ComponentState& component) {
@@ -186,7 +188,10 @@ ProgramState ProgramWatch::find_state() {
       component.flows = std::move(found->second);
     if (const auto found = problems.find(component.id); found != problems.end())
       component.problem = std::move(found->second);
-    component.finds_nothing = finds_nothing(sources_, component);
+    component.finds_nothing =
+        component.rate(Part::no_input) > 0 || finds_nothing(sources_, component);
+    std::erase_if(component.flows,
+                  [](const FlowRate& flow) { return flow.part == Part::no_input; });
     judge(component);
   }
   std::ranges::sort(state.components, [](const ComponentState& a, const ComponentState& b) {
