@@ -1,7 +1,6 @@
 #include "app/program.h"
 
 #include <algorithm>
-#include <atomic>
 #include <cstdlib>
 #include <thread>
 
@@ -23,6 +22,7 @@
 #include "app/signals.h"
 #include "app/storage/unowned_folders.h"
 #include "app/storage_lock.h"
+#include "app/used_memory.h"
 #include "app/version.h"
 #include "base/memory_limit.h"
 #include "base/text.h"
@@ -134,7 +134,6 @@ class Program {
   runtime::ControllerOptions remote_controller_options();
   static Task<> live(Program* self);
   void give_up(const std::string& what, const Error& why);
-  uint64_t used_memory();
   void watch_load(TaskGroup& group, const StopToken& stop);
   Task<bool> load_first();
   Task<> follow_reloads();
@@ -142,7 +141,7 @@ class Program {
   static Task<Result<>> reload(Program* self);
   std::optional<SupportBundleParts> support_bundle();
   const Schema* schema_of_block(std::string_view name) const;
-  syntax::Diagnostics judge(const runtime::ConfigSource& source) const;
+  runtime::ValidateOptions validate_options() const;
 
   const RunOptions& options_;
   const std::string config_path_;
@@ -160,7 +159,9 @@ class Program {
   outgoing::SyncDemand sync_demand_;
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
-  MemoryBudget memory_{memory_limit_.bytes, real_clock(), [this] { return used_memory(); }};
+  UsedMemory used_memory_{memory_limit_.bytes};
+  MemoryBudget memory_{memory_limit_.bytes, real_clock(),
+                       [this] { return used_memory_.measure(series_.bytes()); }};
   MemoryWatch memory_watch_{memory_, real_clock(), logger_.with({{"service", "memory"}}),
                             freed_memory()};
   ScrapeGate scrape_gate_{real_clock(), memory_, std::max(1U, std::thread::hardware_concurrency())};
@@ -181,7 +182,8 @@ class Program {
   ConfigurationApi configuration_api_{
       real_clock(), executor_.blocking(),
       [this](std::string_view name) { return schema_of_block(name); },
-      [this](const runtime::ConfigSource& source) { return judge(source); }, scraped_targets_};
+      [this](const runtime::ConfigSource& source) { return validate(source, validate_options()); },
+      scraped_targets_};
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
   HttpService http_{
@@ -226,7 +228,6 @@ class Program {
                                    .clock = real_clock(),
                                    .logger = logger_.with({{"service", "storage"}}),
                                    .metrics = metrics_.registry()}};
-  std::atomic<uint64_t> series_bytes_peak_ = 0;  // The highest value of used_memory().
   StopSource stop_;
   Event reload_requested_;
   Result<int> status_ = 0;
@@ -258,6 +259,10 @@ runtime::ControllerOptions Program::controller_options() {
 Task<LoadResult> Program::load(Program* self) {
   self->configuration_api_.loading();
   LoadResult loaded = co_await self->controller_->load_path(self->config_path_);
+  if (!loaded && !loaded.error().diagnostics.empty()) {
+    LoadFailure& failure = loaded.error();
+    runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validate_options());
+  }
   self->configuration_api_.loaded(loaded, self->controller_->sources());
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
@@ -366,19 +371,6 @@ Task<> Program::live(Program* self) {
   self->signals_.finish();
 }
 
-// Series that were given up leave room for others, which only the store can tell from what is used:
-// it never gets smaller.
-uint64_t Program::used_memory() {
-  const uint64_t resident = resident_bytes();
-  const uint64_t series = series_.bytes();
-  const uint64_t peak = std::max(series_bytes_peak_.load(), series);
-  series_bytes_peak_ = peak;
-  const uint64_t reusable = std::min(peak - series, resident);
-  // Memory that something else has used meanwhile must not exceed the limit because of it.
-  const bool is_beyond = resident > memory_limit_.bytes + memory_limit_.bytes / 20;
-  return is_beyond ? resident : resident - reusable;
-}
-
 void Program::watch_load(TaskGroup& group, const StopToken& stop) {
   if (memory_limit_.bytes != 0) {
     logger_.info("memory is limited",
@@ -463,12 +455,13 @@ const Schema* Program::schema_of_block(std::string_view name) const {
   return nullptr;
 }
 
-syntax::Diagnostics Program::judge(const runtime::ConfigSource& source) const {
-  return runtime::validate(source, {.components = built_in_components(),
-                                    .components_left_out = components_left_out(),
-                                    .services = describe_service_blocks(),
-                                    .stability_min = options_.source.stability,
-                                    .community_enabled = options_.source.community_components});
+runtime::ValidateOptions Program::validate_options() const {
+  return {.components = built_in_components(),
+          .components_left_out = components_left_out(),
+          .services = describe_service_blocks(),
+          .stability_min = options_.source.stability,
+          .community_enabled = options_.source.community_components,
+          .is_strict = true};
 }
 
 }  // namespace

@@ -1,0 +1,33 @@
+// Measures the memory that counts against the program's limit.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+#include "base/memory_limit.h"
+
+namespace alloy::app {
+
+class UsedMemory {
+ public:
+  explicit UsedMemory(uint64_t limit_bytes) : limit_bytes_(limit_bytes) {}
+
+  // Series that were given up leave room for others, which only the store can tell from what is
+  // used: it never gets smaller.
+  uint64_t measure(uint64_t series_bytes) {
+    const uint64_t resident = resident_bytes();
+    const uint64_t peak = std::max(series_bytes_peak_.load(), series_bytes);
+    series_bytes_peak_ = peak;
+    const uint64_t reusable = std::min(peak - series_bytes, resident);
+    // Memory that something else has used meanwhile must not exceed the limit because of it.
+    const bool is_beyond = resident > limit_bytes_ + limit_bytes_ / 20;
+    return is_beyond ? resident : resident - reusable;
+  }
+
+ private:
+  const uint64_t limit_bytes_;
+  std::atomic<uint64_t> series_bytes_peak_ = 0;
+};
+
+}  // namespace alloy::app
