@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <sys/stat.h>
 #include <vector>
 
@@ -31,6 +32,22 @@ class Descriptor {
   int descriptor_ = -1;
 };
 
+// The content of an open file, or content that is in memory. It owns neither.
+class Bytes {
+ public:
+  Bytes() = default;
+  Bytes(int descriptor) : descriptor_(descriptor) {}
+  explicit Bytes(std::string_view text) : text_(text) {}
+
+  // Works like pread().
+  ssize_t read(char* into, size_t size, int64_t offset) const;
+  int descriptor() const { return descriptor_; }
+
+ private:
+  int descriptor_ = -1;
+  std::optional<std::string_view> text_;
+};
+
 struct Inode {
   uint64_t device = 0;
   uint64_t number = 0;
@@ -48,16 +65,16 @@ class Head {
   explicit Head(uint64_t bits) : bits_(bits) {}
   static Head of(std::string_view beginning);
   // Describes the first `size` bytes, up to size_max. Returns zero if the file is shorter.
-  static Head of_file(int descriptor, int64_t size);
+  static Head of_file(Bytes file, int64_t size);
 
   uint64_t bits() const { return bits_; }
   int64_t size() const { return static_cast<int64_t>(bits_ & size_mask); }
   bool empty() const { return bits_ == 0; }
   // Tells whether the file has this beginning.
-  bool matches(int descriptor) const;
+  bool matches(Bytes file) const;
   // The head of the first `size` bytes of a file that still begins like this; nothing if it
   // doesn't.
-  std::optional<Head> grown(int descriptor, int64_t size) const;
+  std::optional<Head> grown(Bytes file, int64_t size) const;
 
   friend bool operator==(const Head&, const Head&) = default;
 
@@ -76,13 +93,13 @@ class Print {
   Print(int64_t end, uint64_t bits) : end_(end), bits_(bits) {}
   // Describes the bytes before `end`.
   static Print of(std::string_view text, int64_t end);
-  static Print of_file(int descriptor, int64_t end);
+  static Print of_file(Bytes file, int64_t end);
 
   int64_t end() const { return end_; }
   uint64_t bits() const { return bits_; }
   // Tells whether the file has the same bytes there. A shorter file only has to match as far as it
   // goes.
-  bool agrees(int descriptor) const;
+  bool agrees(Bytes file) const;
 
   friend bool operator==(const Print&, const Print&) = default;
 

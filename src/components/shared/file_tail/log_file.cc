@@ -216,8 +216,18 @@ bool LogFile::is_content_of(int descriptor) const {
   return head_.matches(descriptor) && print_.agrees(descriptor);
 }
 
-bool LogFile::has_begun_as(const FileInfo& copy, int descriptor) const {
-  return copy.size >= head_.size() ? head_.matches(descriptor) : copy.born_ns >= begun_ns_;
+KnownFile LogFile::known() const {
+  return {.identity = mark_.identity(),
+          .seen_ns = mark_.seen_ns(),
+          .modified_ns = mark_.modified_ns(),
+          .position = position_,
+          .first_read_ns = begun_ns_,
+          .has_ended = has_ended_,
+          .is_handed_over = is_handed_over_,
+          .open_inode = open_inode_,
+          .size = size_,
+          .links = links_,
+          .bytes = is_open() ? std::optional(Bytes(file_.get())) : std::nullopt};
 }
 
 bool LogFile::has_changed() const {

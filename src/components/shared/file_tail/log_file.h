@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "components/shared/file_tail/byte_source.h"
 #include "components/shared/file_tail/delivery_ledger.h"
+#include "components/shared/file_tail/read_history.h"
 #include "components/shared/file_tail/text_encoding.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
@@ -47,7 +48,7 @@ struct ReadBuffers {
 // The counters that a target's files share.
 struct ReadCounters {
   std::atomic<uint64_t> lines = 0;
-  std::atomic<uint64_t> lost_bytes = 0;  // Gone before they could be handed on (again).
+  std::atomic<uint64_t> lost_bytes = 0;  // Gone before they were handed on, or refused for good.
   std::atomic<uint64_t> uncopied = 0;    // Truncations without a copy of what the file had.
 };
 
@@ -89,15 +90,8 @@ class LogFile {
   // Tells whether the file, in its current state, still contains everything that was read. This is
   // unknown if nothing was read: the file may have been copied and truncated.
   bool is_whole(const FileInfo& now) const;
-  // Tells whether the other file, which may be a copy, contains everything that was read from this
-  // one.
-  bool is_content_of(int descriptor) const;
   // Returns the size of the unread part that existed before the last change.
   int64_t unread_before() const { return unread_before_; }
-  // Tells whether the other file, which is not longer than what was read, is a copy of the
-  // beginning. For a short one, the time has to decide: a file made before anything was read may be
-  // a copy of earlier content.
-  bool has_begun_as(const FileInfo& copy, int descriptor) const;
   // Tells whether nothing has been read, so that it could be any file.
   bool is_untouched() const { return head_.empty(); }
   // Tells whether so much has been read that no other file is likely to have the same beginning.
@@ -131,6 +125,8 @@ class LogFile {
   // Tells whether everything that was read has been acknowledged.
   bool is_settled() const;
 
+  // Returns what is known about it now. The bytes are valid while it stays open.
+  KnownFile known() const;
   int descriptor() const { return file_.get(); }
   // The size when last looked at, and when it was found to have grown.
   int64_t size() const { return size_; }
@@ -144,7 +140,6 @@ class LogFile {
   Inode inode() const { return mark_.inode(); }
   // Returns the inode of the open file, which may be a copy that the mark doesn't contain yet.
   Inode open_inode() const { return open_inode_; }
-  Head head() const { return head_; }
   // Returns the identity by which copies of the read part are recognised.
   Identity content() const { return {.inode = {}, .head = head_, .print = print_}; }
   int64_t position() const { return position_; }
@@ -171,6 +166,7 @@ class LogFile {
                          const Series& labels, ReadCounters& counters);
   void split(std::string_view text, ReadBuffers& buffers, const Series& labels);
   Progress fail_with(const Error& error);
+  bool is_content_of(int descriptor) const;
   bool has_changed() const;
   bool is_confirmed(Range range, std::string_view text);
   void set_head(Head head);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <unistd.h>
 
 namespace alloy::file_tail {
 namespace {
@@ -184,18 +183,22 @@ bool is_same_file(const FoundFile& found, const Identity& identity) {
     return is_same_inode && (is_birth_known || info.born_ns <= identity.born_max_ns);
   // One that is shorter now was truncated.
   if (info.size < identity.print.end()) return false;
-  return identity.head.matches(found.file.get()) && identity.print.agrees(found.file.get());
+  return identity.head.matches(found.bytes()) && identity.print.agrees(found.bytes());
+}
+
+std::optional<FoundFile> choose_copy(std::vector<FoundFile> copies, const CopyWanted& wanted) {
+  if (copies.empty()) return std::nullopt;
+  const auto first = std::ranges::find_if(
+      copies, [&](const FoundFile& file) { return file.info.born_ns >= wanted.since_ns; });
+  return std::move(first == copies.end() ? copies.back() : *first);
 }
 
 std::optional<FoundFile> find_copy(const Surroundings& around, const CopyWanted& wanted,
                                    const std::function<bool(const FoundFile&)>& is_alike) {
-  std::vector<FoundFile> found = find_rotated(around, [&](const FoundFile& file) {
+  const auto is_copy = [&](const FoundFile& file) {
     return file.info.inode != wanted.except && file.info.size >= wanted.size_min && is_alike(file);
-  });
-  if (found.empty()) return std::nullopt;
-  const auto first = std::ranges::find_if(
-      found, [&](const FoundFile& file) { return file.info.born_ns >= wanted.since_ns; });
-  return std::move(first == found.end() ? found.back() : *first);
+  };
+  return choose_copy(find_rotated(around, is_copy), wanted);
 }
 
 std::vector<FoundFile> find_between(const Surroundings& around, int64_t after_ns,
@@ -205,7 +208,7 @@ std::vector<FoundFile> find_between(const Surroundings& around, int64_t after_ns
   });
 }
 
-bool begin_alike(int left, int right, int64_t size) {
+bool begin_alike(Bytes left, Bytes right, int64_t size) {
   constexpr int64_t compared_max = int64_t{1} << 20;
   constexpr size_t step = size_t{64} << 10;
   const int64_t compared = std::min(size, compared_max);
@@ -213,8 +216,8 @@ bool begin_alike(int left, int right, int64_t size) {
   std::vector<char> b(step);
   for (int64_t at = 0; at < compared;) {
     const size_t wanted = std::min(step, static_cast<size_t>(compared - at));
-    const ssize_t got = ::pread(left, a.data(), wanted, at);
-    if (got <= 0 || ::pread(right, b.data(), static_cast<size_t>(got), at) != got) return false;
+    const ssize_t got = left.read(a.data(), wanted, at);
+    if (got <= 0 || right.read(b.data(), static_cast<size_t>(got), at) != got) return false;
     if (std::memcmp(a.data(), b.data(), static_cast<size_t>(got)) != 0) return false;
     at += got;
   }
@@ -225,13 +228,13 @@ bool may_be_copy_of(const FileInfo& copy, const FileInfo& original) {
   return !copy.is_birth_known || copy.born_ns >= original.born_ns;
 }
 
-bool is_beginning_of(const FoundFile& part, int whole, int64_t whole_size) {
-  return part.info.size <= whole_size && begin_alike(part.file.get(), whole, part.info.size);
+bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size) {
+  return part.info.size <= whole_size && begin_alike(part.bytes(), whole, part.info.size);
 }
 
 bool has_content_of(const FoundFile& found, const Identity& identity) {
   return !identity.head.empty() && found.info.size >= identity.print.end() &&
-         identity.head.matches(found.file.get()) && identity.print.agrees(found.file.get());
+         identity.head.matches(found.bytes()) && identity.print.agrees(found.bytes());
 }
 
 }  // namespace alloy::file_tail

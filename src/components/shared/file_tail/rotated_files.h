@@ -25,6 +25,10 @@ struct FoundFile {
   std::string path;
   Descriptor file;
   FileInfo info;
+  // The content of a file that exists only in memory, in place of `file`. Its folder owns it.
+  std::optional<std::string_view> text = std::nullopt;
+
+  Bytes bytes() const { return text ? Bytes(*text) : Bytes(file.get()); }
 };
 
 // Tells whether `name` is a rotated name of `original`: app.log.1, app.log-20240131, app-2.log,
@@ -69,6 +73,8 @@ struct CopyWanted {
   int64_t since_ns = std::numeric_limits<int64_t>::max();
 };
 
+// Picks the wanted one of copies that are sorted by their age, older ones first.
+std::optional<FoundFile> choose_copy(std::vector<FoundFile> copies, const CopyWanted& wanted);
 // The rotated file that is wanted and that `is_alike` agrees to.
 std::optional<FoundFile> find_copy(const Surroundings& around, const CopyWanted& wanted,
                                    const std::function<bool(const FoundFile&)>& is_alike);
@@ -80,12 +86,12 @@ std::vector<FoundFile> find_between(const Surroundings& around, int64_t after_ns
 
 // Tells whether the first `size` bytes of two files are equal. For large sizes, only the first
 // megabyte and the last bytes are compared.
-bool begin_alike(int left, int right, int64_t size);
+bool begin_alike(Bytes left, Bytes right, int64_t size);
 // Tells whether a file was created late enough to be a copy of the other one.
 bool may_be_copy_of(const FileInfo& copy, const FileInfo& original);
 // Tells whether the other file, which is as large as this one, begins with everything in `part`. If
 // so, `part` is an incomplete copy.
-bool is_beginning_of(const FoundFile& part, int whole, int64_t whole_size);
+bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size);
 
 // Tells whether the file contains everything that was read from another one. A short text is only
 // proof if nothing contradicts it, because files may begin in the same way.

@@ -1,0 +1,48 @@
+// Tracks which target reads which file, so that a file that is rotated from one target to another
+// isn't read twice.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <unordered_map>
+
+#include "components/shared/file_tail/read_marks.h"
+#include "components/shared/file_tail/rotated_files.h"
+
+namespace alloy::file_tail {
+
+class Tail;
+
+inline bool is_same_file(const FoundFile& found, ReadMark mark) {
+  return is_same_file(found, mark.identity());
+}
+
+// Thread-safe.
+class OpenFiles {
+ public:
+  // The file of a mark may be gone, and another file may have its inode, unless it is open.
+  void add(ReadMark mark, std::weak_ptr<Tail> tail);
+  void set_open(ReadMark mark, bool is_open);
+  void remove(ReadMark mark);
+  // Another one than `tail` that reads the file, with the same labels.
+  std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
+  // Held from the question whether anybody reads a file until its reader is added: two targets that
+  // find one file at the same time, as it is renamed, must not both begin it.
+  std::unique_lock<std::mutex> lock_taking() { return std::unique_lock(taking_); }
+
+ private:
+  struct Reader {
+    const Tail* address;
+    std::weak_ptr<Tail> tail;
+    ReadMark mark;
+    bool is_open = false;
+  };
+  using Readers = std::unordered_multimap<uint64_t, Reader>;
+  Readers::iterator find(ReadMark mark);
+
+  std::mutex taking_;
+  std::mutex mutex_;  // Guards everything below.
+  Readers readers_;   // The key is the inode.
+};
+
+}  // namespace alloy::file_tail

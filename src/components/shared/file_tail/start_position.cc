@@ -1,0 +1,48 @@
+#include "components/shared/file_tail/start_position.h"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+
+namespace alloy::file_tail {
+namespace {
+
+std::optional<int64_t> parse_position(const std::string& text) {
+  int64_t position = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), position);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return std::max<int64_t>(position, 0);
+}
+
+}  // namespace
+
+int64_t published_position(const PositionsFile& positions, const PositionKey& key) {
+  const auto text = positions.get(key);
+  if (!text) return ReadMark::unpublished;
+  // Text that is no position agrees with nothing.
+  return parse_position(*text).value_or(std::numeric_limits<int64_t>::min());
+}
+
+std::optional<StartPosition> find_start_position(Turn& turn, int64_t file_size) {
+  const TailSettings& settings = *turn.settings;
+  const PositionsFile& positions = turn.environment.positions;
+  int64_t offset = 0;
+  bool is_from_end = settings.tail_from_end;
+  if (const auto text = positions.get(turn.key)) {
+    const auto position = parse_position(*text);
+    if (!position && settings.on_position_error == OnPositionError::skip) {
+      turn.report_once("failed to get file position", "not a number: " + *text);
+      return std::nullopt;
+    }
+    if (!position) is_from_end = settings.on_position_error == OnPositionError::restart_from_end;
+    offset = position.value_or(0);
+  }
+  if (offset == 0 && settings.has_legacy_positions)
+    if (const auto text = positions.get({turn.key.path, "{}"}))
+      offset = parse_position(*text).value_or(0);
+  if (turn.is_compressed()) return StartPosition{.offset = offset};
+  offset = std::min(offset, file_size);
+  return StartPosition{.offset = offset, .skips_lines = offset == 0 && is_from_end};
+}
+
+}  // namespace alloy::file_tail

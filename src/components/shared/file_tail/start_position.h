@@ -1,0 +1,21 @@
+// What positions.yml says about a target.
+#pragma once
+
+#include <optional>
+
+#include "components/shared/file_tail/turn.h"
+
+namespace alloy::file_tail {
+
+// Returns the position that the marks of a target must agree with.
+int64_t published_position(const PositionsFile& positions, const PositionKey& key);
+
+// Where to begin the first file of a target that has no marks.
+struct StartPosition {
+  int64_t offset = 0;
+  bool skips_lines = false;  // It begins behind the last line.
+};
+// Returns nothing if the file must be left alone, because its position can't be understood.
+std::optional<StartPosition> find_start_position(Turn& turn, int64_t file_size);
+
+}  // namespace alloy::file_tail

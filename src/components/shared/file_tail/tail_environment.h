@@ -1,0 +1,46 @@
+// The settings of a target, and what it shares with the other targets of its component.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "components/shared/file_tail/log_file.h"
+#include "components/shared/file_tail/open_files.h"
+#include "components/shared/positions.h"
+
+namespace alloy::file_tail {
+
+// What to do with an invalid position.
+enum class OnPositionError : unsigned char { skip, restart_from_end, restart_from_beginning };
+
+struct TailSettings {
+  ReadSettings read;
+  Duration poll_min = 250ms;
+  Duration poll_max = 250ms;
+  // After which an unfinished last line counts as one; 0: never, as long as the file is written to.
+  Duration partial_line_patience = Duration::zero();
+  bool tail_from_end = false;
+  bool has_legacy_positions = false;
+  OnPositionError on_position_error = OnPositionError::restart_from_beginning;
+};
+
+// State that all targets of a component share. It outlives them.
+struct TailEnvironment {
+  ReadEnvironment read;
+  PositionsFile& positions;
+  OpenFiles& open_files;
+  Directories& directories;
+  // Asks for a target to be looked at soon, from any thread.
+  std::function<void(std::shared_ptr<Tail>)> wake;
+  // Tells whether a target with this path exists; the second function also compares the labels.
+  std::function<bool(const std::string& path)> is_target;
+  std::function<bool(const PositionKey& key)> is_target_key;
+  std::function<std::shared_ptr<Tail>(const PositionKey& key)> find_target =
+      [](const PositionKey&) -> std::shared_ptr<Tail> { return nullptr; };
+  // The folder for unpacking compressed files, and whether that has to stop.
+  std::string data_folder = "/tmp";
+  std::function<bool()> is_stopped = [] { return false; };
+};
+
+}  // namespace alloy::file_tail

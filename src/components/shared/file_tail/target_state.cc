@@ -1,0 +1,172 @@
+#include "components/shared/file_tail/target_state.h"
+
+#include <utility>
+
+namespace alloy::file_tail {
+
+TargetState::TargetState(const TailEnvironment& environment, PositionKey key, SeriesRef labels,
+                         std::shared_ptr<const TailSettings> settings)
+    : environment_(environment),
+      key_(std::move(key)),
+      labels_(std::move(labels)),
+      settings_(std::move(settings)) {}
+
+PositionKey TargetState::key() const {
+  const MutexLock lock(mutex_);
+  return next_key_.value_or(key_);
+}
+
+void TargetState::set_key(PositionKey key, SeriesRef labels) {
+  const MutexLock lock(mutex_);
+  next_key_ = std::move(key);
+  labels_ = std::move(labels);
+}
+
+void TargetState::set_settings(std::shared_ptr<const TailSettings> settings) {
+  const MutexLock lock(mutex_);
+  settings_ = std::move(settings);
+}
+
+TargetState::Durable TargetState::durable() const {
+  const MutexLock lock(mutex_);
+  if (!current_ || !current_ledger_) return {};
+  Durable durable{.inode = current_->inode()};
+  if (!unpacked_size_)
+    durable.bytes = current_ledger_->committed();
+  else if (current_ledger_->is_settled())
+    durable.bytes = *unpacked_size_;
+  return durable;
+}
+
+bool TargetState::is_at_path(Inode inode) const {
+  const auto info = inspect(key().path);
+  return info && info->inode == inode;
+}
+
+void TargetState::publish_begin() {
+  const MutexLock lock(mutex_);
+  if (!current_) return;
+  const int64_t offset = current_ledger_ ? current_ledger_->committed() : current_->offset();
+  publishing_ = is_published_ ? offset : ReadMark::unpublished;
+  current_->set_publishing(publishing_);
+  if (is_published_)
+    environment_.positions.put(key_, std::to_string(publishing_));
+  else
+    environment_.positions.remove(key_);
+}
+
+void TargetState::publish_end() {
+  const MutexLock lock(mutex_);
+  if (current_) current_->set_published(publishing_);
+}
+
+void TargetState::retire() {
+  const MutexLock lock(mutex_);
+  is_retired_ = true;
+}
+
+void TargetState::linger() {
+  const MutexLock lock(mutex_);
+  vanished_ = current_ ? current_->inode() : Inode();
+  vanished_begun_ns_ = current_ ? current_->begun_ns() : 0;
+  lingers_until_ = environment_.read.clock.steady() + linger_time;
+}
+
+bool TargetState::revive() {
+  const MutexLock lock(mutex_);
+  const auto there = inspect(key_.path);
+  // A new file may have the same number, and may have been begun by now.
+  const bool is_own_file =
+      is_lingering() && there && there->inode == vanished_ && there->born_ns <= vanished_begun_ns_;
+  if (is_own_file) is_retired_ = true;
+  lingers_until_ = SteadyTime::max();
+  return !is_retired_;
+}
+
+void TargetState::ask_for(Inode inode) {
+  const MutexLock lock(mutex_);
+  asked_for_ = inode;
+}
+
+TargetState::Copying TargetState::is_copied_to(const FoundFile& copy) const {
+  std::string path;
+  Identity last;
+  bool is_known = false;
+  bool is_missed = false;
+  {
+    const MutexLock lock(mutex_);
+    path = key_.path;
+    is_known = current_.has_value();
+    if (is_known) last = current_->identity();
+    is_missed = is_published_;
+  }
+  // Asked after that, for the last mark is set within.
+  if (is_moving_) return Copying::in_progress;
+  // One look at the path has to do: it may lead elsewhere a moment later.
+  auto file = open_file(path);
+  const auto info = file ? inspect(file->get()) : Result<FileInfo>(std::unexpected(file.error()));
+  // Before the file left the path it may have been copied and truncated, and this may be the copy.
+  if (is_known && copy.info.inode != last.inode && (info ? info->inode != last.inode : is_missed) &&
+      copy.info.born_ns >= last.born_max_ns)
+    return Copying::possible;
+  if (!info || !may_be_copy_of(copy.info, *info)) return Copying::no;
+  if (is_beginning_of(copy, file->get(), info->size)) return Copying::in_progress;
+  const bool is_noticed =
+      !is_known || last.inode != info->inode || is_same_file({path, *std::move(file), *info}, last);
+  return is_noticed ? Copying::no : Copying::in_progress;
+}
+
+std::string TargetState::problem() const {
+  const MutexLock lock(mutex_);
+  return problem_;
+}
+
+void TargetState::set_problem(std::string problem) {
+  const MutexLock lock(mutex_);
+  problem_ = std::move(problem);
+}
+
+TargetState::News TargetState::take_news() {
+  const MutexLock lock(mutex_);
+  if (is_lingering() && environment_.read.clock.steady() >= lingers_until()) is_retired_ = true;
+  if (next_key_) key_ = *next_key_;
+  return {.labels = labels_,
+          .settings = settings_,
+          .key = std::exchange(next_key_, std::nullopt),
+          .asked_for = std::exchange(asked_for_, Inode())};
+}
+
+void TargetState::show(const LogFile* last, bool is_missing, bool is_compressed) {
+  is_running_ = last != nullptr && !last->has_ended() && !last->is_let_go();
+  const MutexLock lock(mutex_);
+  is_published_ = !is_missing;
+  if (last == nullptr) return;
+  has_begun_ = true;
+  position_ = last->position();
+  size_ = last->size();
+  current_ = last->mark();
+  current_ledger_ = last->ledger();
+  unpacked_size_.reset();
+  if (is_compressed) unpacked_size_ = last->has_ended() && !last->failed_since() ? last->size() : 0;
+}
+
+std::optional<ReadMark> TargetState::current() const {
+  const MutexLock lock(mutex_);
+  return current_;
+}
+
+void TargetState::set_current(ReadMark mark) {
+  const MutexLock lock(mutex_);
+  current_ = mark;
+}
+
+void TargetState::forget(Position position) {
+  const MutexLock lock(mutex_);
+  if (position == Position::goes) {
+    if (current_ledger_) current_ledger_->abandon();
+    environment_.positions.remove(key_);
+  }
+  current_.reset();
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,120 @@
+// What other threads tell a target, and what they may know about it, while it is being read.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/mutex.h"
+#include "components/shared/file_tail/tail_environment.h"
+#include "signals/series.h"
+
+namespace alloy::file_tail {
+
+// Thread-safe.
+class TargetState {
+ public:
+  // A target is kept for this long after its file has disappeared.
+  static constexpr Duration linger_time = 60s;
+
+  TargetState(const TailEnvironment& environment, PositionKey key, SeriesRef labels,
+              std::shared_ptr<const TailSettings> settings);
+
+  // The target has other labels now.
+  void set_key(PositionKey key, SeriesRef labels);
+  void set_settings(std::shared_ptr<const TailSettings> settings);
+  // The target is gone: what was rotated away or deleted is read to its end, the rest left alone.
+  void retire();
+  // The same in a while, unless it is revived until then: its file has vanished, but may come back.
+  void linger();
+  // Returns whether it continues as if it had never been removed. Otherwise, it is already ending.
+  // A target whose file disappeared and returned is a new target, which is read from the start.
+  bool revive();
+  // Another target has the file under its path, and waits to go on with it.
+  void ask_for(Inode inode);
+  // Puts the position into positions.yml; before and after it is written.
+  void publish_begin();
+  void publish_end();
+
+  PositionKey key() const;
+  bool is_retired() const { return is_retired_; }
+  bool is_lingering() const { return lingers_until() != SteadyTime::max(); }
+  SteadyTime lingers_until() const { return lingers_until_; }
+  bool is_running() const { return is_running_; }
+  // Tells whether there has been a file yet.
+  bool has_begun() const { return has_begun_; }
+  int64_t position() const { return position_; }
+  int64_t size() const { return size_; }
+  // Returns why the file under the path can't be read, or an empty text.
+  std::string problem() const;
+  // The number of bytes from the beginning of a file that are durable elsewhere; for a compressed
+  // file, all or none.
+  struct Durable {
+    Inode inode;
+    int64_t bytes = 0;
+    bool operator==(const Durable&) const = default;
+  };
+  Durable durable() const;
+  // Tells whether the file is the one under the target's path. Blocks.
+  bool is_at_path(Inode inode) const;
+  // Tells whether the file, which another target has found, is or may be a copy of what this target
+  // reads. Then this target knows how much of it has been read. Blocks.
+  enum class Copying : unsigned char {
+    no,
+    in_progress,  // What will be truncated has not been, or this target has not noticed yet.
+    possible,     // The last file has left the path since it was looked at.
+  };
+  Copying is_copied_to(const FoundFile& copy) const;
+
+  // The following are only for the thread whose turn it is to read the target.
+
+  // What others have said since the last turn.
+  struct News {
+    SeriesRef labels;
+    std::shared_ptr<const TailSettings> settings;
+    std::optional<PositionKey> key;
+    Inode asked_for;
+  };
+  News take_news();
+  // Shows how far the last file, which may be null, has been read.
+  void show(const LogFile* last, bool is_missing, bool is_compressed);
+  void set_problem(std::string problem);
+  // The mark of the last file.
+  std::optional<ReadMark> current() const;
+  void set_current(ReadMark mark);
+  // Ends the publishing of the position, and removes it unless it is to stay.
+  enum class Position : unsigned char { stays, goes };
+  void forget(Position position);
+  // It is true while marks are set for copied files. Until they are set, it isn't known which
+  // copies this target reads.
+  void set_moving(bool is_moving) { is_moving_ = is_moving; }
+
+ private:
+  const TailEnvironment& environment_;
+  std::atomic<bool> is_retired_ = false;
+  std::atomic<SteadyTime> lingers_until_ = SteadyTime::max();
+  std::atomic<bool> is_running_ = false;
+  std::atomic<bool> has_begun_ = false;
+  std::atomic<bool> is_moving_ = false;
+  std::atomic<int64_t> position_ = 0;
+  std::atomic<int64_t> size_ = 0;
+
+  mutable Mutex mutex_;
+  PositionKey key_ GUARDED_BY(mutex_);
+  SeriesRef labels_ GUARDED_BY(mutex_);
+  std::optional<PositionKey> next_key_ GUARDED_BY(mutex_);
+  std::shared_ptr<const TailSettings> settings_ GUARDED_BY(mutex_);
+  std::optional<ReadMark> current_ GUARDED_BY(mutex_);
+  std::shared_ptr<DeliveryLedger> current_ledger_ GUARDED_BY(mutex_);
+  Inode vanished_ GUARDED_BY(mutex_);  // The last file at the time when it disappeared.
+  int64_t vanished_begun_ns_ GUARDED_BY(mutex_) = 0;
+  Inode asked_for_ GUARDED_BY(mutex_);
+  // For a compressed file, its size once it has been read to its end, and 0 before.
+  std::optional<int64_t> unpacked_size_ GUARDED_BY(mutex_);
+  bool is_published_ GUARDED_BY(mutex_) = true;  // The position is written to positions.yml.
+  int64_t publishing_ GUARDED_BY(mutex_) = ReadMark::unpublished;
+  std::string problem_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,34 @@
+// Finds rotated files that nobody has read, because they were under the path only briefly or while
+// the program wasn't running. Like what_happened.h, it only asks and changes nothing.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "components/shared/file_tail/folder.h"
+
+namespace alloy::file_tail {
+
+// The time range in which files may have been created that were under the path after the last one
+// without being noticed.
+Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder);
+// The same if the last file is still under the path, as `now`, but has lost its content.
+Window window_after_truncation(const KnownFile& last, const FileInfo& now, int64_t before_ns,
+                               Folder& folder);
+// Returns the new value for the mark's seen_ns if the file is found whole under its path now, or
+// nothing if the old one is as good.
+std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
+
+// Tells whether nobody has read, is reading or will read the file.
+bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folder);
+// Returns the unread rotated files of a time range that aren't compressed, older ones first.
+// `at_path` may be null; a copy of it may still be in progress.
+std::vector<Unread> find_unread(const ReadHistory& history, const Window& window,
+                                const FoundFile* at_path, Folder& folder);
+// The same with the compressed ones, and without those that are `taken` already.
+std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& window,
+                                    const FoundFile* at_path, std::span<const FoundFile> taken,
+                                    Folder& folder);
+
+}  // namespace alloy::file_tail
