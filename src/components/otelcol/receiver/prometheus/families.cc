@@ -99,14 +99,14 @@ Result<Families::Place> Families::place_of(const Series& series) {
     if (key.instance.empty()) key.instance = scraped_->instance;
   }
   if (key.job.empty() || key.instance.empty()) {
-    return fail("job or instance cannot be found from labels");
+    return fail("job or instance cannot be found from labels", ErrorKind::invalid);
   }
   Place place{.target = &targets_[key],
               .scope = {value_of(labels, "otel_scope_name"), value_of(labels, "otel_scope_version"),
                         value_of(labels, "otel_scope_schema_url")},
               .name = value_of(labels, metric_name_label),
               .labels = {}};
-  if (place.name.empty()) return fail("metricName not found from labels");
+  if (place.name.empty()) return fail("metricName not found from labels", ErrorKind::invalid);
   std::erase_if(labels,
                 [](const Label& label) { return label.value.empty() || tells_origin(label.name); });
   // A source may name each text once for all series, but here each point has its own.
