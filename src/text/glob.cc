@@ -115,10 +115,19 @@ struct Entry {
 using Directory = std::unique_ptr<DIR, decltype([](DIR* directory) { ::closedir(directory); })>;
 
 // Walks the file system along one pattern.
+// Reports the error in errno, unless it only says that there is nothing under the path.
+void report_unreadable(const UnreadableHandler& handler, std::string_view action,
+                       const std::string& path) {
+  const bool is_absent =
+      errno == ENOENT || errno == ENOTDIR || errno == ELOOP || errno == ENAMETOOLONG;
+  if (handler && !is_absent) handler(path, Error::from_errno(std::string(action) + " " + path));
+}
+
 class Walk {
  public:
-  Walk(std::vector<std::string>& found, const PathFilter& is_off_limits)
-      : found_(found), is_off_limits_(is_off_limits) {}
+  Walk(std::vector<std::string>& found, const PathFilter& is_off_limits,
+       const UnreadableHandler& on_unreadable)
+      : found_(found), is_off_limits_(is_off_limits), on_unreadable_(on_unreadable) {}
 
   // `directory` is empty or ends with a slash.
   void descend(const std::string& directory, std::span<const std::string> pattern);
@@ -133,12 +142,14 @@ class Walk {
     bool operator==(const Identity&) const = default;
   };
 
+  bool is_directory(const std::string& path, unsigned char type) const;
   void visit(const std::string& directory, std::span<const std::string> pattern);
   void visit_any_depth(const std::string& directory, const std::vector<Entry>& entries,
                        std::span<const std::string> pattern);
 
   std::vector<std::string>& found_;
   const PathFilter& is_off_limits_;
+  const UnreadableHandler& on_unreadable_;
   std::optional<Error> shortage_;
   std::vector<Identity> above_;  // Directories that the walk is in: links may lead round in a ring.
 };
@@ -153,10 +164,12 @@ std::vector<Entry> read_entries(DIR* directory) {
   return entries;
 }
 
-bool is_directory(const std::string& path, unsigned char type) {
+bool Walk::is_directory(const std::string& path, unsigned char type) const {
   if (type != DT_UNKNOWN && type != DT_LNK) return type == DT_DIR;
   struct stat info = {};
-  return ::stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
+  if (::stat(path.c_str(), &info) == 0) return S_ISDIR(info.st_mode);
+  report_unreadable(on_unreadable_, "stat", path);
+  return false;
 }
 
 void Walk::descend(const std::string& directory, std::span<const std::string> pattern) {
@@ -169,13 +182,16 @@ void Walk::descend(const std::string& directory, std::span<const std::string> pa
   if (is_off_limits_ && is_off_limits_(path)) return;
   if (!pattern.empty()) return visit(path, pattern);
   struct stat info = {};
-  if (::lstat(path.c_str(), &info) == 0) found_.push_back(path);
+  if (::lstat(path.c_str(), &info) != 0) return report_unreadable(on_unreadable_, "stat", path);
+  found_.push_back(path);
 }
 
 void Walk::visit(const std::string& directory, std::span<const std::string> pattern) {
   const Directory handle(::opendir(directory.empty() ? "." : directory.c_str()));
   if (handle == nullptr && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
     shortage_ = Error::from_errno("open " + directory);
+  else if (handle == nullptr)
+    report_unreadable(on_unreadable_, "open", directory);
   struct stat info = {};
   if (handle == nullptr || ::fstat(::dirfd(handle.get()), &info) != 0) return;
   const Identity identity{info.st_dev, info.st_ino};
@@ -244,11 +260,17 @@ bool Glob::matches(std::string_view path) const {
   });
 }
 
-Result<std::vector<std::string>> Glob::find(const PathFilter& is_off_limits) const {
+bool Glob::covers(const std::string& path) const {
+  // Only a wildcard matches such a name.
+  return matches(path) || matches(path + "/\x01");
+}
+
+Result<std::vector<std::string>> Glob::find(const PathFilter& is_off_limits,
+                                            const UnreadableHandler& on_unreadable) const {
   std::vector<std::string> found;
   for (const Path& alternative : alternatives_) {
     std::vector<std::string> more;
-    Walk walk(more, is_off_limits);
+    Walk walk(more, is_off_limits, on_unreadable);
     if (!alternative.parts.empty())
       walk.descend(alternative.is_absolute ? "/" : "", alternative.parts);
     if (walk.shortage()) return fail(walk.shortage()->message(), ErrorKind::full);
@@ -269,11 +291,19 @@ Result<std::vector<std::string>> find_files(const FileQuery& query) {
     if (auto parsed = Glob::parse(query.exclude)) exclude = *std::move(parsed);
   const auto now = std::chrono::floor<Duration>(std::chrono::system_clock::now());
   std::vector<std::string> files;
-  TRY(const std::vector<std::string> paths, glob.find(query.is_off_limits));
+  const UnreadableHandler on_unreadable = [&](const std::string& path, const Error& error) {
+    if (query.on_unreadable && !(exclude && exclude->covers(path)))
+      query.on_unreadable(path, error);
+  };
+  TRY(const std::vector<std::string> paths, glob.find(query.is_off_limits, on_unreadable));
   for (const std::string& path : paths) {
     if (exclude && exclude->matches(path)) continue;
     struct stat info = {};
-    if (::stat(path.c_str(), &info) != 0 || S_ISDIR(info.st_mode)) continue;
+    if (::stat(path.c_str(), &info) != 0) {
+      report_unreadable(on_unreadable, "stat", path);
+      continue;
+    }
+    if (S_ISDIR(info.st_mode)) continue;
     const auto changed = std::chrono::sys_time<Duration>(std::chrono::seconds(info.st_mtim.tv_sec) +
                                                          Duration(info.st_mtim.tv_nsec));
     if (query.ignore_older_than != Duration::zero() && changed < now - query.ignore_older_than)

@@ -17,16 +17,22 @@ namespace alloy {
 // Tells which files and folders a search leaves out without touching them; empty: none.
 using PathFilter = std::function<bool(const std::string& path)>;
 
+// Is told of a folder that can't be searched or a file that can't be looked at, with its path.
+using UnreadableHandler = std::function<void(const std::string& path, const Error& error)>;
+
 class Glob {
  public:
   // Error: "syntax error in pattern".
   static Result<Glob> parse(std::string_view pattern);
 
   bool matches(std::string_view path) const;
+  // Tells whether it matches the path, or whatever a folder of that name may contain.
+  bool covers(const std::string& path) const;
   // The files and directories that match, each once, in the order of a walk by name. What can't be
-  // read is left out; but when descriptors are short that says nothing, and it fails (full).
-  // Blocks.
-  Result<std::vector<std::string>> find(const PathFilter& is_off_limits = {}) const;
+  // read is left out and reported; but when descriptors are short that says nothing, and it fails
+  // (full). Blocks.
+  Result<std::vector<std::string>> find(const PathFilter& is_off_limits = {},
+                                        const UnreadableHandler& on_unreadable = {}) const;
 
  private:
   // One alternative, with its braces resolved.
@@ -45,6 +51,7 @@ struct FileQuery {
   // The maximum time since the last change; zero means no limit.
   Duration ignore_older_than = Duration::zero();
   PathFilter is_off_limits = {};
+  UnreadableHandler on_unreadable = {};  // It hears nothing of what is excluded.
 };
 
 // The absolute paths of the files (no directories) that match. Blocks.

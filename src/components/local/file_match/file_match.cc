@@ -2,6 +2,7 @@
 // again.
 #include "component/component.h"
 #include "components/local/file_match/search.h"
+#include "components/shared/file_tail/file_health.h"
 #include "signals/targets.h"
 
 namespace alloy::local::file_match {
@@ -44,6 +45,7 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
   Task<> pause(Duration duration, StopToken stop);
 
   std::shared_ptr<const Arguments> arguments_;
+  file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
   StopSource pause_;  // Ends the pause between two searches.
 };
@@ -77,6 +79,7 @@ Task<> FileMatch::run(StopToken stop) {
     if (arguments != std::exchange(seen, arguments))
       for (const auto& [pattern, error] : found.errors)
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
+    health_.report(std::move(found.unreadable));
     set_exports({.targets = former});
     co_await pause(arguments->sync_period, stop);
   }

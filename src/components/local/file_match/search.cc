@@ -20,7 +20,10 @@ Found search_once(const Query& query, const TargetList& former,
         .pattern = std::string(target.get(path_label)),
         .exclude = std::string(target.get(exclude_label)),
         .ignore_older_than = query.ignore_older_than,
-        .is_off_limits = [&hanging](const std::string& path) { return hanging.concern(path); }};
+        .is_off_limits = [&hanging](const std::string& path) { return hanging.concern(path); },
+        .on_unreadable = [&found](
+                             const std::string&,
+                             const Error& error) { found.unreadable.insert(error.message()); }};
     const auto files = find_files(files_of);
     if (!files) {
       found.errors.emplace_back(files_of.pattern, files.error());

@@ -1,6 +1,7 @@
 // How local.file_match looks for files.
 #pragma once
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@ struct Query {
 struct Found {
   std::vector<Target> targets;
   std::vector<std::pair<std::string, Error>> errors;  // The key is the pattern.
+  std::set<std::string> unreadable;  // Why folders and files could not be looked at.
 
   // Tells whether files may be missing because there were too few file descriptors.
   bool is_incomplete() const;

@@ -387,7 +387,13 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
   const auto result = environment_.fanout.receive(buffers.batch.batch(delivery, now));
   const uint64_t lines = buffers.batch.entries().size();
   buffers.batch.clear();
-  if (!result) {
+  if (!result && result.error().kind() == ErrorKind::invalid) {
+    // They would be refused again, and hold up all lines behind them.
+    counters.lost_bytes += text.size();
+    environment_.logger.error(
+        "lines were refused for good",
+        {{"inode", mark_.inode().number}, {"lines", lines}, {"err", result.error()}});
+  } else if (!result) {
     refused_ = Refused{range, std::move(delivery)};
     return Progress::refused;
   }

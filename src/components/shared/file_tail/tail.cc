@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/backoff.h"
 #include "components/shared/file_tail/archives.h"
 
@@ -208,11 +210,15 @@ void Tail::finish_files() {
   }
 }
 
-// A file that doesn't exist yet is no problem.
+// A file that doesn't exist yet is no problem, unless it never will.
 void Tail::show_problem() {
   const bool is_stuck = turn_.is_hindered || path_.is_locked_out() || path_.is_skipped() ||
                         (turn_.failed && !turn_.is_missing);
   const std::string& path = turn_.key.path;
+  const std::string_view hint = turn_.settings->pattern_hint;
+  if (turn_.is_missing && !has_begun() && !hint.empty() &&
+      path.find_first_of("*?[{") != std::string::npos)
+    return set_problem(fmt::format("there is no file {}; {}", path, hint));
   const std::string& error = turn_.reported;
   if (!is_stuck || error.empty()) return set_problem({});
   set_problem(error.contains(path) ? error : path + ": " + error);

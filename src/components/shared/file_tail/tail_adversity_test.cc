@@ -99,7 +99,10 @@ TEST_CASE("a new file with the number and the beginning of one that was removed 
   const TestFolder folder;
   folder.write("start\n");
   CHECK(Run(folder).read() == "start ");
-  if (!inspect(folder.log)->is_birth_known) return;
+  if (!inspect(folder.log)->is_birth_known) {
+    MESSAGE("skipped: the file system has no times of birth");
+    return;
+  }
   make_reborn(folder);
   CHECK(Run(folder).read() == "start ");
   CHECK(Run(folder).read().empty());
@@ -110,7 +113,10 @@ TEST_CASE("what replaced a file twice unseen, and got its number, goes on where 
   const std::string much(Head::size_max, 'x');
   folder.write(much + "\n");
   CHECK(Run(folder).read() == much + " ");
-  if (!inspect(folder.log)->is_birth_known) return;
+  if (!inspect(folder.log)->is_birth_known) {
+    MESSAGE("skipped: the file system has no times of birth");
+    return;
+  }
   make_reborn(folder);
   folder.write("two\n");
   SUBCASE("and is still there") {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/open_files.h"
@@ -22,6 +23,8 @@ struct TailSettings {
   Duration partial_line_patience = Duration::zero();
   bool tail_from_end = false;
   bool has_legacy_positions = false;
+  // It is shown if there is no file under a path that looks like a pattern; empty means never.
+  std::string_view pattern_hint = {};  // A literal.
   OnPositionError on_position_error = OnPositionError::restart_from_beginning;
 };
 

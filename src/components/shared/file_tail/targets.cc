@@ -76,6 +76,7 @@ std::shared_ptr<Tail> TailedTargets::find_target(const PositionKey& key) const {
 std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch& search,
                                                                 const HangingMounts& hanging) {
   Labels wanted;
+  std::set<std::string> problems;
   awaits_mount_ = false;
   for (const Target& target : search.targets) {
     const std::string path(target.get(path_label));
@@ -92,6 +93,9 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
       continue;
     }
     FileQuery query{.pattern = path, .exclude = std::string(target.get(exclude_label))};
+    query.on_unreadable = [&](const std::string&, const Error& error) {
+      problems.insert(error.message());
+    };
     if (!hanging.empty())
       query.is_off_limits = [&hanging](const std::string& file) { return hanging.concern(file); };
     const auto files = find_files(query);
@@ -103,6 +107,7 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
   }
   // Whether the known targets there are still wanted turns out when the mount answers.
   const std::lock_guard lock(mutex_);
+  search_problems_ = std::move(problems);
   for (const auto& [key, tail] : tails_)
     if (hanging.concern(key.path)) wanted.emplace(key, LabelSet());
   return wanted;
@@ -344,6 +349,15 @@ std::vector<TailState> TailedTargets::states() const {
                       .lines = tail->counters().lines});
   }
   return states;
+}
+
+std::set<std::string> TailedTargets::problems() const {
+  const std::lock_guard lock(mutex_);
+  std::set<std::string> problems = search_problems_;
+  for (const auto& [key, tail] : tails_)
+    if (std::string problem = tail->problem(); !problem.empty())
+      problems.insert(std::move(problem));
+  return problems;
 }
 
 TailedTargets::Losses TailedTargets::losses() const {

@@ -69,6 +69,8 @@ class TailedTargets {
     uint64_t uncopied = 0;  // Truncations without a copy of what the file had.
   };
   Losses losses() const;
+  // Says which folders can't be searched and which files can't be read.
+  std::set<std::string> problems() const;
 
  private:
   using Labels = std::map<PositionKey, LabelSet>;  // The labels of each wanted target.
@@ -107,7 +109,8 @@ class TailedTargets {
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_;
-  Losses losses_;  // The losses of removed targets.
+  std::set<std::string> search_problems_;  // Those of the last search.
+  Losses losses_;                          // The losses of removed targets.
 };
 
 }  // namespace alloy::file_tail

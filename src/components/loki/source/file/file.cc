@@ -1,10 +1,12 @@
 // loki.source.file reads the lines of files as they are written, and hands them on; each line once,
 // whatever is done to the files.
 
+#include "base/backoff.h"
 #include "base/private_storage.h"
 #include "component/component.h"
 #include "components/loki/source/file/arguments.h"
 #include "components/loki/source/file/metrics.h"
+#include "components/shared/file_tail/file_health.h"
 
 namespace alloy::loki::source_file {
 
@@ -21,6 +23,10 @@ file_tail::FileSearch Arguments::search() const {
                                          .tail_from_end = tail_from_end,
                                          .has_legacy_positions = !legacy_positions_file.empty(),
                                          .on_position_error = on_positions_file_error}};
+  if (!file_match.enabled) {
+    out.settings.pattern_hint =
+        "to use __path__ as a pattern, add the block file_match { enabled = true }";
+  }
   file_tail::ReadSettings& read = out.settings.read;
   read.encoding = encoding;
   if (decompression && decompression->enabled) {
@@ -51,7 +57,8 @@ constexpr Duration event_pause_max = 100ms;
 
 class SourceFile final : public AwaitingComponentWith<Arguments> {
  public:
-  explicit SourceFile(Options options) : AwaitingComponentWith(std::move(options)) {}
+  explicit SourceFile(Options options)
+      : AwaitingComponentWith(std::move(options)), health_(this->options()) {}
   Task<Result<>> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
   std::optional<Described> debug_info() const override;
@@ -60,6 +67,7 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
   Task<Result<>> start(std::string legacy_positions);
   Task<> follow_arguments(StopToken stop);
   Task<> save_positions(StopToken stop);
+  void report_health();
 
   // The arguments, and what they mean.
   struct Given {
@@ -68,6 +76,7 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
   };
   std::shared_ptr<const Given> given_;
   StopSource pause_;  // Ends the pause between two searches for files.
+  file_tail::FileHealth health_;
   LogsFanout fanout_;
   std::unique_ptr<FileEvents> events_;
   std::unique_ptr<TailedTargets> targets_;
@@ -75,18 +84,19 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
-  // An unknown encoding leaves the files unread, and is no reason for others to stop.
-  if (const auto known = file_tail::TextEncoding::find(arguments.encoding); !known) {
-    logger().error("can't read files", {{"error", known.error()}});
-    report_unhealthy(known.error().message());
-  } else {
-    report_healthy("");
-  }
+  if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);
   auto search = arguments.search();
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
+  report_health();
   pause_.request_stop();
   co_return Result<>();
+}
+
+void SourceFile::report_health() {
+  // An unknown encoding leaves the files unread, and is no reason for others to stop.
+  const auto known = file_tail::TextEncoding::find(given_->arguments.encoding);
+  health_.report(known ? targets_->problems() : file_tail::Problems{known.error().message()});
 }
 
 Task<Result<>> SourceFile::start(std::string legacy_positions) {
@@ -148,23 +158,23 @@ Task<> SourceFile::run(StopToken stop) {
 }
 
 Task<> SourceFile::follow_arguments(StopToken stop) {
-  Duration pause = predecessor_interval;
+  Backoff backoff(predecessor_interval, predecessor_interval_max);
   while (!stop.stop_requested()) {
     const auto given = given_;
     const bool is_complete = co_await run_blocking(
         options().executor.blocking(),
         [targets = targets_.get(), given] { return targets->reconcile(given->search); });
+    report_health();
     if (given != given_) continue;
     pause_ = StopSource();
     // It has a copy, as it may be called on another thread while pause_ is replaced.
     const std::stop_callback on_stop(stop, [copy = pause_]() mutable { copy.request_stop(); });
     if (stop.stop_requested()) co_return;
     if (!is_complete) {
-      co_await clock().sleep(pause, pause_.get_token());
-      pause = std::min(pause * 2, predecessor_interval_max);
+      co_await clock().sleep(backoff.next(), pause_.get_token());
       continue;
     }
-    pause = predecessor_interval;
+    backoff.reset();
     co_await clock().sleep(given->arguments.file_match.sync_period, pause_.get_token());
     // Without patterns there is nothing new to find.
     while (!given->search.has_patterns && given == given_ && !stop.stop_requested())
@@ -173,9 +183,11 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
 }
 
 Task<> SourceFile::save_positions(StopToken stop) {
-  while (co_await clock().sleep(save_interval, stop) == Wake::elapsed)
+  while (co_await clock().sleep(save_interval, stop) == Wake::elapsed) {
     co_await run_blocking(options().executor.blocking(),
                           [targets = targets_.get()] { targets->save_positions(); });
+    report_health();
+  }
 }
 
 std::optional<Described> SourceFile::debug_info() const {

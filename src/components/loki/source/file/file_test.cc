@@ -24,7 +24,7 @@ class Collector final : public LogsReceiver {
     const std::lock_guard lock(mutex_);
     if (refuses_ > 0) {
       --refuses_;
-      return fail("full", ErrorKind::full);
+      return fail("refused", refusal_);
     }
     for (const LogEntry& entry : batch.entries) {
       lines_.emplace_back(entry.line);
@@ -41,8 +41,9 @@ class Collector final : public LogsReceiver {
     const std::lock_guard lock(mutex_);
     return jobs_.empty() ? "" : jobs_.back();
   }
-  void refuse(int times) {
+  void refuse(int times, ErrorKind kind = ErrorKind::full) {
     const std::lock_guard lock(mutex_);
+    refusal_ = kind;
     refuses_ = times;
   }
   void keep_deliveries() {
@@ -66,6 +67,7 @@ class Collector final : public LogsReceiver {
   std::vector<std::string> lines_;
   std::vector<std::string> jobs_;
   int refuses_ = 0;
+  ErrorKind refusal_ = ErrorKind::full;
   bool keeps_ = false;
   std::vector<DeliveryPointer> kept_;
 };
@@ -123,6 +125,48 @@ TEST_CASE("loki.source.file hands on whole lines, as they are written") {
   CHECK(test.harness->metric("loki_source_file_read_lines_total") == 4);
   CHECK(test.harness->metric("loki_source_file_file_bytes_total") == 16);
   CHECK(test.harness->metric("loki_source_file_files_active_total") == 1);
+}
+
+TEST_CASE("loki.source.file goes on behind lines that are refused for good, and counts them") {
+  Fixture test;
+  test.collector->refuse(1, ErrorKind::invalid);
+  test.write("bad\n");
+  REQUIRE(test.harness->update(test.arguments()));
+  test.harness->start();
+  REQUIRE(test.harness->wait_until(
+      [&] { return test.harness->metric("loki_source_file_lost_bytes_total") == 4; }));
+  test.write("good\n");
+  CHECK(test.lines_become({"good"}));
+}
+
+TEST_CASE("loki.source.file is unhealthy while it can't read a target") {
+  Fixture test;
+  const auto health_becomes = [&](HealthState state) {
+    return test.harness->wait_until([&] {
+      test.harness->clock().advance(10s);
+      return test.harness->health().state == state;
+    });
+  };
+  SUBCASE("because it is no file") {
+    std::filesystem::create_directory(test.path);
+    REQUIRE(test.harness->update(test.arguments()));
+    test.harness->start();
+    REQUIRE(health_becomes(HealthState::unhealthy));
+    CHECK(test.harness->health().message == test.path + ": is directory");
+    std::filesystem::remove(test.path);
+    test.write("one\n");
+  }
+  SUBCASE("because it is a pattern, without file_match") {
+    test.write("one\n");
+    test.path = test.folder + "/*.log";
+    REQUIRE(test.harness->update(test.arguments()));
+    test.harness->start();
+    REQUIRE(health_becomes(HealthState::unhealthy));
+    CHECK(test.harness->health().message.contains("file_match { enabled = true }"));
+    REQUIRE(test.harness->update(test.arguments("file_match {\n enabled = true\n}")));
+  }
+  CHECK(health_becomes(HealthState::healthy));
+  CHECK(test.lines_become({"one"}));
 }
 
 TEST_CASE("loki.source.file offers again what its receivers refuse or lose, and only that") {

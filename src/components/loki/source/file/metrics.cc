@@ -38,9 +38,13 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
   }
   add(active, "Number of active files.", MetricType::gauge)
       .push_back({std::string(active), {}, active_count});
+  const auto declare = [&](std::string_view name, FlowMeaning meaning) {
+    if (const auto family = families.find(name); family != families.end())
+      family->second.flow = meaning;
+  };
   const auto losses = targets.losses();
   if (losses.bytes > 0) {
-    add(lost, "Number of bytes that were gone before they could be sent again.",
+    add(lost, "Number of bytes that were gone before they were sent, or refused for good.",
         MetricType::counter)
         .push_back({std::string(lost), {}, static_cast<double>(losses.bytes)});
   }
@@ -49,6 +53,9 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
         MetricType::counter)
         .push_back({std::string(uncopied), {}, static_cast<double>(losses.uncopied)});
   }
+  declare(lines, flow::in(flow::logs));
+  // Nobody can tell how many lines these were, so the books get bytes.
+  declare(lost, flow::lost(flow::logs, "unread_bytes"));
 }
 
 }  // namespace alloy::loki::source_file

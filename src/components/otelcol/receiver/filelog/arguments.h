@@ -114,8 +114,12 @@ struct Arguments {
                                      "Limits which of the matching files are read."),
         optional<&T::poll_interval>("poll_interval", "How often to look for files."),
         optional<&T::max_concurrent_files>("max_concurrent_files",
-                                           "Has no effect: files take turns."),
-        optional<&T::max_batches>("max_batches", "Has no effect."),
+                                           "Maximum number of files that are open at once.")
+            .ignored("All files stay open, so that a rotation loses nothing; two threads read them "
+                     "in turns."),
+        optional<&T::max_batches>("max_batches",
+                                  "Maximum number of groups of files to read in one poll.")
+            .ignored("Files aren't read in groups; each gets its turn."),
         optional<&T::start_at>(
             "start_at", "Where to start in files that exist at the first start: beginning or end."),
         optional<&T::fingerprint_size>(
@@ -165,7 +169,9 @@ struct Arguments {
         optional<&T::resource>("resource", "Resource attributes to add."),
         optional<&T::operators>("operators", "Operators that process the records, in order."),
         block<&T::retry_on_failure>("retry_on_failure",
-                                    "Has no effect: records are retried until they are accepted."),
+                                    "How to retry records that the next component refuses.")
+            .ignored(
+                "Refused records stay in their file and are offered again until they are taken."),
         optional<&T::storage>("storage",
                               "Where to save positions: the handler of an otelcol.storage "
                               "component. By default, in the component's data folder."),

@@ -109,15 +109,21 @@ Result<FileSearch::Sorting> FileSearch::read_sorting(
   return sorting;
 }
 
-bool FileSearch::is_wanted(const std::string& path) const {
+bool FileSearch::is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const {
   if (std::ranges::any_of(excluded_, [&](const Glob& glob) { return glob.matches(path); }))
     return false;
   const auto info = file_tail::inspect(path);
+  if (!info && info.error().kind() != ErrorKind::not_found) on_unreadable(path, info.error());
   return info && info->is_regular;
 }
 
 Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>& all_followed,
-                                                  const file_tail::HangingMounts& hanging) const {
+                                                  const file_tail::HangingMounts& hanging,
+                                                  const UnreadableHandler& on_unreadable) const {
+  const UnreadableHandler unless_excluded = [&](const std::string& path, const Error& error) {
+    const auto covers = [&](const Glob& glob) { return glob.covers(path); };
+    if (on_unreadable && std::ranges::none_of(excluded_, covers)) on_unreadable(path, error);
+  };
   const auto hangs = [&hanging](const std::string& path) { return hanging.concern(path); };
   std::vector<std::string> followed;
   std::vector<std::string> out_of_reach;
@@ -125,7 +131,7 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
                               std::back_inserter(followed), hangs);
   std::set<std::string> found;
   for (const Glob& glob : included_) {
-    TRY(auto paths, glob.find(hangs));
+    TRY(auto paths, glob.find(hangs, unless_excluded));
     found.insert(std::make_move_iterator(paths.begin()), std::make_move_iterator(paths.end()));
   }
   const auto is_followed = [&](const std::string& path) {
@@ -134,7 +140,7 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
   std::vector<std::string> paths;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   for (const std::string& path : found) {
-    if (!is_wanted(path)) continue;
+    if (!is_wanted(path, unless_excluded)) continue;
     // Files that are already being read stay.
     if (!is_followed(path)) {
       const auto info = file_tail::inspect(path);

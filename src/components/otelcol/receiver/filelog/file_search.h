@@ -21,7 +21,8 @@ class FileSearch {
   // The paths, sorted. `followed` are those of the last search, which stay. On mounts that hang,
   // nothing is touched: what is followed there stays followed. Blocks.
   Result<std::vector<std::string>> find(const std::vector<std::string>& followed,
-                                        const file_tail::HangingMounts& hanging) const;
+                                        const file_tail::HangingMounts& hanging,
+                                        const UnreadableHandler& on_unreadable = {}) const;
 
  private:
   struct Sorting {
@@ -37,7 +38,7 @@ class FileSearch {
   Result<> read_ordering(const OrderingArguments& arguments);
   static Result<Sorting> read_sorting(const SortArguments& arguments,
                                       const std::optional<SearchExpression>& expression);
-  bool is_wanted(const std::string& path) const;
+  bool is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const;
   void pick_first(std::vector<std::string>& paths) const;
   void remove_doubles(std::vector<std::string>& paths,
                       const std::vector<std::string>& followed) const;

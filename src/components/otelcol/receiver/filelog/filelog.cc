@@ -7,6 +7,7 @@
 #include "base/private_storage.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
+#include "components/shared/file_tail/file_health.h"
 #include "components/shared/file_tail/targets.h"
 
 namespace alloy::otelcol::receiver_filelog {
@@ -104,7 +105,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
 
   Task<Result<>> start(const StorageHandlerPointer& storage) {
     const std::string folder =
-        storage ? fmt::format("{}/receiver_filelog_{}", storage->folder(), options().id)
+        storage ? storage->claim_folder("receiver_filelog_" + options().id, options().module_path)
                 : options().data_path;
     CO_TRY(events_, FileEvents::create());
     CO_TRY(co_await open(folder, plain_));
@@ -164,11 +165,17 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     const bool is_new = std::exchange(last_, pointer) != pointer;
     const std::vector<std::string> followed = followed_paths();
     const file_tail::HangingMounts hanging = mounts_.look();
-    auto found = given.search.find(followed, hanging);
+    file_tail::Problems problems;
+    const auto find = [&] {
+      return given.search.find(followed, hanging, [&](const std::string&, const Error& error) {
+        problems.insert(error.message());
+      });
+    };
+    auto found = find();
     if (!found) return;  // Files that are already being read stay.
     std::vector<std::string> vanished;
     std::ranges::set_difference(followed, *found, std::back_inserter(vanished));
-    if (!vanished.empty() && any_is_back(vanished)) found = given.search.find(followed, hanging);
+    if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
     std::vector<std::string> plain;
     std::vector<std::string> compressed;
@@ -181,6 +188,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     compressed_.is_complete &= !is_new;
     reconcile(given, std::move(plain), file_tail::Compression::none, plain_);
     reconcile(given, std::move(compressed), file_tail::Compression::gz, compressed_);
+    for (const Following* following : {&plain_, &compressed_})
+      problems.merge(following->targets->problems());
+    health_.report(std::move(problems));
     is_first_look_ = false;
     records_->forget_others(followed_paths());
     if (given.arguments.delete_after_read || given.arguments.file_cache_advise)
@@ -257,7 +267,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   void collect(MetricFamilies& families) const {
     double open_files = 0;
     double reading = 0;
+    uint64_t lost_bytes = 0;
     for (const Following* following : {&plain_, &compressed_}) {
+      lost_bytes += following->targets->losses().bytes;
       for (const file_tail::TailState& state : following->targets->states()) {
         open_files += state.is_running;
         reading += state.is_running && state.position < state.size;
@@ -272,6 +284,13 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     };
     add("otelcol_fileconsumer_open_files", "Number of open files.", open_files);
     add("otelcol_fileconsumer_reading_files", "Number of open files that are being read.", reading);
+    if (lost_bytes == 0) return;
+    const std::string lost = "otelcol_fileconsumer_lost_bytes_total";
+    families[lost] = {.name = lost,
+                      .help = "Number of bytes that were gone before they could be sent.",
+                      .type = MetricType::counter,
+                      .samples = {{lost, {}, static_cast<double>(lost_bytes)}},
+                      .flow = flow::lost(flow::logs, "unread_bytes")};
   }
 
   const std::shared_ptr<Intake> intake_;
@@ -283,6 +302,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   // Only for look():
   bool is_first_look_ = true;
   GivenPointer last_;
+  file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
   Following plain_;
   Following compressed_;

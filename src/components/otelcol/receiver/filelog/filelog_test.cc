@@ -232,7 +232,43 @@ TEST_CASE("what is written to new files between two runs is read whole") {
   const std::string first = read_until("during it", [&] { folder.write("a.log", "during it\n"); });
   CHECK_FALSE(first.contains("before"));
   folder.write("b.log", "between them\n");
+  // Grafana Alloy has a file of this name, and earlier releases had their folder there.
+  const std::filesystem::path own = *std::filesystem::directory_iterator(storage.path);
+  const std::filesystem::path originals = own.parent_path() / own.stem();
+  SUBCASE("beside the file of Grafana Alloy") { std::ofstream(originals) << "bbolt"; }
+  SUBCASE("with the folder of an earlier release") { std::filesystem::rename(own, originals); }
   CHECK_FALSE(read_until("between them", [] {}).contains("before"));
+  CHECK(!std::filesystem::is_directory(originals));
+}
+
+TEST_CASE("records that are refused for good don't hold up their file") {
+  struct Picky final : otelcol::Consumer {
+    Result<> receive(const otlp::Batch& batch) override {
+      if (batch.encoded.contains("bad")) return fail("never", ErrorKind::invalid);
+      has_got_more = true;
+      return {};
+    }
+    std::atomic<bool> has_got_more = false;
+  };
+  const otelcol::TestDirectory folder;
+  folder.write("a.log", "bad\n");
+  SeriesStore series;
+  const auto picky = std::make_shared<Picky>();
+  ComponentHarness harness(otelcol_receiver_filelog);
+  harness.services().add(series);
+  harness.variables().set("picky", encapsulate<otelcol::Consumer>(picky));
+  REQUIRE(harness.update(fmt::format(
+      "include = [\"{}/*\"]\nstart_at = \"beginning\"\noutput {{ logs = [picky] }}", folder.path)));
+  harness.start();
+  REQUIRE(harness.wait_until([&] {
+    harness.clock().advance(200ms);
+    return harness.metric("otelcol_receiver_dropped_log_records_total") == 1;
+  }));
+  folder.write("a.log", "good\n");
+  CHECK(harness.wait_until([&] {
+    harness.clock().advance(200ms);
+    return picky->has_got_more.load();
+  }));
 }
 
 TEST_CASE("otelcol.receiver.filelog refuses arguments that can't be") {

@@ -120,6 +120,13 @@ TEST_CASE("formats are as strict as the original's") {
                  {R"("body":{"stringValue":"2024-07-01T12:00:00Z stdout F text"})"});
 }
 
+TEST_CASE("a blank at the end of a part of a container's line stays") {
+  check_contains(
+      through(R"({type = "container", add_metadata_from_filepath = false})",
+              "2024-07-01T12:00:00Z stdout P select * \n2024-07-01T12:00:00Z stdout F from t"),
+      {"select * from t"});
+}
+
 TEST_CASE("times are read with their zones and all their digits") {
   const auto time_of = [](std::string_view settings, std::string_view line) {
     const std::string logs = through(

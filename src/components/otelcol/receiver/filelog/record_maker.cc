@@ -111,7 +111,7 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
   }
   if (!arguments.preserve_leading_whitespaces)
     text.remove_prefix(std::min(text.find_first_not_of(record_blanks), text.size()));
-  if (!arguments.preserve_trailing_whitespaces)
+  if (!arguments.preserve_trailing_whitespaces && !rules.chain->is_cut_line(text))
     text = text.substr(0, text.find_last_not_of(record_blanks) + 1);
   if (text.empty()) ++source.records;  // Blank lines count, but are no records.
   const auto bytes_max = static_cast<size_t>(std::max<int64_t>(arguments.max_log_size.bytes, 1));
@@ -235,28 +235,32 @@ Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
     if (batch.delivery) batch.released.push_back(batch.delivery);
     made.delivery = Delivery::join(std::move(batch.released));
   }
-  const auto taken = intake_->pass({.signal = otlp::Signal::logs,
-                                    .encoded = made.part.encoded,
-                                    .items = made.part.items,
-                                    .delivery = made.delivery,
-                                    .client = nullptr},
-                                   "");
+  const auto taken = offer(made);
   if (taken || !has_memory) return taken;
   const std::lock_guard lock(sources_mutex_);
   refused_.push_back(std::move(made));
   return {};
 }
 
+// Records that are refused for good are dropped, or they would hold up their file for ever.
+Result<> RecordMaker::offer(const Refused& records) {
+  auto taken = intake_->pass({.signal = otlp::Signal::logs,
+                              .encoded = records.part.encoded,
+                              .items = records.part.items,
+                              .delivery = records.delivery,
+                              .client = nullptr},
+                             "");
+  if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
+  intake_->count_dropped_records("refused", records.part.items);
+  options_.logger.error("Dropping records that the next component refuses for good",
+                        {{"err", taken.error()}, {"records", records.part.items}});
+  return {};
+}
+
 Result<> RecordMaker::pass_on_refused() {
   const std::lock_guard lock(sources_mutex_);
   while (!refused_.empty()) {
-    const Refused& next = refused_.front();
-    TRY(intake_->pass({.signal = otlp::Signal::logs,
-                       .encoded = next.part.encoded,
-                       .items = next.part.items,
-                       .delivery = next.delivery,
-                       .client = nullptr},
-                      ""));
+    TRY(offer(refused_.front()));
     refused_.pop_front();
   }
   return {};

@@ -86,6 +86,7 @@ class RecordMaker final : public LogsReceiver {
   void finish_waiting(const RulesPointer& rules, const Sources& sources, SteadyTime now,
                       operators::Batch& batch);
   Result<> pass_on(operators::Batch& batch, bool has_memory);
+  Result<> offer(const Refused& records);
   Result<> pass_on_refused();
 
   const Options& options_;
