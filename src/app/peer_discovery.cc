@@ -97,7 +97,7 @@ Task<Result<PeerAddresses>> discover_service(AnyExecutor blocking,
   if (service.empty() || domain.empty())
     co_return fail("discover-srv: service or domain is required");
   CO_TRY(const auto records,
-         co_await net::lookup_srv(
+         co_await net::search_srv(
              blocking, fmt::format("_{}._{}.{}", service, proto.empty() ? "tcp" : proto, domain)));
   if (records.empty()) co_return fail(fmt::format("lookup {}: no such host", service));
   PeerAddresses found;
