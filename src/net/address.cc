@@ -1,5 +1,6 @@
 #include "net/address.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include <boost/asio/ip/address.hpp>
@@ -42,6 +43,10 @@ bool is_ip_address(const std::string& host) {
   boost::system::error_code error;
   boost::asio::ip::make_address(host, error);
   return !error;
+}
+
+bool is_international(std::string_view host) {
+  return std::ranges::any_of(host, [](unsigned char c) { return c >= 0x80; });
 }
 
 }  // namespace alloy::net

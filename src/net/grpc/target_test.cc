@@ -15,6 +15,8 @@ TEST_CASE("targets are read as Go's client does") {
   const std::vector<Expected> cases = {
       {"collector:4317", "collector", 4317, "collector:4317"},
       {"dns:///collector:4317", "collector", 4317, "collector:4317"},
+      {"dns:collector:4317", "collector", 4317, "collector:4317"},
+      {"dns:4317", "dns", 4317, "dns:4317"},
       {"dns://10.0.0.2/collector", "collector", 443, "collector"},
       {"passthrough:///10.0.0.1:1", "10.0.0.1", 1, "10.0.0.1:1"},
       {"[::1]:80", "::1", 80, "[::1]:80"},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <boost/asio/post.hpp>
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
@@ -117,6 +118,14 @@ void Session::end_sending(Stream& stream) {
   flush();
 }
 
+void Session::gather_writes() {
+  if (std::exchange(is_gathering_, true)) return;
+  boost::asio::post(strand_, [self = shared_from_this()] {
+    self->is_gathering_ = false;
+    self->flush();
+  });
+}
+
 Stream* Session::find(int32_t id) {
   const auto found = streams_.find(id);
   return found == streams_.end() ? nullptr : found->second.get();
@@ -141,7 +150,9 @@ void Session::wait_writable() {
 
 bool Session::feed(std::string_view data) {
   ++reads_;
+  const bool was_waiting = heartbeat_.is_waiting();
   heartbeat_.heard(clock_.steady());
+  if (was_waiting) alarm_.set(heartbeat_.next());  // That may be before the ping's timeout.
   is_reading_ = true;
   const ssize_t used = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const uint8_t*>(data.data()), data.size());
@@ -197,7 +208,7 @@ bool Session::write() {
 }
 
 void Session::flush() {
-  if (!is_open_ || is_reading_ || is_flushing_) return;
+  if (!is_open_ || is_reading_ || is_flushing_ || is_gathering_) return;
   is_flushing_ = true;
   const bool is_well = write();
   is_flushing_ = false;

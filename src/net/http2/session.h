@@ -58,6 +58,8 @@ class Session : public std::enable_shared_from_this<Session> {
   bool send(Stream& stream, std::shared_ptr<Outgoing> piece);
   // No more pieces come from here.
   void end_sending(Stream& stream);
+  // Sends nothing until the caller's turn on the strand is over, so that all goes out together.
+  void gather_writes();
 
  protected:
   friend struct SessionCallbacks;
@@ -155,6 +157,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_peer_lost_ = false;
   bool is_reading_ = false;
   bool is_flushing_ = false;
+  bool is_gathering_ = false;
   bool waits_for_writing_ = false;
 };
 

@@ -28,6 +28,12 @@ void indicate_name(const SSL* connection, int event, int) {
   SSL* const ssl = const_cast<SSL*>(connection);
   const char* expected = X509_VERIFY_PARAM_get0_host(SSL_get0_param(ssl), 0);
   std::string name = expected == nullptr ? "" : expected;
+  // Only libcurl knows how such a name is spelled in certificates.
+  const char* chosen = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+  if (is_international(name) && chosen != nullptr) {
+    expect_name(SSL_get0_param(ssl), chosen);
+    return;
+  }
   if (name.ends_with('.')) name.pop_back();
   char* const indicated = name.empty() || is_ip_address(name) ? nullptr : name.data();
   SSL_set_tlsext_host_name(ssl, indicated);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "net/testing/http_test_support.h"
+#include "net/testing/test_pair.h"
 #include "net/tls/certificate_names.h"
 #include "net/tls/fresh_tls.h"
 
@@ -226,6 +227,48 @@ TEST_CASE("a redirect from HTTPS to plain HTTP gets no credentials") {
   options.authorization = Authorization{.credentials = "t"};
   CHECK(outcome(executor, options, plain.url("/")) == "got <Bearer t>");
   CHECK(outcome(executor, options, https(server)) == "got <>");
+}
+
+Task<grpc::Reply> tell_name(grpc::Call call, std::string) {
+  co_return grpc::Reply(std::move(call.authority));
+}
+
+TEST_CASE("gRPC has one name for a server, in its calls and in its certificate") {
+  const Certificates certificates;
+  const auto name_in_call = [&](std::string authority, std::string server_name) {
+    grpc::ServerOptions server;
+    server.tls = certificates.server();
+    server.methods["/test/Name"] = grpc::unary(tell_name);
+    grpc::ClientOptions client{.tls = certificates.client().tls, .authority = std::move(authority)};
+    client.tls->server_name = std::move(server_name);
+    const grpc::Response response = grpc::TestPair(server, client).call("/test/Name");
+    return response.message + response.status.message;
+  };
+  CHECK(name_in_call("", "other.example") == "other.example");
+  CHECK(name_in_call("other.example:443", "") == "other.example:443");
+  CHECK(name_in_call("wrong.example", "").contains("certificate is not valid for wrong.example"));
+}
+
+TEST_CASE("a client takes up a renewed file of authorities, whatever it speaks") {
+  Executor executor(2);
+  const Certificates certificates;
+  RunningServer server(executor, echo, with(certificates.server()));
+  for (const bool enable_http2 : {true, false}) {
+    const std::string path = certificates.path("trusted.pem");
+    const auto trust = [&](std::string_view file) {
+      std::filesystem::copy_file(certificates.path(file), path + ".new");
+      std::filesystem::rename(path + ".new", path);
+    };
+    const auto client =
+        HttpClient::create(executor.any(), {.tls = {.ca_file = path}, .enable_http2 = enable_http2})
+            .value();
+    trust("ca.pem");
+    CHECK(get(executor, *client, https(server)));
+    trust("client.pem");
+    CHECK_FALSE(get(executor, *client, https(server)));
+    trust("server.pem");
+    CHECK(get(executor, *client, https(server)));
+  }
 }
 
 TEST_CASE("a TLS version too low for the client is refused") {

@@ -75,6 +75,15 @@ TEST_CASE("an answer that can't be understood or breaks off is an error") {
         "unexpected EOF");
 }
 
+TEST_CASE("a header may have 100 KiB") {
+  const auto with_header = [](size_t size) {
+    return read_answer("HTTP/1.1 204 No Content\r\nX: " + std::string(size, 'x') + "\r\n\r\n",
+                       4096);
+  };
+  CHECK(with_header(100'000) == " open");
+  CHECK(with_header(110'000) == "a header of the answer is longer than 100 KiB");
+}
+
 TEST_CASE("a connection with more than the answer isn't used again") {
   CHECK(read_answer("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nhello", 1000) == "h closed");
   CHECK(read_answer("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", 1000, 2) ==

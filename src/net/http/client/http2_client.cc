@@ -206,14 +206,15 @@ Task<Result<Http2Client::Done>> SessionPool::perform(std::shared_ptr<Exchange> e
   const std::shared_ptr<Origin> origin = origin_of(*exchange, *url);
   for (int refusals = 0;; ++refusals) {
     // Most requests find a connection, and need no further coroutine for that.
-    SessionPointer session = origin->find_session();
+    SessionPointer session = origin->needs_http1 ? nullptr : origin->find_session();
     if (!session && !origin->needs_http1) {
       CO_TRY(session, co_await get_session(origin, exchange.get(), url, deadline, stop));
     }
     if (!session) co_return Done::needs_http1;
     Http2Outcome outcome =
         co_await exchange_over(std::move(session), exchange, url, deadline, stop);
-    if (outcome.is_unprocessed && refusals < refusals_max) continue;
+    origin->needs_http1 |= outcome.needs_http1;
+    if (outcome.needs_http1 || (outcome.is_unprocessed && refusals < refusals_max)) continue;
     CO_TRY(std::move(outcome.result));
     co_return Done::answered;
   }

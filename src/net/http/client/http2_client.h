@@ -16,7 +16,7 @@ class Http2Client {
  public:
   enum class Done : unsigned char {
     answered,
-    needs_http1,  // Nothing has been sent, because the server doesn't offer HTTP/2.
+    needs_http1,  // The server doesn't offer HTTP/2, and has not worked on the request.
   };
 
   // Everything happens on `strand`; call perform() from a coroutine that runs there. The destructor

@@ -103,6 +103,7 @@ void Http2ClientSession::stream_closed(http2::Stream& stream, uint32_t error_cod
     request.is_unprocessed = request.follows_pause && is_silent_since(request);
     request.broken = Error(end_reason().ends_with("EOF") ? "unexpected EOF" : end_reason());
   } else {
+    request.needs_http1 = error_code == NGHTTP2_HTTP_1_1_REQUIRED && !request.has_head;
     request.is_unprocessed = error_code == NGHTTP2_REFUSED_STREAM;
     request.broken = Error(fmt::format("stream error: stream ID {}; {}", request.id,
                                        nghttp2_http2_strerror(error_code)));

@@ -25,6 +25,7 @@ struct Http2Request : http2::Stream {
 
   std::optional<Error> broken;
   bool is_unprocessed = false;  // The server has never looked at it, so it can be sent again.
+  bool needs_http1 = false;     // The server wants it again in HTTP/1.1.
   bool follows_pause = false;   // The connection was idle before.
   Event changed;                // Notified when it is over.
 };

@@ -122,7 +122,7 @@ Task<Http2Outcome> exchange_over(std::shared_ptr<Http2ClientSession> session,
       request->hand_on_held();
   }
   if (outcome.result && request->broken)
-    outcome = {std::unexpected(*request->broken), request->is_unprocessed};
+    outcome = {std::unexpected(*request->broken), request->is_unprocessed, request->needs_http1};
   if (exchange->throttle) exchange->throttle->set_resume(nullptr);
   session->end(*request, body.get());
   co_return outcome;

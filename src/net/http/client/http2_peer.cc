@@ -53,6 +53,7 @@ class PeerCall final : public Http2Call {
   }
 
   void write(std::string_view piece) override {
+    session_->gather_writes();
     session_->send(*request_, std::make_shared<http2::Outgoing>(std::string(piece)));
   }
 
@@ -96,6 +97,7 @@ class Peer final : public Http2Peer {
         {":method", method}, {":scheme", scheme_}, {":authority", authority_}, {":path", path}};
     for (const Header& field : headers) fields.push_back({field.name, field.value});
     auto request = std::make_shared<PeerRequest>();
+    session_->gather_writes();
     session_->begin(request, fields);
     return std::make_unique<PeerCall>(session_, std::move(request));
   }

@@ -219,9 +219,9 @@ Result<> HttpClient::State::set_route(Exchange& exchange, const Chain& chain) {
   return {};
 }
 
-// A trace needs libcurl, and so do proxies that speak TLS or SOCKS.
+// A trace needs libcurl, and so do international names and proxies that speak TLS or SOCKS.
 bool HttpClient::State::may_use_http2(const Exchange& exchange, const Url& url) const {
-  if (exchange.trace != nullptr) return false;
+  if (exchange.trace != nullptr || is_international(url.host)) return false;
   if (url.scheme != "https") return options.http2_prior_knowledge && !exchange.proxy;
   return options.enable_http2 && (!exchange.proxy || exchange.proxy->scheme == "http");
 }

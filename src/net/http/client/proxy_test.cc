@@ -29,6 +29,18 @@ TEST_CASE("the rules of NO_PROXY name hosts, domains, addresses, networks and po
   CHECK_FALSE(bypasses_proxy("garbage/99,[,:", "a.example", "80"));
 }
 
+TEST_CASE("the last at sign ends the credentials of a proxy") {
+  const auto read = [](std::string_view text) {
+    const auto proxy = parse_proxy(text);
+    return proxy ? proxy->to_string() : proxy.error().message();
+  };
+  CHECK(read("http://kim@corp.test:s@c+t@proxy:3128/") ==
+        "http://kim%40corp.test:s%40c+t@proxy:3128");
+  CHECK(read("kim:a%2Fb@proxy") == "http://kim:a%2Fb@proxy:80");
+  CHECK(read("socks5h://kim:100%@[::1]") == "socks5h://kim:100%25@[::1]:1080");
+  CHECK(read("http://kim:secret@") == "invalid proxy address \"\"");
+}
+
 TEST_CASE("the machine itself is reached directly where rules are given") {
   CHECK(bypasses_proxy("", "localhost", "80"));
   CHECK(bypasses_proxy("", "127.0.0.9", "80"));

@@ -81,6 +81,11 @@ std::vector<std::string> replies_of(net::StreamServer::Serve serve,
   return replies;
 }
 
+TEST_CASE("prometheus.exporter.redis takes the name of a network in front of an address") {
+  CHECK(Address::parse("tcp://cache:6379").value().place == "cache:6379");
+  CHECK(Address::parse("unix:///run/redis.sock").value().place == "/run/redis.sock");
+}
+
 TEST_CASE("prometheus.exporter.redis sends commands together and finds each reply") {
   CHECK(replies_of(answer_together, ask) == std::vector<std::string>{"a", "ERR c", "d"});
 }
