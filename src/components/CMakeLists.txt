@@ -83,7 +83,7 @@ foreach(family ${families})
   endforeach()
 endforeach()
 # What several families share (the HTTP client's arguments, …).
-alloy_layer(components_shared JOINED PCH pch_component FOLDERS components/shared DEPS alloy_component alloy_services alloy_wire alloy_queue alloy_net yaml-cpp BZip2::BZip2 ZLIB::ZLIB)
+alloy_layer(components_shared JOINED PCH pch_component FOLDERS components/shared DEPS alloy_component alloy_services alloy_wire alloy_queue alloy_net BZip2::BZip2 ZLIB::ZLIB)
 
 if(unused)
   list(JOIN unused ", " names)

@@ -9,6 +9,7 @@
 #include "convert/pipeline.h"
 #include "convert/prometheus/prometheus.h"
 #include "convert/promtail/promtail.h"
+#include "text/saved_text.h"
 
 namespace alloy::convert {
 namespace {
@@ -33,7 +34,16 @@ constexpr Format formats[] = {{"prometheus", &prometheus::convert},
 
 Conversion convert(std::string_view format, const Input& input) {
   for (const Format& known : formats) {
-    if (known.name == format) return known.convert(input);
+    if (known.name != format) continue;
+    SavedText saved = decode_saved_text(input.text);
+    Conversion result = known.convert(
+        {std::move(saved.text), input.extra_arguments, input.catalogue, input.purpose});
+    if (saved.guessed_line > 0) {
+      result.diagnostics.add(Severity::warning,
+                             "The file is not UTF-8 and was read as Windows-1252",
+                             saved.guessed_line);
+    }
+    return result;
   }
   return refuse(fmt::format("unrecognized kind {} given to the config converter", quote(format)));
 }

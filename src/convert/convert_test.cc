@@ -5,8 +5,9 @@
 
 #include "convert/environment_text.h"
 #include "convert/source_fields.h"
-#include "convert/yaml_node.h"
+#include "convert/source_file.h"
 #include "schema/fields.h"
+#include "text/yaml.h"
 
 namespace alloy::convert {
 namespace {
@@ -45,7 +46,7 @@ const ComponentType* const types[] = {&outer_type};
 
 // Returns the converted configuration, or the mistakes in the YAML.
 std::string converted(const std::string& yaml, std::span<const Rename> renames = {}) {
-  auto node = read_yaml(yaml);
+  auto node = read_source_file(yaml);
   if (!node) return node.error().message();
   SourceReader reader;
   Component component{"test.outer", {}};

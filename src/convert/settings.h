@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "convert/yaml_node.h"
+#include "text/yaml.h"
 
 namespace alloy::convert {
 

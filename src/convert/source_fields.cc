@@ -103,7 +103,7 @@ Result<> SourceReader::result() const {
 }
 
 void SourceReader::wrong_type(const YamlNode& node, std::string_view type) {
-  mistake(node.line, fmt::format("cannot unmarshal {} into {}", node.describe(), type));
+  mistake(node.line, fmt::format("cannot unmarshal {} into {}", stdlib::describe_yaml(node), type));
 }
 
 std::span<const YamlNode> SourceReader::items(const YamlNode* node, std::string_view type) {
@@ -168,7 +168,7 @@ Value SourceReader::object_value(const YamlNode& node, const MemberType& type) {
 Value SourceReader::any_value(const YamlNode& node, const MemberType& any) {
   if (node.is_list()) return list_value(node, any);
   if (node.is_map()) return object_value(node, any);
-  auto scalar = stdlib::resolve_yaml_scalar(node.is_quoted ? "!" : "", node.text);
+  auto scalar = stdlib::resolve_yaml_scalar(node.tag, node.text);
   return scalar ? *scalar : Value::string(node.text);
 }
 
@@ -200,7 +200,7 @@ Value SourceReader::value(const YamlNode& node, const MemberType& optional_type)
     if (!boolean) wrong_type(node, go_type(type));
     return boolean ? Value::boolean(*boolean) : Value();
   }
-  auto scalar = stdlib::resolve_yaml_scalar(node.is_quoted ? "!" : "", node.text);
+  auto scalar = stdlib::resolve_yaml_scalar(node.tag, node.text);
   if (!scalar || scalar->type() != type.value_type) {
     wrong_type(node, go_type(type));
     return {};

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "convert/draft.h"
-#include "convert/yaml_node.h"
+#include "text/yaml.h"
 
 namespace alloy::convert {
 

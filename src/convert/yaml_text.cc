@@ -18,7 +18,7 @@ bool needs_quotes(std::string_view text) {
 std::string scalar_text(const YamlNode& node) {
   if (node.is_null()) return "null";
   if (node.text.contains('\n') || node.text.contains('\t')) return quote(node.text);
-  if (node.is_quoted) {
+  if (!node.tag.empty()) {
     const auto plain = stdlib::resolve_yaml_scalar("", node.text);
     if (!plain || !plain->is_string()) return quote(node.text);
   }

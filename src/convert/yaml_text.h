@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "convert/yaml_node.h"
+#include "text/yaml.h"
 
 namespace alloy::convert {
 

@@ -9,26 +9,22 @@
 #include <vector>
 #include <xxhash.h>
 
-#include <yaml-cpp/yaml.h>
-
 #include "base/file.h"
 #include "base/private_storage.h"
 #include "base/text.h"
+#include "text/yaml.h"
 
 namespace alloy {
 namespace {
 
-std::string scalar_of(const YAML::Node& node) { return node.IsScalar() ? node.Scalar() : ""; }
-
-// Returns the mapping below "positions", or an undefined node.
-Result<YAML::Node> positions_node(std::string_view yaml) {
-  const YAML::Node root = YAML::Load(std::string(yaml));
-  if (!root.IsDefined() || root.IsNull()) return YAML::Node(YAML::NodeType::Undefined);
-  if (!root.IsMap()) return fail("not a map", ErrorKind::invalid);
-  const YAML::Node positions = root["positions"];
-  if (!positions.IsDefined() || positions.IsNull()) return YAML::Node(YAML::NodeType::Undefined);
-  if (!positions.IsMap()) return fail("positions: not a map", ErrorKind::invalid);
-  return positions;
+// Returns the members of the mapping below "positions".
+Result<std::vector<YamlMember>> read_position_entries(std::string_view yaml) {
+  TRY(YamlNode root, parse_yaml(yaml));
+  if (!root.is_null() && !root.is_map()) return fail("not a map", ErrorKind::invalid);
+  const auto found = std::ranges::find(root.members, "positions", &YamlMember::key);
+  if (found == root.members.end() || found->value.is_null()) return {};
+  if (!found->value.is_map()) return fail("positions: not a map", ErrorKind::invalid);
+  return std::move(found->value.members);
 }
 
 // Tells whether YAML reads the text back as the same string without quotes. This is strict, because
@@ -73,35 +69,26 @@ bool is_cursor(std::string_view path) {
 }  // namespace
 
 Result<Positions> parse_positions(std::string_view yaml) {
-  try {
-    TRY(const YAML::Node node, positions_node(yaml));
-    Positions positions;
-    if (!node.IsDefined()) return positions;
-    for (const auto& entry : node) {
-      if (!entry.first.IsMap()) return fail("a position without path and labels");
-      positions[{scalar_of(entry.first["path"]), scalar_of(entry.first["labels"])}] =
-          scalar_of(entry.second);
-    }
-    return positions;
-  } catch (const YAML::Exception& exception) {
-    return fail(exception.what(), ErrorKind::invalid);
+  TRY(const auto entries, read_position_entries(yaml));
+  Positions positions;
+  for (const YamlMember& entry : entries) {
+    const YamlNode* key = entry.complex_key.get();
+    if (key == nullptr || !key->is_map()) return fail("a position without path and labels");
+    positions[{std::string(key->text_of("path")), std::string(key->text_of("labels"))}] =
+        entry.value.text;
   }
+  return positions;
 }
 
 Result<Positions> parse_legacy_positions(std::string_view yaml) {
-  try {
-    TRY(const YAML::Node node, positions_node(yaml));
-    Positions positions;
-    if (!node.IsDefined()) return positions;
-    for (const auto& entry : node) {
-      if (!entry.first.IsScalar() || !entry.second.IsScalar())
-        return fail("a position that is no text", ErrorKind::invalid);
-      positions[{entry.first.Scalar(), "{}"}] = entry.second.Scalar();
-    }
-    return positions;
-  } catch (const YAML::Exception& exception) {
-    return fail(exception.what(), ErrorKind::invalid);
+  TRY(const auto entries, read_position_entries(yaml));
+  Positions positions;
+  for (const YamlMember& entry : entries) {
+    if (entry.complex_key != nullptr || !entry.value.is_scalar())
+      return fail("a position that is no text", ErrorKind::invalid);
+    positions[{entry.key, "{}"}] = entry.value.text;
   }
+  return positions;
 }
 
 std::string write_positions(const Positions& positions) {

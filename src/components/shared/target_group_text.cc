@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <map>
 
-#include <yaml-cpp/yaml.h>
-
 #include "base/text.h"
 #include "net/http/http_message.h"
 #include "text/json_document.h"
+#include "text/yaml.h"
 
 namespace alloy::discovery {
 namespace {
@@ -77,67 +76,45 @@ Result<GroupText> read_json_group(JsonNode node) {
   return group;
 }
 
-Result<std::string> yaml_text(const YAML::Node& node) {
-  if (node.IsNull()) return std::string();
-  if (!node.IsScalar())
-    return fail(fmt::format("line {}: cannot read a {} as text", node.Mark().line + 1,
-                            node.IsMap() ? "map" : "list"));
-  return node.Scalar();
+Result<std::string> yaml_text(const YamlNode& node) {
+  if (node.is_null() || node.is_scalar()) return node.text;
+  return fail(
+      fmt::format("line {}: cannot read a {} as text", node.line, node.is_map() ? "map" : "list"));
 }
 
-// The members of a map, those it merges ("<<") before its own.
-Result<> visit_yaml_map(const YAML::Node& map,
-                        const std::function<Result<>(std::string name, const YAML::Node&)>& visit,
-                        int depth = 0) {
-  constexpr int depth_max = 8;
-  if (!map.IsMap() || depth > depth_max)
-    return fail(fmt::format("line {}: a map is expected", map.Mark().line + 1));
-  for (const auto& entry : map) {
-    if (!entry.first.IsScalar() || entry.first.Scalar() != "<<") continue;
-    if (!entry.second.IsSequence()) {
-      TRY(visit_yaml_map(entry.second, visit, depth + 1));
-      continue;
-    }
-    for (size_t i = entry.second.size(); i > 0; --i)
-      TRY(visit_yaml_map(entry.second[i - 1], visit, depth + 1));
-  }
-  std::vector<std::string> seen;
-  for (const auto& entry : map) {
-    TRY(auto name, yaml_text(entry.first));
-    if (name == "<<") continue;
-    if (std::ranges::find(seen, name) != seen.end())
-      return fail(fmt::format("line {}: key {} already set in map", entry.first.Mark().line + 1,
-                              quote(name)));
-    seen.push_back(name);
-    TRY(visit(std::move(name), entry.second));
-  }
+Result<> check_yaml_map(const YamlNode& map) {
+  if (!map.is_map()) return fail(fmt::format("line {}: a map is expected", map.line));
+  if (const YamlMember* repeated = map.find_repeated())
+    return fail(
+        fmt::format("line {}: key {} already set in map", repeated->line, quote(repeated->key)));
+  for (const YamlMember& member : map.members)
+    if (member.complex_key != nullptr) TRY(yaml_text(*member.complex_key));
   return {};
 }
 
-Result<GroupText> read_yaml_group(const YAML::Node& node) {
-  if (node.IsNull()) return fail("nil target group item found");
+Result<GroupText> read_yaml_group(const YamlNode& node) {
+  if (node.is_null()) return fail("nil target group item found");
+  TRY(check_yaml_map(node));
+  for (const YamlMember& member : node.members) {
+    if (member.key != "targets" && member.key != "labels")
+      return fail(fmt::format("line {}: field {} not found", member.line, member.key));
+  }
   GroupText group;
-  TRY(visit_yaml_map(node, [&](std::string name, const YAML::Node& member) -> Result<> {
-    if (name == "targets") {
-      group.targets.clear();
-      if (member.IsNull()) return {};
-      if (!member.IsSequence())
-        return fail(fmt::format("line {}: a list of targets is expected", member.Mark().line + 1));
-      for (const auto& target : member) {
-        TRY(auto text, yaml_text(target));
-        group.targets.push_back(std::move(text));
-      }
-      return {};
+  if (const YamlNode* targets = node.find("targets"); targets != nullptr && !targets->is_null()) {
+    if (!targets->is_list())
+      return fail(fmt::format("line {}: a list of targets is expected", targets->line));
+    for (const YamlNode& target : targets->items) {
+      TRY(auto text, yaml_text(target));
+      group.targets.push_back(std::move(text));
     }
-    if (name != "labels")
-      return fail(fmt::format("line {}: field {} not found", member.Mark().line + 1, name));
-    group.labels.clear();
-    if (member.IsNull()) return {};
-    return visit_yaml_map(member, [&](std::string label, const YAML::Node& value) -> Result<> {
-      TRY(auto text, yaml_text(value));
-      return put_label(group, std::move(label), std::move(text));
-    });
-  }));
+  }
+  if (const YamlNode* labels = node.find("labels"); labels != nullptr && !labels->is_null()) {
+    TRY(check_yaml_map(*labels));
+    for (const YamlMember& label : labels->members) {
+      TRY(auto text, yaml_text(label.value));
+      TRY(put_label(group, label.key, std::move(text)));
+    }
+  }
   return group;
 }
 
@@ -156,15 +133,11 @@ Result<std::vector<TargetGroup>> read_json_groups(std::string_view text, GroupOr
 
 Result<std::vector<TargetGroup>> read_yaml_groups(const std::string& text, GroupOrigin origin) {
   GroupsBuilder groups(origin);
-  try {
-    const YAML::Node root = YAML::Load(text);
-    if (!root.IsNull() && !root.IsSequence()) return fail("a list of target groups is expected");
-    for (const auto& node : root) {
-      TRY(const auto group, read_yaml_group(node));
-      groups.add(group);
-    }
-  } catch (const YAML::Exception& exception) {
-    return fail(fmt::format("yaml: {}", exception.what()), ErrorKind::invalid);
+  TRY(const YamlNode root, parse_yaml(text));
+  if (!root.is_null() && !root.is_list()) return fail("a list of target groups is expected");
+  for (const YamlNode& node : root.items) {
+    TRY(const auto group, read_yaml_group(node));
+    groups.add(group);
   }
   return groups.take();
 }

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,34 +17,24 @@
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "text/yaml.h"
 
 namespace alloy {
-
-struct YamlNode {
-  enum class Kind : unsigned char { null, scalar, sequence, mapping };
-
-  Kind kind = Kind::null;
-  int line = 0;      // From 1.
-  std::string tag;   // "!" for quoted scalars, "!!int" and the like where one was written.
-  std::string text;  // The text of a scalar.
-  // The items of a mapping or sequence. Nodes are shared if the text refers to an anchor.
-  std::vector<std::shared_ptr<const YamlNode>> items;
-  std::vector<std::string> keys;  // The keys of a mapping; as many as there are items.
-};
-
-// Returns the first document in a text, or null. Errors start with "yaml: ".
-Result<YamlNode> parse_yaml(std::string_view text);
 
 // The mistakes in a document.
 class YamlErrors {
  public:
-  void add(int line, std::string_view message);
+  void add(size_t line, std::string_view message);
   // A mistake that says everything itself; the first counts more than all others.
   void refuse(std::string message);
   Result<> result() const;
+  // Notes something that is accepted, but probably not what its writer meant.
+  void warn(size_t line, std::string_view message);
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
   std::vector<std::string> messages_;
+  std::vector<std::string> warnings_;
   std::optional<std::string> refused_;
 };
 
@@ -56,30 +45,27 @@ void read_yaml(const YamlNode& node, YamlErrors& errors, int64_t& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, double& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, Duration& out);
 
-// "!!str `abc`": how mistakes speak of a node.
-std::string describe_yaml(const YamlNode& node);
+// Reports that the node is not of the type, as Go names it.
+void refuse_type(const YamlNode& node, YamlErrors& errors, std::string_view type);
 
 template <class T>
 void read_yaml(const YamlNode& node, YamlErrors& errors, std::vector<T>& out) {
-  if (node.kind == YamlNode::Kind::null) return;
-  if (node.kind != YamlNode::Kind::sequence)
-    return errors.add(node.line, "cannot unmarshal " + describe_yaml(node) + " into a list");
+  if (node.is_null()) return;
+  if (!node.is_list()) return refuse_type(node, errors, "a list");
   out.clear();
   for (const auto& item : node.items) {
     T element{};
-    read_yaml(*item, errors, element);
+    read_yaml(item, errors, element);
     out.push_back(std::move(element));
   }
 }
 
 template <class T>
 void read_yaml(const YamlNode& node, YamlErrors& errors, std::map<std::string, T>& out) {
-  if (node.kind == YamlNode::Kind::null) return;
-  if (node.kind != YamlNode::Kind::mapping)
-    return errors.add(node.line, "cannot unmarshal " + describe_yaml(node) + " into a map");
+  if (node.is_null()) return;
+  if (!node.is_map()) return refuse_type(node, errors, "a map");
   out.clear();
-  for (size_t i = 0; i < node.items.size(); ++i)
-    read_yaml(*node.items[i], errors, out[node.keys[i]]);
+  for (const YamlMember& member : node.members) read_yaml(member.value, errors, out[member.key]);
 }
 
 // The fields of one mapping, which belong to a struct that mistakes call `type`.

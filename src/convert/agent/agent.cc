@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "convert/agent/context.h"
 #include "convert/agent/substitution.h"
+#include "convert/source_file.h"
 
 namespace alloy::convert::agent {
 namespace {
@@ -100,7 +101,7 @@ Conversion convert(const Input& input) {
     }
     text = *std::move(expanded);
   }
-  auto root = read_yaml(text);
+  auto root = read_source_file(text);
   if (!root) {
     refuse(root.error().message());
     return result;

@@ -2,11 +2,13 @@
 
 #include <doctest/doctest.h>
 
+#include "convert/source_file.h"
+
 namespace alloy::convert::agent {
 
 TEST_CASE("remote_write configs without a name get the one that the agent gives them") {
   const auto name_of = [](const std::string& yaml) {
-    return remote_write_name("a", *read_yaml(yaml));
+    return remote_write_name("a", *read_source_file(yaml));
   };
   CHECK(name_of("url: http://localhost:9009/api/prom/push") == "a-04b53d");
   CHECK(name_of("url: https://prometheus.example.com/api/prom/push\n"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "convert/yaml_node.h"
+#include "text/yaml.h"
 #include "values/value.h"
 
 namespace alloy::convert::otelcol {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "convert/otelcol/collector.h"
 #include "convert/otelcol/environment.h"
+#include "convert/source_file.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -159,7 +160,7 @@ Conversion convert(const Input& input) {
   if (auto refused = refuse_extra_arguments(input, "otelcol")) return *std::move(refused);
   Conversion result;
   constexpr std::string_view reading = "failed to get otelcol config";
-  auto root = read_yaml(input.text);
+  auto root = read_source_file(input.text);
   if (!root) {
     refuse(result, reading,
            fmt::format("cannot retrieve the configuration: {}", root.error().message()));

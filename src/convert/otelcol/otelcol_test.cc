@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "convert/otelcol/kinds.h"
+#include "convert/source_file.h"
 #include "schema/byte_size.h"
 #include "schema/fields.h"
 
@@ -155,7 +156,7 @@ TEST_CASE("a connector that can't be connected in the text is named") {
 }
 
 TEST_CASE("files of Kerberos keep their names") {
-  auto settings = read_yaml("auth: {kerberos: {config_file: krb5.conf, keytab_file: key}}");
+  auto settings = read_source_file("auth: {kerberos: {config_file: krb5.conf, keytab_file: key}}");
   REQUIRE(settings);
   find_kind(Section::receiver, "kafka")->reshape(Settings(*settings));
   const YamlNode* authentication = settings->find("authentication");

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "convert/yaml_node.h"
+#include "text/yaml.h"
 
 namespace alloy::convert::otelcol {
 

@@ -8,6 +8,7 @@
 #include "convert/otelcol/environment.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
+#include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -132,8 +133,8 @@ bool is_known(std::string_view name) {
 void SettingsReader::read(const YamlNode& map, const Schema& schema, Draft& into) const {
   if (map.is_null()) return;
   if (!map.is_map())
-    return reader_.mistake(map.line,
-                           fmt::format("{}: expected a map, got {}", component_, map.describe()));
+    return reader_.mistake(map.line, fmt::format("{}: expected a map, got {}", component_,
+                                                 stdlib::describe_yaml(map)));
   for (const YamlMember& member : map.members) read_member(member, schema, into);
 }
 

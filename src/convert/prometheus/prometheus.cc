@@ -9,6 +9,7 @@
 #include "convert/prometheus/remote_write.h"
 #include "convert/prometheus/scrape.h"
 #include "convert/source_fields.h"
+#include "convert/source_file.h"
 #include "syntax/literal.h"
 
 namespace alloy::convert::prometheus {
@@ -169,7 +170,7 @@ class Converter {
 
 Conversion convert(const Input& input) {
   if (auto refused = refuse_extra_arguments(input, "prometheus")) return *std::move(refused);
-  auto root = read_yaml(input.text);
+  auto root = read_source_file(input.text);
   if (!root) {
     Conversion result;
     result.diagnostics.add(Severity::critical, fmt::format("failed to parse Prometheus config: {}",

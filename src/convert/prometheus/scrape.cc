@@ -6,7 +6,6 @@
 #include "convert/http_client.h"
 #include "convert/prometheus/service_discovery.h"
 #include "schema/fields.h"
-#include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::prometheus {
 namespace {
@@ -75,7 +74,7 @@ void set_times(const ScrapeInput& input, std::string_view job, SourceReader& rea
 
 // Prometheus asks for protobuf first where native histograms are wanted.
 void set_protocols(const ScrapeInput& input, Draft& arguments) {
-  const auto is_on = stdlib::yaml_boolean("", setting(input, "scrape_native_histograms", ""));
+  const auto is_on = yaml_boolean("", setting(input, "scrape_native_histograms", ""));
   if (is_on != true || arguments.has("scrape_protocols")) return;
   std::vector<Value> protocols;
   for (const char* name : {"PrometheusProto", "OpenMetricsText1.0.0", "OpenMetricsText0.0.1",

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "convert/promtail/clients.h"
 #include "convert/promtail/scrape.h"
+#include "convert/source_file.h"
 
 namespace alloy::convert::promtail {
 namespace {
@@ -149,7 +150,7 @@ Conversion convert_root(const YamlNode& root, Catalogue catalogue, Purpose purpo
 
 Conversion convert(const Input& input) {
   if (auto refused = refuse_extra_arguments(input, "promtail")) return *std::move(refused);
-  auto root = read_yaml(input.text);
+  auto root = read_source_file(input.text);
   if (!root) {
     Conversion result;
     result.diagnostics.add(Severity::critical, fmt::format("failed to parse Promtail config: {}",

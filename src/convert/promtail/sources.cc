@@ -78,7 +78,9 @@ void adapt_kafka(const YamlNode& config, SourceReader& reader, Diagnostics&, Dra
   if (const auto type = given->text_of("type"); !type.empty())
     block.set("type", Value::string(std::string(type)));
   const auto read_tls = [&](const YamlNode& from, Draft& tls) {
-    for (const auto& [name, line, value] : from.members) {
+    for (const YamlMember& member : from.members) {
+      const std::string& name = member.key;
+      const YamlNode& value = member.value;
       const bool is_inline = name == "ca" || name == "cert" || name == "key";
       if (name == "insecure_skip_verify") {
         tls.set(name, Value::boolean(value.boolean() == true));

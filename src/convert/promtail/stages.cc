@@ -236,7 +236,8 @@ void convert_stage(const YamlNode& node, const Context& context, Draft& into) {
         fmt::format("each pipeline stage must contain exactly one key, got: {}", go_text(node)));
     return;
   }
-  const auto& [name, line, config] = node.members.front();
+  const std::string& name = node.members.front().key;
+  const YamlNode& config = node.members.front().value;
   auto known = std::ranges::find(stages_table, name, &Stage::name);
   if (known == std::end(stages_table)) {
     context.diagnostics.add_unsupported(fmt::format("pipeline stage: {}", go_text(node)),

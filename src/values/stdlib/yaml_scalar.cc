@@ -179,17 +179,18 @@ Result<Value> resolve_yaml_scalar(std::string_view tag, const std::string& text)
   return Value::string(text);
 }
 
-std::optional<bool> yaml_boolean(std::string_view tag, std::string_view text) {
-  if (!tag.empty() && tag != "!!bool") return std::nullopt;
-  for (const std::string_view word :
-       {"true", "True", "TRUE", "y", "Y", "yes", "Yes", "YES", "on", "On", "ON"}) {
-    if (text == word) return true;
+std::string describe_yaml(const YamlNode& node) {
+  if (node.is_list()) return "!!seq";
+  if (node.is_map()) return "!!map";
+  if (node.is_null()) return "!!null";
+  std::string_view tag = "!!str";
+  if (const auto value = resolve_yaml_scalar(node.tag, node.text)) {
+    if (value->is_boolean()) tag = "!!bool";
+    if (value->is_number())
+      tag = value->as_number().kind() == NumberKind::floating ? "!!float" : "!!int";
   }
-  for (const std::string_view word :
-       {"false", "False", "FALSE", "n", "N", "no", "No", "NO", "off", "Off", "OFF"}) {
-    if (text == word) return false;
-  }
-  return std::nullopt;
+  const std::string& text = node.text;
+  return fmt::format("{} `{}`", tag, text.size() > 10 ? text.substr(0, 7) + "..." : text);
 }
 
 std::optional<std::string> yaml_timestamp(std::string_view text) {

@@ -8,9 +8,11 @@
 #include <set>
 #include <sys/stat.h>
 
+#include "base/ascii.h"
 #include "components/discovery/shared/discovery.h"
 #include "components/discovery/shared/refresh.h"
 #include "components/shared/target_group_text.h"
+#include "text/saved_text.h"
 
 namespace alloy::discovery::file {
 namespace {
@@ -57,10 +59,11 @@ Result<std::vector<std::string>> matching_paths(const std::string& pattern) {
   return paths;
 }
 
-Result<std::vector<TargetGroup>> read_groups(const std::string& path) {
-  TRY(const std::string text, read_file(path));
-  std::string extension = std::filesystem::path(path).extension();
-  std::ranges::transform(extension, extension.begin(), [](char c) { return std::tolower(c); });
+Result<std::vector<TargetGroup>> read_groups(const std::string& path, size_t& guessed_line) {
+  TRY(const std::string bytes, read_file(path));
+  const auto [text, guessed] = decode_saved_text(bytes);
+  guessed_line = guessed;
+  const std::string extension = ascii::lower(std::filesystem::path(path).extension().string());
   const GroupOrigin origin{.label = "__meta_filepath", .value = path};
   if (extension == ".json") return read_json_groups(text, origin);
   if (extension == ".yml" || extension == ".yaml") return read_yaml_groups(text, origin);
@@ -100,6 +103,7 @@ Stamp stamp_of(const std::string& path) {
 struct FileContent {
   Stamp stamp;
   std::optional<Result<std::vector<TargetGroup>>> groups;  // None: as the last time.
+  size_t guessed_line = 0;                                 // See SavedText.
 };
 struct Scan {
   std::map<std::string, FileContent> files;
@@ -115,7 +119,7 @@ Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& 
       FileContent content{.stamp = stamp_of(path)};  // Taken before it is read.
       const auto before = known.find(path);
       if (before == known.end() || !before->second.says_same(content.stamp))
-        content.groups = read_groups(path);
+        content.groups = read_groups(path, content.guessed_line);
       std::error_code ignored;
       scan.has_links |= std::filesystem::is_symlink(path, ignored);
       scan.files.insert_or_assign(path, std::move(content));
@@ -230,6 +234,10 @@ void File::apply(Scan scan, TargetSink& sink) {
     if (!content.groups) continue;
     is_changed = true;
     Result<std::vector<TargetGroup>>& groups = *content.groups;
+    if (content.guessed_line > 0) {
+      context_.logger.warn("the file is not UTF-8 and was read as Windows-1252",
+                           {{"path", path}, {"line", content.guessed_line}});
+    }
     if (groups) {
       groups_[path] = *std::move(groups);
       stamps_[path] = content.stamp;

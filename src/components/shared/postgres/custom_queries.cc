@@ -29,11 +29,11 @@ Result<ColumnUsage> read_usage(std::string_view text) {
 }
 
 void read_column(const YamlNode& node, YamlErrors& errors, CustomQuery& query) {
-  if (node.kind != YamlNode::Kind::mapping) return errors.add(node.line, "a column is a mapping");
-  for (size_t i = 0; i < node.items.size(); ++i) {
+  if (!node.is_map()) return errors.add(node.line, "a column is a mapping");
+  for (const YamlMember& member : node.members) {
     CustomColumn column;
     std::string usage;
-    YamlMapping fields(*node.items[i], "Mapping", errors);
+    YamlMapping fields(member.value, "Mapping", errors);
     fields.read("usage", usage);
     fields.read("description", column.description);
     fields.read("metric_mapping", column.mapping);
@@ -41,9 +41,9 @@ void read_column(const YamlNode& node, YamlErrors& errors, CustomQuery& query) {
     if (read) {
       column.usage = *read;
     } else {
-      errors.add(node.items[i]->line, read.error().message());
+      errors.add(member.value.line, read.error().message());
     }
-    query.columns.insert_or_assign(node.keys[i], std::move(column));
+    query.columns.insert_or_assign(member.key, std::move(column));
   }
 }
 
@@ -148,15 +148,15 @@ std::optional<int> read_version(std::string_view text, int open) {
 
 Result<std::vector<CustomQuery>> read_custom_queries(std::string_view yaml) {
   TRY(const YamlNode document, parse_yaml(yaml));
-  if (document.kind == YamlNode::Kind::null) return {};
-  if (document.kind != YamlNode::Kind::mapping)
+  if (document.is_null()) return {};
+  if (!document.is_map())
     return fail("the file has to be a mapping of names to queries", ErrorKind::invalid);
   YamlErrors errors;
   std::vector<CustomQuery> queries;
-  for (size_t i = 0; i < document.items.size(); ++i) {
+  for (const YamlMember& member : document.members) {
     CustomQuery& query = queries.emplace_back();
-    query.name = document.keys[i];
-    YamlMapping fields(*document.items[i], "UserQuery", errors);
+    query.name = member.key;
+    YamlMapping fields(member.value, "UserQuery", errors);
     int64_t seconds = 0;
     fields.read("query", query.query);
     fields.read("master", query.is_of_server);
@@ -164,9 +164,9 @@ Result<std::vector<CustomQuery>> read_custom_queries(std::string_view yaml) {
     fields.read("runonserver", query.versions);
     query.cached_for = std::chrono::seconds(std::clamp<int64_t>(seconds, 0, 1'000'000'000));
     if (const YamlNode* metrics = fields.find("metrics"))
-      for (const auto& column : metrics->items) read_column(*column, errors, query);
+      for (const auto& column : metrics->items) read_column(column, errors, query);
     if (const auto known = has_version(query.versions, 0); !known)
-      errors.add(document.items[i]->line, known.error().message());
+      errors.add(member.value.line, known.error().message());
   }
   TRY(errors.result());
   return queries;

@@ -37,7 +37,7 @@ struct Arguments {
     using T = Arguments;
     return fields(
         optional<&T::config_file>("config_file", "Path of a YAML file with modules."),
-        optional<&T::config>("config", "Modules as YAML."),
+        optional<&T::config>("config", "Modules as YAML.").hidden(),
         blocks<&T::target_blocks>("target", "A target to probe."),
         optional<&T::probe_timeout_offset>("probe_timeout_offset",
                                            "Time before the timeout of the scrape at which a probe "
@@ -113,18 +113,18 @@ class Blackbox final : public MetricsHandler {
   const std::shared_ptr<const Prober> prober_;
 };
 
-Result<Modules> modules_of(const Arguments& arguments) {
-  if (arguments.config_file.empty()) return read_modules(arguments.config.value);
+Result<Modules> modules_of(const Arguments& arguments, const Logger& logger) {
+  if (arguments.config_file.empty()) return read_modules(arguments.config.value, &logger);
   const std::string what = "failed to load blackbox config from file " + arguments.config_file;
   const auto text = net::read_file(arguments.config_file);
   if (!text) return fail(what + ": error reading config file: " + text.error().message());
-  auto read = read_modules(*text);
+  auto read = read_modules(*text, &logger);
   if (!read) return fail(what + ": error parsing config file: " + read.error().message());
   return read;
 }
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
-  TRY(Modules read, modules_of(arguments));
+  TRY(Modules read, modules_of(arguments, options.logger));
   std::vector<TargetArguments> targets = all_targets(arguments);
   for (const TargetArguments& target : targets)
     if (target.name.empty() || target.address.empty())

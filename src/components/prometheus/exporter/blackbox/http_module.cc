@@ -103,9 +103,10 @@ void read_oauth2(const YamlNode& node, net::HttpClientOptions& client, YamlError
 
 // values, secrets and files of each header.
 void read_http_headers(const YamlNode& node, HttpModule& http, YamlErrors& errors) {
-  YamlMapping headers(node, "map[string]config.Header", errors);
-  for (const std::string& name : node.keys) {
-    YamlMapping fields(*headers.find(name), "config.Header", errors);
+  const YamlMapping checked(node, "map[string]config.Header", errors);
+  for (const YamlMember& header : node.members) {
+    const std::string& name = header.key;
+    YamlMapping fields(header.value, "config.Header", errors);
     std::vector<std::string> values;
     std::vector<std::string> secrets;
     std::vector<std::string> files;

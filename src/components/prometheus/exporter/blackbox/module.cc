@@ -107,36 +107,46 @@ bool is_secret(std::string_view parent, std::string_view key) {
 // key in the mapping around it.
 void write_node(const YamlNode& node, size_t depth, std::string_view name, std::string& out) {
   const std::string indent(2 * depth, ' ');
-  if (node.kind == YamlNode::Kind::null) {
+  if (node.is_null()) {
     out += " null\n";
-  } else if (node.kind == YamlNode::Kind::scalar) {
+  } else if (node.is_scalar()) {
     out +=
         node.tag == "!" ? fmt::format(" {}\n", quote(node.text)) : fmt::format(" {}\n", node.text);
-  } else if (node.items.empty()) {
-    out += node.kind == YamlNode::Kind::mapping ? " {}\n" : " []\n";
+  } else if (node.items.empty() && node.members.empty()) {
+    out += node.is_map() ? " {}\n" : " []\n";
   } else {
     out += '\n';
-    for (size_t i = 0; i < node.items.size(); ++i) {
-      const bool is_mapping = node.kind == YamlNode::Kind::mapping;
-      out += is_mapping ? fmt::format("{}{}:", indent, node.keys[i]) : indent + "-";
-      if (is_mapping && is_secret(name, node.keys[i])) {
-        out += " <secret>\n";
-      } else {
-        write_node(*node.items[i], depth + 1, is_mapping ? node.keys[i] : "", out);
-      }
+  }
+  for (const YamlNode& item : node.items) {
+    out += indent + "-";
+    write_node(item, depth + 1, "", out);
+  }
+  for (const YamlMember& member : node.members) {
+    out += fmt::format("{}{}:", indent, member.key);
+    if (is_secret(name, member.key)) {
+      out += " <secret>\n";
+    } else {
+      write_node(member.value, depth + 1, member.key, out);
     }
   }
+}
+
+// Grafana Alloy refuses a number without a unit. Go would take it for nanoseconds, but no probe
+// ends within a millisecond.
+void settle_bare_timeout(const YamlNode& timeout, Module& module, YamlErrors& errors) {
+  const int64_t number = parse_integer(timeout.text).value_or(0);
+  if (number == 0) return;
+  if (number > 0 && module.timeout < 1ms) module.timeout = std::chrono::seconds(number);
+  errors.warn(timeout.line, fmt::format("timeout {} has no unit and is taken for {}", number,
+                                        format_duration(module.timeout)));
 }
 
 void read_module(const YamlNode& node, Module& module, YamlErrors& errors) {
   YamlMapping fields(node, struct_name, errors);
   fields.read("prober", module.prober);
   fields.read("timeout", module.timeout);
-  if (const YamlNode* timeout = fields.find("timeout");
-      timeout != nullptr && parse_integer(timeout->text).value_or(0) != 0) {
-    errors.add(timeout->line,
-               "cannot unmarshal " + describe_yaml(*timeout) + " into time.Duration");
-  }
+  if (const YamlNode* timeout = fields.find("timeout"))
+    settle_bare_timeout(*timeout, module, errors);
   if (const YamlNode* http = fields.find("http")) read_http_module(*http, module.http, errors);
   if (const YamlNode* tcp = fields.find("tcp")) read_tcp(*tcp, module.tcp, errors);
   if (const YamlNode* icmp = fields.find("icmp")) read_icmp(*icmp, module.icmp, errors);
@@ -196,21 +206,24 @@ void read_yaml(const YamlNode& node, YamlErrors& errors, QueryResponse& out) {
   fields.refuse_others();
 }
 
-Result<Modules> read_modules(std::string_view yaml) {
+Result<Modules> read_modules(std::string_view yaml, const Logger* logger) {
   TRY(const YamlNode root, parse_yaml(yaml));
   YamlErrors errors;
   Modules modules;
   YamlMapping fields(root, struct_name, errors);
   if (const YamlNode* node = fields.find("modules")) {
     const YamlMapping checked(*node, "map[string]config.Module", errors);
-    for (size_t i = 0; i < node->keys.size(); ++i) {
+    for (const YamlMember& member : node->members) {
       auto module = std::make_shared<Module>();
-      read_module(*node->items[i], *module, errors);
-      modules.insert_or_assign(node->keys[i], std::move(module));
+      read_module(member.value, *module, errors);
+      modules.insert_or_assign(member.key, std::move(module));
     }
   }
   fields.refuse_others();
   TRY(errors.result());
+  if (logger != nullptr)
+    for (const std::string& warning : errors.warnings())
+      logger->warn("blackbox config: " + warning);
   return modules;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "components/shared/yaml_document.h"
 #include "net/http/client/http_client_options.h"
 
@@ -127,7 +128,8 @@ struct Module {
 using Modules = std::map<std::string, std::shared_ptr<const Module>, std::less<>>;
 
 // Errors as Grafana Alloy's library has them, several lines where there are several mistakes.
-Result<Modules> read_modules(std::string_view yaml);
+// Warnings go to the logger, if there is one.
+Result<Modules> read_modules(std::string_view yaml, const Logger* logger = nullptr);
 
 // Parts of the above.
 void read_http_module(const YamlNode& node, HttpModule& http, YamlErrors& errors);

@@ -17,7 +17,7 @@ struct MetricEntry {
   std::string query_ref;
 };
 
-void read_kind(const std::string& text, int line, YamlErrors& errors, MetricKind& out) {
+void read_kind(const std::string& text, size_t line, YamlErrors& errors, MetricKind& out) {
   if (text == "counter") {
     out = MetricKind::counter;
   } else if (text == "gauge") {
@@ -78,7 +78,7 @@ MetricQuery read_query(const YamlNode& node, YamlErrors& errors) {
 }
 
 // Puts a metric to the query that it refers to, or that it brings.
-void place(MetricEntry entry, int line, YamlErrors& errors, std::vector<MetricQuery>& queries) {
+void place(MetricEntry entry, size_t line, YamlErrors& errors, std::vector<MetricQuery>& queries) {
   if (!entry.query.empty()) {
     queries.push_back({.name = entry.metric.name, .text = std::move(entry.query), .metrics = {}});
     queries.back().metrics.push_back(std::move(entry.metric));
@@ -115,12 +115,12 @@ Result<Collector> Collector::parse(std::string_view yaml) {
   const YamlNode* metrics = fields.find("metrics");
   fields.refuse_others();
   if (queries != nullptr)
-    for (const auto& item : queries->items) collector.queries.push_back(read_query(*item, errors));
+    for (const auto& item : queries->items) collector.queries.push_back(read_query(item, errors));
   if (metrics == nullptr || metrics->items.empty()) {
     errors.add(document.line, "no metrics defined for collector " + quote(collector.name));
   } else {
     for (const auto& item : metrics->items)
-      place(read_metric(*item, errors), item->line, errors, collector.queries);
+      place(read_metric(item, errors), item.line, errors, collector.queries);
   }
   TRY(errors.result());
   std::erase_if(collector.queries, [](const MetricQuery& query) { return query.metrics.empty(); });

@@ -36,7 +36,7 @@ constexpr auto types = std::to_array<std::pair<std::string_view, ValueType>>({
     {"LldpPortId", ValueType::lldp_port},
 });
 
-void read_type(YamlMapping& fields, int line, ValueType& out) {
+void read_type(YamlMapping& fields, size_t line, ValueType& out) {
   std::string name;
   if (!fields.read("type", name)) return;
   if (const auto type = find_value_type(name)) {
@@ -46,7 +46,7 @@ void read_type(YamlMapping& fields, int line, ValueType& out) {
   }
 }
 
-void read_id(YamlMapping& fields, std::string_view key, int line, ObjectId& out) {
+void read_id(YamlMapping& fields, std::string_view key, size_t line, ObjectId& out) {
   std::string text;
   if (!fields.read(key, text) || text.empty()) return;
   auto id = read_object_id(text);
@@ -57,7 +57,7 @@ void read_id(YamlMapping& fields, std::string_view key, int line, ObjectId& out)
   }
 }
 
-void read_ids(YamlMapping& fields, std::string_view key, int line, std::vector<ObjectId>& out) {
+void read_ids(YamlMapping& fields, std::string_view key, size_t line, std::vector<ObjectId>& out) {
   std::vector<std::string> texts;
   fields.read(key, texts);
   for (const std::string& text : texts) {
@@ -80,7 +80,7 @@ void read_enum(YamlMapping& fields, EnumValues& out) {
 template <class T, class Read>
 void read_each(const YamlNode* list, std::vector<T>& out, Read read) {
   if (list == nullptr) return;
-  for (const auto& item : list->items) read(*item, out.emplace_back());
+  for (const auto& item : list->items) read(item, out.emplace_back());
 }
 
 void read_index(const YamlNode& node, YamlErrors& errors, Index& index) {
@@ -106,10 +106,10 @@ void read_lookup(const YamlNode& node, YamlErrors& errors, Lookup& lookup) {
 }
 
 void read_extracts(const YamlNode& node, YamlErrors& errors, Metric& metric) {
-  for (size_t i = 0; i < node.items.size(); ++i) {
-    auto& extracts = metric.extracts[node.keys[i]];
-    for (const auto& item : node.items[i]->items) {
-      YamlMapping fields(*item, "config.RegexpExtract", errors);
+  for (const YamlMember& member : node.members) {
+    auto& extracts = metric.extracts[member.key];
+    for (const YamlNode& item : member.value.items) {
+      YamlMapping fields(item, "config.RegexpExtract", errors);
       std::string source;
       std::string value = "$1";
       fields.read("regex", source);
@@ -251,25 +251,24 @@ bool starts_with(const ObjectId& id, const ObjectId& start) {
 Result<Config> read_config(std::string_view yaml) {
   TRY(const YamlNode document, parse_yaml(yaml));
   Config config;
-  if (document.kind == YamlNode::Kind::null) return config;
+  if (document.is_null()) return config;
   YamlErrors errors;
   YamlMapping fields(document, "config.Config", errors);
   const auto find_entries = [&](std::string_view key) {
     const YamlNode* entries = fields.find(key);
-    if (entries != nullptr && entries->kind != YamlNode::Kind::mapping &&
-        entries->kind != YamlNode::Kind::null) {
-      errors.add(entries->line, "cannot unmarshal " + describe_yaml(*entries) + " into a map");
+    if (entries != nullptr && !entries->is_map() && !entries->is_null()) {
+      refuse_type(*entries, errors, "a map");
     }
     return entries;
   };
   if (const YamlNode* auths = find_entries("auths"))
-    for (size_t i = 0; i < auths->keys.size(); ++i)
-      read_auth(*auths->items[i], errors, config.auths[auths->keys[i]]);
+    for (const YamlMember& auth : auths->members)
+      read_auth(auth.value, errors, config.auths[auth.key]);
   if (const YamlNode* modules = find_entries("modules")) {
-    for (size_t i = 0; i < modules->keys.size(); ++i) {
+    for (const YamlMember& member : modules->members) {
       auto module = std::make_shared<Module>();
-      read_module(*modules->items[i], errors, *module);
-      config.modules[modules->keys[i]] = std::move(module);
+      read_module(member.value, errors, *module);
+      config.modules[member.key] = std::move(module);
     }
   }
   std::string ignored;

@@ -77,7 +77,8 @@ struct Arguments {
             "Path of a file with modules and logins, in the format of snmp_exporter."),
         optional<&T::concurrency>("concurrency", "Number of modules to read in parallel."),
         optional<&T::config>("config",
-                             "Modules and logins as text, in the format of snmp_exporter."),
+                             "Modules and logins as text, in the format of snmp_exporter.")
+            .hidden(),
         optional<&T::config_merge_strategy>(
             "config_merge_strategy", "What to do with the built-in modules: replace or merge."),
         blocks<&T::target_blocks>("target", "A device to query."),

@@ -43,6 +43,8 @@ struct MappingConfig {
   Mapping defaults;
   // Decides whether exact parts of a glob take precedence over an earlier "*".
   bool ignores_order = false;
+  // What Grafana Alloy refuses, but does no harm.
+  std::vector<std::string> warnings;
 };
 
 // Errors read like those of Grafana Alloy.

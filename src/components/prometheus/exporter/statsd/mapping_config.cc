@@ -32,12 +32,15 @@ struct Fields {
   bool has_histogram = false;
   SummaryFields summary;
   HistogramFields histogram;
+  // These stand beside the options, where the first versions of statsd_exporter had them.
+  std::optional<Objectives> old_objectives;
+  std::vector<double> old_buckets;
 };
 
 void read_objectives(const YamlNode& node, YamlErrors& errors, std::optional<Objectives>& out) {
-  if (node.kind != YamlNode::Kind::sequence) return;
+  if (!node.is_list()) return;
   for (const auto& item : node.items) {
-    YamlMapping fields(*item, "mapper.MetricObjective", errors);
+    YamlMapping fields(item, "mapper.MetricObjective", errors);
     double quantile = 0;
     double error = 0;
     fields.read("quantile", quantile);
@@ -84,33 +87,32 @@ void read_match_type(YamlMapping& fields, std::string& out) {
 void read_options(YamlMapping& fields, Fields& out) {
   YamlErrors& errors = fields.errors();
   if (const YamlNode* node = fields.find("summary_options")) {
-    out.has_summary = node->kind == YamlNode::Kind::mapping;
+    out.has_summary = node->is_map();
     read_summary(*node, errors, out.summary);
   }
   if (const YamlNode* node = fields.find("histogram_options")) {
-    out.has_histogram = node->kind == YamlNode::Kind::mapping;
+    out.has_histogram = node->is_map();
     read_histogram(*node, errors, out.histogram);
   }
   if (const YamlNode* quantiles = fields.find("quantiles"))
-    read_objectives(*quantiles, errors, out.summary.objectives);
-  fields.read("buckets", out.histogram.buckets);
+    read_objectives(*quantiles, errors, out.old_objectives);
+  fields.read("buckets", out.old_buckets);
 }
 
-// A mapping can't have options under both names. In the defaults, those at the top count.
-void refuse_both(YamlMapping& fields, const std::string& match) {
-  const auto has_both = [&](std::string_view options, std::string_view key) {
-    const YamlNode* node = fields.find(options);
-    return fields.find(key) != nullptr && node != nullptr &&
-           std::ranges::find(node->keys, key) != node->keys.end();
-  };
-  if (has_both("summary_options", "quantiles"))
-    fields.errors().refuse(
-        "cannot use quantiles in both the top level and summary options at the same time in " +
-        match);
-  if (has_both("histogram_options", "buckets"))
-    fields.errors().refuse(
-        "cannot use buckets in both the top level and histogram options at the same time in " +
-        match);
+// A mapping can't have an option in both places. If one of the lists is empty, the other counts.
+void refuse_both(YamlMapping& fields, std::string_view observer, std::string_view key,
+                 const std::string& match) {
+  const YamlNode* outer = fields.find(key);
+  const YamlNode* options =
+      fields.find(observer == "summary" ? "summary_options" : "histogram_options");
+  const YamlNode* inner = options == nullptr ? nullptr : options->find(key);
+  if (outer == nullptr || inner == nullptr || outer->is_null() || inner->is_null()) return;
+  std::string message =
+      fmt::format("cannot use {} in both the top level and {} options at the same time in {}", key,
+                  observer, match);
+  if (outer->items.empty() || inner->items.empty())
+    return fields.errors().warn(outer->line, message + "; the empty list is ignored");
+  fields.errors().refuse(std::move(message));
 }
 
 Fields read_mapping(const YamlNode& node, YamlErrors& errors) {
@@ -142,12 +144,14 @@ Fields read_mapping(const YamlNode& node, YamlErrors& errors) {
   fields.read("ttl", mapping.ttl);
   double scale = 0;
   const YamlNode* scale_node = fields.find("scale");
-  if (scale_node != nullptr && scale_node->kind == YamlNode::Kind::scalar) {
+  if (scale_node != nullptr && scale_node->is_scalar()) {
     read_yaml(*scale_node, errors, scale);
     mapping.scale = scale;
   }
   read_options(fields, out);
-  refuse_both(fields, mapping.match);
+  refuse_both(fields, "summary", "quantiles", mapping.match);
+  refuse_both(fields, "histogram", "buckets", mapping.match);
+  if (!out.old_buckets.empty()) out.histogram.buckets = out.old_buckets;
   return out;
 }
 
@@ -162,6 +166,9 @@ Fields read_defaults(const YamlNode* node, MappingConfig& config, YamlErrors& er
     fields.read("ttl", out.mapping.ttl);
     read_options(fields, out);
   }
+  // In the defaults the old names only fill in, and old quantiles replace all options of summaries.
+  if (!out.summary.objectives && out.old_objectives) out.summary = {out.old_objectives};
+  if (out.histogram.buckets.empty()) out.histogram.buckets = out.old_buckets;
   if (out.histogram.buckets.empty()) out.histogram.buckets = default_buckets();
   if (!out.summary.objectives)
     out.summary.objectives = Objectives{{0.5, 0.05}, {0.9, 0.01}, {0.99, 0.001}};
@@ -214,6 +221,9 @@ Result<> check(Fields& fields, const Fields& defaults, size_t index) {
     return fail("cannot use histogram observer and summary options at the same time");
   if (observer == ObserverKind::summary && fields.has_histogram)
     return fail("cannot use summary observer and histogram options at the same time");
+  // As in statsd_exporter, old quantiles count only where the observer is named.
+  if (observer == ObserverKind::summary && fields.old_objectives)
+    fields.summary.objectives = fields.old_objectives;
   settle(fields, defaults, mapping);
   if (!std::ranges::is_sorted(mapping.buckets, std::less_equal<>()))
     return fail("histogram buckets must be in increasing order");
@@ -230,11 +240,15 @@ Result<MappingConfig> read_mapping_config(std::string_view yaml) {
   Fields defaults = read_defaults(fields.find("defaults"), config, errors);
   std::vector<Fields> mappings;
   if (const YamlNode* node = fields.find("mappings"); node != nullptr) {
-    if (node->kind == YamlNode::Kind::scalar || node->kind == YamlNode::Kind::mapping)
-      errors.add(node->line, "cannot unmarshal " + describe_yaml(*node) + " into a list");
-    for (const auto& item : node->items) mappings.push_back(read_mapping(*item, errors));
+    if (node->is_scalar() || !node->members.empty()) {
+      refuse_type(*node, errors, "a list");
+    } else if (node->is_map()) {
+      errors.warn(node->line, "mappings is a list: write [] instead of {}");
+    }
+    for (const auto& item : node->items) mappings.push_back(read_mapping(item, errors));
   }
   TRY(errors.result());
+  config.warnings = errors.warnings();
   settle(defaults, defaults, defaults.mapping);
   for (size_t i = 0; i < mappings.size(); ++i) {
     TRY(check(mappings[i], defaults, i));

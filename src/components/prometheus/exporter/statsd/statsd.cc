@@ -56,7 +56,7 @@ struct Arguments {
   }
 };
 
-Result<MappingConfig> load_mappings(const std::string& path) {
+Result<MappingConfig> load_mappings(const std::string& path, const Logger& logger) {
   if (path.empty()) return read_mapping_config("");
   const auto text = net::read_file(path);
   if (!text)
@@ -64,6 +64,8 @@ Result<MappingConfig> load_mappings(const std::string& path) {
                 text.error().message());
   auto config = read_mapping_config(*text);
   if (!config) return fail("failed to load mapping config: " + config.error().message());
+  for (const std::string& warning : config->warnings)
+    logger.warn("mapping config: " + warning, {{"path", path}});
   return config;
 }
 
@@ -116,7 +118,7 @@ Result<> Statsd::update(Arguments arguments) {
   if (arguments.listen_udp.empty() && arguments.listen_tcp.empty() &&
       arguments.listen_unixgram.empty())
     return fail("at least one of UDP/TCP/Unixgram listeners must be used");
-  TRY(MappingConfig mappings, load_mappings(arguments.mapping_config_path));
+  TRY(MappingConfig mappings, load_mappings(arguments.mapping_config_path, options().logger));
   if (arguments.cache_size != 0 && arguments.cache_type != "lru" &&
       arguments.cache_type != "random")
     return fail("unsupported cache type \"" + arguments.cache_type + "\"");
