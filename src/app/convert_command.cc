@@ -1,8 +1,13 @@
 // `alloy convert`: other programs' configurations as ours.
+#include <fmt/format.h>
+
 #include "app/commands.h"
 #include "app/foreign_config.h"
+#include "app/service_blocks.h"
 #include "app/text_files.h"
+#include "component/registry.h"
 #include "convert/convert.h"
+#include "runtime/validate.h"
 
 namespace alloy::app {
 namespace {
@@ -12,6 +17,22 @@ struct ConvertOptions {
   std::string report;
   SourceOptions source{.format = ""};
 };
+
+// A source can be right and still have something that no component accepts.
+void warn_if_refused(const std::string& text, Console& console) {
+  const auto found = runtime::validate(runtime::config_from_text("result", text),
+                                       {.components = built_in_components(),
+                                        .components_left_out = components_left_out(),
+                                        .services = describe_service_blocks(),
+                                        .stability_min = Stability::experimental,
+                                        .community_enabled = true,
+                                        .is_strict = true});
+  for (const syntax::Diagnostic& mistake : found) {
+    if (mistake.severity != syntax::Severity::error) continue;
+    console.err(fmt::format("(Warning) The result won't load until its line {} is changed: {}\n",
+                            mistake.range.start.line, mistake.message));
+  }
+}
 
 Result<int> run_convert(const ConvertOptions& options, const Invocation& call) {
   if (options.source.format.empty())
@@ -28,6 +49,9 @@ Result<int> run_convert(const ConvertOptions& options, const Invocation& call) {
     TRY(write_output(options.report, converted.diagnostics.report(bypass)));
   if (converted.diagnostics.forbid_output(bypass))
     return fail(converted.diagnostics.text(), ErrorKind::invalid);
+  for (const std::string& loss : converted.diagnostics.losses())
+    call.console.err(fmt::format("(Warning) {}\n", loss));
+  warn_if_refused(converted.text, call.console);
   if (options.output.empty()) {
     call.console.out(converted.text);
   } else {

@@ -11,8 +11,8 @@
 
 namespace alloy::app {
 
-Result<runtime::ConfigSource> read_any_config(const SourceOptions& options,
-                                              const std::string& path) {
+Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, const std::string& path,
+                                              const std::function<void(const std::string&)>& warn) {
   std::error_code ignored;
   TRY(auto source, runtime::read_config(path));
   if (options.format == "alloy" || std::filesystem::is_directory(path, ignored)) return source;
@@ -24,6 +24,8 @@ Result<runtime::ConfigSource> read_any_config(const SourceOptions& options,
                                         .purpose = convert::Purpose::run});
   if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
     return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
+  if (warn)
+    for (const std::string& loss : converted.diagnostics.losses()) warn(loss);
   return runtime::config_from_text(path, converted.text, source.module_path);
 }
 

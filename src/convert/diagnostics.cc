@@ -74,6 +74,16 @@ std::string Diagnostics::text_with_lines() const {
   return shown.text();
 }
 
+std::vector<std::string> Diagnostics::losses() const {
+  std::vector<std::string> texts;
+  for (const Diagnostic& one : diagnostics_) {
+    if (one.severity != Severity::warning || one.line == 0) continue;
+    std::string text = fmt::format("{} (line {})", one.summary, one.line);
+    if (std::ranges::find(texts, text) == texts.end()) texts.push_back(std::move(text));
+  }
+  return texts;
+}
+
 std::string Diagnostics::report(bool bypass_errors) const {
   Diagnostics shown = *this;
   if (has(Severity::critical)) {

@@ -38,6 +38,9 @@ class Diagnostics {
   std::string text() const;
   // The same with the lines of the source, which Grafana Alloy doesn't name.
   std::string text_with_lines() const;
+  // Returns the warnings about a line of the source, which say what the result lacks. The others
+  // are advice that holds for every conversion.
+  std::vector<std::string> losses() const;
   // Returns the content of the --report file, with line numbers.
   std::string report(bool bypass_errors) const;
 

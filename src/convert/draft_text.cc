@@ -160,6 +160,10 @@ class Writer {
   }
 
   Result<> statements(const Schema& schema, void* standard, const Draft& draft) {
+    for (const Draft::Entry& entry : draft.entries()) {
+      if (!find_field(schema, nullptr, entry.name))
+        return fail(fmt::format("{} has no {}", path_, entry.name));
+    }
     std::vector<Place> places;
     collect(schema, standard, places);
     const auto first = first_in(path_);

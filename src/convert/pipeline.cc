@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "schema/find_field.h"
 #include "syntax/literal.h"
@@ -58,10 +59,7 @@ void add_relabel_rules(const YamlNode* configs, std::string_view name, const Sch
     reader.read(config, {"relabel.plain", &rule}, block);
     // Prometheus doesn't mind capitals here.
     if (const Value action = block.value("action"); action.is_string()) {
-      std::string lower = action.as_string();
-      std::ranges::transform(lower, lower.begin(),
-                             [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-      block.set("action", Value::string(std::move(lower)));
+      block.set("action", Value::string(ascii::lower(action.as_string())));
     }
     if (auto right = check(rule, block); !right) reader.refuse(right.error().message());
   }

@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "base/text.h"
 #include "schema/find_field.h"
@@ -82,7 +81,10 @@ Result<Duration> parse_any_duration(std::string_view text) {
 Value duration_value(Duration duration) { return Value::string(format_duration(duration)); }
 
 void SourceReader::mistake(size_t line, std::string what) {
-  mistakes_.push_back(fmt::format("line {}: {}", line, what));
+  // Parts that several components share are read several times.
+  const auto same_line = std::ranges::equal_range(mistakes_, line, {}, &Mistake::first);
+  if (std::ranges::find(same_line, what, &Mistake::second) == same_line.end())
+    mistakes_.emplace(same_line.end(), line, std::move(what));
 }
 
 void SourceReader::unknown_field(const YamlMember& member, std::string_view type) {
@@ -95,8 +97,9 @@ void SourceReader::refuse(std::string what) {
 
 Result<> SourceReader::result() const {
   if (!mistakes_.empty()) {
-    return fail(fmt::format("yaml: unmarshal errors:\n  {}", fmt::join(mistakes_, "\n  ")),
-                ErrorKind::invalid);
+    std::string all = "yaml: unmarshal errors:";
+    for (const auto& [line, what] : mistakes_) all += fmt::format("\n  line {}: {}", line, what);
+    return fail(std::move(all), ErrorKind::invalid);
   }
   if (!refusal_.empty()) return fail(refusal_, ErrorKind::invalid);
   return {};

@@ -58,7 +58,8 @@ class SourceReader {
   Value object_value(const YamlNode& node, const MemberType& type);
   void wrong_type(const YamlNode& node, std::string_view type);
 
-  std::vector<std::string> mistakes_;
+  using Mistake = std::pair<size_t, std::string>;
+  std::vector<Mistake> mistakes_;  // In the order of their lines.
   std::string refusal_;
 };
 

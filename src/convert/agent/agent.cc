@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "convert/agent/context.h"
 #include "convert/agent/substitution.h"
+#include "convert/settings.h"
 #include "convert/source_file.h"
 
 namespace alloy::convert::agent {
@@ -62,8 +63,22 @@ void check_level(const Context& context) {
         fmt::format("error loading config file convert: unrecognized log level {}", quote(level)));
 }
 
+// The agent still reads three sections under the names that they had at first.
+void rename_old_sections(YamlNode& root, SourceReader& reader) {
+  constexpr Rename sections[] = {{"prometheus", "metrics"}, {"loki", "logs"}, {"tempo", "traces"}};
+  for (const auto& [old_name, name] : sections) {
+    if (root.find(old_name) == nullptr) continue;
+    if (root.find(name) == nullptr) {
+      Settings(root).rename(old_name, name);
+    } else {
+      reader.refuse(fmt::format("at most one of {} and {} should be specified", old_name, name));
+    }
+  }
+}
+
 void convert_all(const Context& context, const Flags& flags) {
   context.reader.check_names(context.root, "config.Config", root_fields);
+  check_keys(context, flags.has_newer_integrations);
   check_level(context);
   convert_metrics(context);
   convert_logs(context);
@@ -107,6 +122,7 @@ Conversion convert(const Input& input) {
     return result;
   }
   SourceReader reader;
+  rename_old_sections(*root, reader);
   std::vector<Component> components;
   convert_all({.root = *root,
                .catalogue = input.catalogue,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "convert/convert.h"
+#include "convert/outline.h"
 #include "convert/source_fields.h"
 
 namespace alloy::convert::agent {
@@ -24,6 +25,10 @@ struct Context {
     const YamlNode* found = map.find(key);
     return found == nullptr ? nothing : *found;
   }
+
+  void check(const YamlNode& node, std::span<const Outline> outlines) const {
+    check_outlines(node, outlines, purpose, reader, diagnostics);
+  }
 };
 
 // "metrics_shop" and the like, as a label.
@@ -38,6 +43,8 @@ void convert_integrations(const Context& context);
 void convert_next_integrations(const Context& context);
 void convert_traces(const Context& context);
 
+// Reports unknown keys, and those that are left out.
+void check_keys(const Context& context, bool are_integrations_newer);
 // Reports the parts of `integrations` that aren't converted.
 void check_integrations(const Context& context, bool are_newer);
 

@@ -30,6 +30,16 @@ constexpr std::array<std::string_view, 10> common_settings = {"enabled",
                                                               "scrape_integration",
                                                               "wal_truncate_frequency"};
 
+constexpr Outline older_settings[] = {
+    {"", "config.Common", "*", "autoscrape extra_labels wal_truncate_frequency"}};
+constexpr Outline newer_settings[] = {
+    {"", "common.MetricsConfig", "*",
+     "enabled relabel_configs metric_relabel_configs scrape_interval scrape_timeout "
+     "scrape_integration wal_truncate_frequency"},
+    {"autoscrape", "autoscrape.Config",
+     "enable metrics_instance scrape_interval scrape_timeout relabel_configs "
+     "metric_relabel_configs"}};
+
 // The destination of an exporter's metrics, and the settings of the scrape.
 struct Target {
   std::string job;  // "integrations/node_exporter"
@@ -54,6 +64,14 @@ YamlNode rule(std::string_view target_label, std::string_view replacement,
   return node;
 }
 
+// Appends one rule for each label, in the order of their names.
+void add_label_rules(const YamlNode& labels, YamlNode& rules) {
+  std::vector<YamlMember> sorted = labels.members;
+  std::ranges::sort(sorted, {}, &YamlMember::key);
+  for (const YamlMember& label : sorted)
+    rules.items.push_back(rule(label.key, label.value.text, "__address__"));
+}
+
 bool names_job(const YamlNode& rules) {
   return std::ranges::any_of(
       rules.items, [](const YamlNode& each) { return each.text_of("target_label") == "job"; });
@@ -65,7 +83,10 @@ std::string add_exporter(const Context& context, const Exporter& exporter, const
   Component component{fmt::format("prometheus.exporter.{}", exporter.component), {}};
   component.arguments.label = label_of(prefix, label_name);
   YamlNode settings = source;
-  for (const std::string_view name : common_settings) Settings(settings).remove(name);
+  for (const std::string_view name : common_settings) {
+    // With several brokers, the exporter for Kafka needs to be told its instance.
+    if (name != "instance" || exporter.component != "kafka") Settings(settings).remove(name);
+  }
   // It would need a file of its own.
   if (const YamlNode* mapping = source.find("mapping_config"))
     context.diagnostics.add(
@@ -166,6 +187,7 @@ void convert_integrations(const Context& context) {
                                           exporter.name));
       continue;
     }
+    context.check(*settings, older_settings);
     const std::string id = add_exporter(context, exporter, *settings, exporter.name);
     if (writes == nullptr || writes->items.empty())
       context.diagnostics.add(Severity::critical,
@@ -207,8 +229,7 @@ void add_event_handler(const Context& context, const YamlNode& settings) {
     relabel.arguments.set("forward_to", Expression{fmt::format("[{}]", receiver)});
     YamlNode rules;
     rules.kind = YamlNode::Kind::list;
-    for (const YamlMember& label : labels->members)
-      rules.items.push_back(rule(label.key, label.value.text, "__address__"));
+    add_label_rules(*labels, rules);
     if (const Schema* schema = find_arguments(context.catalogue, relabel.name))
       add_relabel_rules(&rules, "rule", *schema, context.reader, relabel.arguments);
     receiver = relabel.id() + ".receiver";
@@ -288,15 +309,20 @@ struct Autoscrape {
 
 void convert_next(const Context& context, const Exporter& exporter, const YamlNode& settings,
                   const YamlNode& usual) {
+  context.check(settings, newer_settings);
   const std::string_view instance = settings.text_of("instance");
   const std::string id =
       add_exporter(context, exporter, settings, instance.empty() ? exporter.name : instance);
   const Autoscrape scraping{usual, context.part(settings, "autoscrape")};
   YamlNode rules = rules_of(scraping.own);
   const bool has_job = names_job(rules);
-  if (const YamlNode* labels = settings.find("extra_labels"))
-    for (const YamlMember& label : labels->members)
-      rules.items.push_back(rule(label.key, label.value.text, "__address__"));
+  add_label_rules(context.part(settings, "extra_labels"), rules);
+  if (const YamlNode* enable = scraping.find("enable");
+      enable != nullptr && enable->boolean() == false)
+    context.diagnostics.add(Severity::warning,
+                            fmt::format("integration {} is scraped although autoscrape is disabled",
+                                        exporter.newer_name()),
+                            enable->line);
   if (!instance.empty()) rules.items.push_back(rule("instance", instance));
   if (!has_job)
     rules.items.push_back(rule("job", fmt::format("{}/{}", prefix, exporter.newer_name())));
@@ -346,7 +372,8 @@ void convert_next_integrations(const Context& context) {
 }
 
 void check_integrations(const Context& context, bool are_newer) {
-  constexpr std::array<std::string_view, 10> others = {"metrics",
+  constexpr std::array<std::string_view, 11> others = {"metrics",
+                                                       "labels",
                                                        "scrape_integrations",
                                                        "prometheus_remote_write",
                                                        "http_tls_config",
@@ -365,6 +392,16 @@ void check_integrations(const Context& context, bool are_newer) {
     const bool is_exporter = exporter != exporters().end();
     const bool is_known = is_exporter || std::ranges::find(others, member.key) != others.end();
     if (!is_known) note_unknown(context, member);
+    if (is_exporter && are_newer && member.key == exporter->name &&
+        member.key != exporter->newer_name())
+      report_mistake(
+          member.line,
+          fmt::format("field {} not found in type integrations.SubsystemOptions", member.key),
+          context.purpose, context.reader, context.diagnostics);
+    if (is_exporter && !are_newer && member.value.find("enabled") == nullptr)
+      context.diagnostics.add(Severity::warning,
+                              fmt::format("{} is left out: it lacks `enabled: true`", member.key),
+                              member.line);
     if (is_exporter && !are_newer && !member.value.is_true("enabled"))
       context.diagnostics.add(
           Severity::warning,

@@ -1,5 +1,7 @@
 // `metrics` and `logs` of Grafana Agent: configurations of Prometheus and Promtail with a name
 // each.
+#include <set>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -45,6 +47,14 @@ void convert_instance(const Context& context, const YamlNode& instance, const Ya
         fmt::format("Converted {} remote_write[s] {} into...", names.size(),
                     quote(fmt::format("{}", fmt::join(names, ","))));
   }
+  const YamlNode& scrapes = context.part(instance, "scrape_configs");
+  if (writes.items.empty() && !scrapes.items.empty()) {
+    blocks.remote_writes.push_back(prometheus::remote_write_without_endpoint(
+        scrapes, global, label, context.catalogue, context.reader, context.diagnostics));
+    blocks.remote_write_summary = "Converted 0 remote_write[s] \"\" into...";
+  }
+  if (context.purpose == Purpose::text)
+    prometheus::check_remote_writes(&writes, context.diagnostics);
   const std::string receiver = fmt::format("prometheus.remote_write.{}.receiver", label);
   for (const YamlNode& scrape :
        context.reader.items(instance.find("scrape_configs"), "*config.ScrapeConfig")) {
@@ -56,11 +66,28 @@ void convert_instance(const Context& context, const YamlNode& instance, const Ya
                                 .catalogue = context.catalogue,
                                 .purpose = context.purpose},
                                context.reader, blocks);
+    prometheus::check_scrape_outline(scrape, context.purpose, context.reader, context.diagnostics);
     prometheus::check_scrape(scrape, context.purpose, context.diagnostics);
   }
   blocks.describe(context.diagnostics);
   for (Component& component : std::move(blocks).in_order())
     context.components.push_back(std::move(component));
+}
+
+void check_logs_config(const Context& context, const YamlNode& config, size_t index,
+                       std::set<std::string>& names) {
+  const std::string name(config.text_of("name"));
+  const auto refuse = [&](std::string why) {
+    context.reader.refuse("error in config file: " + why);
+  };
+  if (name.empty()) refuse(fmt::format("loki config index {} must have a name", index));
+  if (!names.insert(name).second) refuse("found two Loki configs with name " + name);
+  if (context.part(config, "positions").text_of("filename").empty() &&
+      context.part(context.root, "logs").text_of("positions_directory").empty())
+    refuse(
+        fmt::format("cannot generate Loki positions file path for {} because "
+                    "positions_directory is not configured",
+                    name));
 }
 
 }  // namespace
@@ -88,12 +115,18 @@ void convert_metrics(const Context& context) {
 void convert_logs(const Context& context) {
   const YamlNode& logs = context.part(context.root, "logs");
   const std::string_view folder = logs.text_of("positions_directory");
+  size_t index = 0;
+  std::set<std::string> names;
   for (YamlNode config : context.reader.items(logs.find("configs"), "logs.InstanceConfig")) {
     Settings settings(config);
     const std::string name(config.text_of("name"));
+    if (context.purpose == Purpose::text) check_logs_config(context, config, index++, names);
     if (!folder.empty())
       settings.at("positions").set_default("filename", fmt::format("{}/{}.yml", folder, name));
-    if (const YamlNode* global = logs.find("global")) settings.set("global", *global);
+    const YamlNode& global = context.part(logs, "global");
+    settings.set("global", global);
+    if (context.part(config, "clients").items.empty() && global.find("clients") != nullptr)
+      settings.set("clients", *global.find("clients"));
     promtail::convert_part({config, label_of("logs", name), context.catalogue, context.purpose},
                            context.reader, context.diagnostics, context.components);
   }

@@ -4,8 +4,18 @@
 #include <fmt/format.h>
 
 #include "convert/agent/context.h"
+#include "schema/find_field.h"
 
 namespace alloy::convert::agent {
+namespace {
+
+const Schema& tls_schema(const Context& context) {
+  const Schema* http = find_arguments(context.catalogue, "http");
+  ASSERT(http != nullptr);
+  return *schema_inside(*find_field(*http, nullptr, "tls").field);
+}
+
+}  // namespace
 
 void convert_server(const Context& context) {
   const YamlNode& server = context.part(context.root, "server");
@@ -26,6 +36,8 @@ void convert_server(const Context& context) {
   for (const YamlMember& member : tls.members) {
     if (member.key == "prefer_server_cipher_suites") {
       context.diagnostics.add_unsupported("prefer_server_cipher_suites server config", member.line);
+    } else if (member.value.is_map() || !find_field(tls_schema(context), nullptr, member.key)) {
+      context.diagnostics.add_ignored("server.http_tls_config." + member.key, member.line);
     } else if (member.value.is_list()) {
       std::vector<Value> values;
       for (const YamlNode& item : member.value.items) values.push_back(Value::string(item.text));

@@ -7,19 +7,19 @@
 #include <optional>
 #include <vector>
 
+#include "base/ascii.h"
 #include "text/go_strings.h"
 
 namespace alloy::convert::agent {
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_name_character(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+  return ascii::is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
 // Names of capture groups are no variables.
 std::string value_of(const std::string& name) {
-  if (std::ranges::all_of(name, is_digit)) return "${" + name + "}";
+  if (std::ranges::all_of(name, ascii::is_digit)) return "${" + name + "}";
   const char* value = std::getenv(name.c_str());
   return value == nullptr ? "" : value;
 }

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/file.h"
+#include "base/text.h"
 #include "convert/agent/context.h"
 #include "convert/otelcol/collector.h"
 #include "convert/prometheus/scrape.h"
@@ -19,6 +21,19 @@ YamlNode list_of(const std::vector<std::string>& texts) {
   list.kind = YamlNode::Kind::list;
   for (const std::string& text : texts) list.items.push_back(text_node(text));
   return list;
+}
+
+// A header can't follow a file, so the file is read now, as the agent did when it started.
+std::string password_of(const YamlNode& basic_auth, SourceReader& reader) {
+  const std::string path(basic_auth.text_of("password_file"));
+  if (path.empty()) return std::string(basic_auth.text_of("password"));
+  const auto password = read_file(path);
+  if (password) return std::string(trim(*password));
+  reader.refuse(
+      fmt::format("failed to load otelConfig from agent traces config: unable to load "
+                  "password file {}: {}",
+                  path, password.error().message()));
+  return "";
 }
 
 // One configuration on its way into a Collector's.
@@ -81,7 +96,7 @@ YamlNode TracesConfig::exporter_settings(const YamlNode& write,
     settings.at("headers").set(
         "authorization",
         text_node("Basic " + encode_base64(fmt::format("{}:{}", basic->text_of("username"),
-                                                       basic->text_of("password")),
+                                                       password_of(*basic, context_.reader)),
                                            Base64Alphabet::standard)));
   const std::string_view given = write.text_of("compression");
   settings.set("compression", text_node(std::string(given.empty() ? compression : given)));
@@ -250,6 +265,7 @@ void fill_discovery(const Context& context, const YamlNode& settings, Component&
   TargetList targets;
   for (const YamlNode& scrape :
        context.reader.items(settings.find("scrape_configs"), "*config.ScrapeConfig")) {
+    prometheus::check_scrape_outline(scrape, context.purpose, context.reader, context.diagnostics);
     prometheus::Blocks blocks;
     prometheus::convert_scrape(
         {.config = scrape,
@@ -279,8 +295,8 @@ void fill_discovery(const Context& context, const YamlNode& settings, Component&
 
 // Sends to the prometheus.remote_write of one of the agent's metrics configurations.
 void fill_metrics_exporter(const Context& context, const YamlNode& settings, Component& component) {
-  std::string receiver = fmt::format("prometheus.remote_write.metrics_{}.receiver",
-                                     settings.text_of("metrics_instance"));
+  std::string receiver = fmt::format("prometheus.remote_write.{}.receiver",
+                                     label_of("metrics", settings.text_of("metrics_instance")));
   const YamlNode* labels = settings.find("const_labels");
   if (labels != nullptr && !labels->members.empty()) {
     Component relabel{"prometheus.relabel", {}};

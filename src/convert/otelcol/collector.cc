@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "convert/otelcol/substitutes.h"
+#include "convert/outline.h"
 #include "syntax/literal.h"
 
 namespace alloy::convert::otelcol {
@@ -15,7 +17,8 @@ namespace {
 void flatten_authenticators(YamlNode& node) {
   for (YamlMember& member : node.members) {
     const YamlNode* id = member.key == "auth" ? member.value.find("authenticator") : nullptr;
-    if (id != nullptr) {
+    // With further keys it stays a map, which the reader refuses.
+    if (id != nullptr && member.value.members.size() == 1) {
       YamlNode flat = *id;
       member.value = std::move(flat);
     }
@@ -32,6 +35,20 @@ struct Lost {
 constexpr Lost lost[] = {
     {"otelcol.processor.tail_sampling", "decision_cache"},
 };
+
+constexpr Outline service_outlines[] = {
+    {"service", "service.Config", "extensions pipelines telemetry"},
+    {"service/telemetry", "telemetry.Config", "logs metrics traces", "resource"},
+    {"service/telemetry/logs", "telemetry.LogsConfig",
+     "level encoding development disable_caller disable_stacktrace sampling output_paths "
+     "error_output_paths initial_fields processors",
+     "disable_zap_resource"},
+    {"service/telemetry/metrics", "telemetry.MetricsConfig", "level readers", "address views"},
+    {"service/telemetry/traces", "telemetry.TracesConfig", "level processors propagators",
+     "limits sampler"},
+};
+constexpr Outline pipeline_outlines[] = {
+    {"", "pipelines.PipelineConfig", "receivers processors exporters"}};
 
 }  // namespace
 
@@ -54,9 +71,18 @@ std::string CollectorConverter::label_of(std::string_view group, std::string_vie
   return syntax::sanitize_identifier(label);
 }
 
+// A substitute has its type in its label, since another kind may become the same component.
+std::string CollectorConverter::label_of(const Kind& kind, std::string_view group,
+                                         std::string_view id) const {
+  const bool shares_component = kind.is_substitute && !kind.component.ends_with(kind.type);
+  return label_of(group, shares_component ? id : name_of(id));
+}
+
 std::string CollectorConverter::handler_of(std::string_view extension) const {
   const Kind* kind = find_kind(Section::extension, type_of(extension));
-  if (kind == nullptr || std::ranges::find(extensions_, extension) == extensions_.end()) return "";
+  if (kind == nullptr || kind->component.empty() ||
+      std::ranges::find(extensions_, extension) == extensions_.end())
+    return "";
   return fmt::format("{}.{}.handler", kind->component, label_of("", name_of(extension)));
 }
 
@@ -65,8 +91,8 @@ std::string CollectorConverter::reference_to(std::string_view id, bool is_proces
   const Section section = is_processor       ? Section::processor
                           : is_connector(id) ? Section::connector
                                              : Section::exporter;
-  return fmt::format("{}.{}.input", find_kind(section, type_of(id))->component,
-                     label_of(group.name, name_of(id)));
+  const Kind& kind = *find_kind(section, type_of(id));
+  return fmt::format("{}.{}.input", kind.component, label_of(kind, group.name, id));
 }
 
 // Receivers are there once, for all groups. So are connectors in a configuration that is to run; in
@@ -95,9 +121,10 @@ void CollectorConverter::drop_lost(const Kind& kind, std::string_view what, Yaml
   for (const auto& [component, name] : lost) {
     const YamlNode* given = component == kind.component ? settings.find(name) : nullptr;
     if (given == nullptr) continue;
-    diagnostics_->add(Severity::warning,
-                      fmt::format("{}: {} (line {}) is left out of the text; {} has it, too", what,
-                                  name, given->line, kind.component));
+    diagnostics_->add(
+        Severity::warning,
+        fmt::format("{}: {} is left out of the text; {} has it, too", what, name, kind.component),
+        given->line);
     Settings(settings).remove(name);
   }
 }
@@ -116,14 +143,53 @@ void CollectorConverter::add_token_file(YamlNode& settings, const std::string& l
   components_->push_back(std::move(file));
 }
 
+void CollectorConverter::report_substitute(const Kind& kind, std::string_view what, size_t line) {
+  const std::string fate =
+      kind.component.empty()
+          ? fmt::format(
+                "{} is left out: this program's own server has /-/healthy, /debug/pprof and a UI",
+                what)
+          : fmt::format("{} becomes {}, which does the same job but can differ in details", what,
+                        kind.component);
+  diagnostics_->add(Severity::warning, fate, line);
+}
+
+// The Collector refuses mistakes in components that no pipeline uses as well.
+void CollectorConverter::check_unused() {
+  std::vector<Component> discarded;
+  Diagnostics unheard;
+  std::vector<Component>* const components = std::exchange(components_, &discarded);
+  Diagnostics* const diagnostics = std::exchange(diagnostics_, &unheard);
+  if (const YamlNode* all = options_.root.find("extensions"))
+    for (const YamlMember& extension : all->members) extensions_.push_back(extension.key);
+  for (const Section section :
+       {Section::extension, Section::receiver, Section::processor, Section::exporter}) {
+    const YamlNode* all = options_.root.find(fmt::format("{}s", name_of(section)));
+    if (all == nullptr) continue;
+    for (const YamlMember& member : all->members) {
+      if (converted_.contains({section, member.key}) || member.key.starts_with('@')) continue;
+      convert_instance({section, member.key, nullptr});
+      diagnostics->add(
+          Severity::info,
+          fmt::format("{}/{} is in no pipeline and is left out", name_of(section), member.key),
+          member.line);
+    }
+  }
+  components_ = components;
+  diagnostics_ = diagnostics;
+}
+
 void CollectorConverter::convert_instance(const Instance& instance) {
   const Kind& kind = *find_kind(instance.section, type_of(instance.id));
+  converted_.emplace(instance.section, instance.id);
   const std::string group = instance.group == nullptr ? "" : instance.group->name;
   Component component{std::string(kind.component), {}};
-  component.arguments.label = label_of(group, name_of(instance.id));
+  component.arguments.label = label_of(kind, group, instance.id);
   const std::string what = fmt::format("{}/{}", name_of(instance.section), instance.id);
   const Schema* schema = find_arguments(options_.catalogue, kind.component);
   const YamlNode* source = settings_of(instance.section, instance.id);
+  if (kind.is_substitute) report_substitute(kind, what, source->line);
+  if (kind.component.empty()) return;
   if (kind.type.starts_with('@')) {
     options_.fill(*source, component);
     if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
@@ -139,10 +205,16 @@ void CollectorConverter::convert_instance(const Instance& instance) {
   if (kind.reshape != nullptr) kind.reshape(Settings(settings));
   const size_t before = components_->size();
   if (kind.component == "otelcol.auth.bearer") add_token_file(settings, component.arguments.label);
-  SettingsReader(reader_, *diagnostics_, what, [this](std::string_view id) {
-    return handler_of(id);
-  }).read(settings, *schema, component.arguments);
-  if (components_->size() > before)
+  const bool has_token_file = components_->size() > before;
+  if (kind.build != nullptr) {
+    kind.build({settings, options_.root, what, options_.catalogue, reader_, *diagnostics_,
+                component, *components_});
+  } else {
+    SettingsReader(reader_, *diagnostics_, what, [this](std::string_view id) {
+      return handler_of(id);
+    }).read(settings, *schema, component.arguments);
+  }
+  if (has_token_file)
     component.arguments.set("token",
                             Expression{fmt::format("{}.content", components_->back().id())});
   if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
@@ -159,7 +231,8 @@ void CollectorConverter::warn_of_missing_output(std::string_view connector,
       fmt::format("connector/{}: {}.{} has no output, since the pipelines before and after the "
                   "connector have different names; add it by hand",
                   connector, find_kind(Section::connector, type_of(connector))->component,
-                  label_of(group.name, name_of(connector))));
+                  label_of(group.name, name_of(connector))),
+      settings_of(Section::connector, connector)->line);
 }
 
 Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnostics& diagnostics) {
@@ -193,6 +266,10 @@ Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnos
       if (options_.purpose == Purpose::text && is_fed) warn_of_missing_output(id, group);
     }
   }
+  check_outlines(options_.root, service_outlines, options_.purpose, reader_, diagnostics);
+  for (const YamlMember& pipeline : service->find("pipelines")->members)
+    check_outlines(pipeline.value, pipeline_outlines, options_.purpose, reader_, diagnostics);
+  if (options_.purpose == Purpose::text) check_unused();
   return reader_.result();
 }
 

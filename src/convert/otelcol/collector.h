@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,9 @@ class CollectorConverter {
   std::string reference_to(std::string_view id, bool is_processor,
                            const PipelineGroup& group) const;
   std::string label_of(std::string_view group, std::string_view name) const;
+  std::string label_of(const Kind& kind, std::string_view group, std::string_view id) const;
+  void report_substitute(const Kind& kind, std::string_view what, size_t line);
+  void check_unused();
   std::string handler_of(std::string_view extension) const;
   void drop_lost(const Kind& kind, std::string_view what, YamlNode& settings);
   void warn_of_missing_output(std::string_view connector, const PipelineGroup& group);
@@ -57,6 +61,7 @@ class CollectorConverter {
   const Options options_;
   std::vector<PipelineGroup> groups_;
   std::vector<std::string> extensions_;
+  std::set<std::pair<Section, std::string>> converted_;
   SourceReader reader_;
   std::vector<Component>* components_ = nullptr;
   Diagnostics* diagnostics_ = nullptr;

@@ -122,6 +122,12 @@ std::string variable_expression(std::string_view text, ValueType type) {
 std::string with_variables(std::string_view configuration) {
   std::string out;
   for (size_t at = 0; at < configuration.size(); ++at) {
+    if (configuration[at] == '`') {
+      const size_t end = std::min(configuration.find('`', at + 1), configuration.size() - 1);
+      out += configuration.substr(at, end + 1 - at);
+      at = end;
+      continue;
+    }
     if (configuration[at] != '"') {
       out += configuration[at];
       continue;

@@ -4,7 +4,9 @@
 #include <span>
 #include <string>
 
+#include "base/ascii.h"
 #include "convert/otelcol/kinds.h"
+#include "convert/otelcol/substitutes.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -28,9 +30,17 @@ void reshape_faro(Settings settings) {
 void reshape_debug(Settings settings) {
   settings.set_default("verbosity", "basic");
   std::string& verbosity = settings.find("verbosity")->text;
-  std::ranges::transform(verbosity, verbosity.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-  if (!verbosity.empty() && verbosity[0] >= 'a' && verbosity[0] <= 'z') verbosity[0] -= 32;
+  verbosity = ascii::lower(verbosity);
+  if (!verbosity.empty()) verbosity[0] = ascii::to_upper(verbosity[0]);
+}
+
+// The debug exporter was called "logging" at first, and had a level instead of a verbosity.
+void reshape_logging(Settings settings) {
+  const std::string level = ascii::lower(settings.node().text_of("loglevel"));
+  settings.remove("loglevel");
+  if (level == "debug") settings.set_default("verbosity", "detailed");
+  if (level == "info") settings.set_default("verbosity", "normal");
+  reshape_debug(settings);
 }
 
 void reshape_load_balancer(Settings settings) {
@@ -171,6 +181,16 @@ void reshape_publisher(Settings settings) {
 }
 
 constexpr Kind exporters[] = {
+    {.section = Section::exporter,
+     .type = "logging",
+     .component = "otelcol.exporter.debug",
+     .reshape = reshape_logging,
+     .is_substitute = true},
+    {.section = Section::exporter,
+     .type = "prometheusremotewrite",
+     .component = "otelcol.exporter.prometheus",
+     .is_substitute = true,
+     .build = build_remote_write_exporter},
     {Section::exporter, "otlp", "otelcol.exporter.otlp", "", reshape_otlp_exporter},
     {Section::exporter, "otlphttp", "otelcol.exporter.otlphttp", "", reshape_otlphttp},
     {Section::exporter, "@metrics", "otelcol.exporter.prometheus"},

@@ -52,6 +52,10 @@ void reshape_remote_sampling(Settings settings) {
 }
 
 constexpr Kind extensions[] = {
+    {.section = Section::extension, .type = "healthcheck", .is_substitute = true},
+    {.section = Section::extension, .type = "memoryballast", .is_substitute = true},
+    {.section = Section::extension, .type = "pprof", .is_substitute = true},
+    {.section = Section::extension, .type = "zpages", .is_substitute = true},
     {Section::extension, "basicauth", "otelcol.auth.basic", "", reshape_basic},
     {Section::extension, "bearertokenauth", "otelcol.auth.bearer"},
     {Section::extension, "headerssetter", "otelcol.auth.headers", "", reshape_headers},

@@ -12,6 +12,8 @@ namespace alloy::convert::otelcol {
 enum class Section : unsigned char { extension, receiver, processor, exporter, connector };
 std::string_view name_of(Section section);
 
+struct Substitution;
+
 struct Kind {
   Section section;
   std::string_view type;       // "otlphttp"
@@ -19,6 +21,11 @@ struct Kind {
   // The signals of its output: of "mlt" for metrics, logs and traces.
   std::string_view signals = {};
   void (*reshape)(Settings settings) = nullptr;
+  // Grafana Alloy has no converter for the kind, and another component does its job. If `component`
+  // is empty, the program itself does.
+  bool is_substitute = false;
+  // Writes the arguments if reshaping the settings isn't enough.
+  void (*build)(const Substitution& substitution) = nullptr;
 };
 
 // Returns null if there is none. Newer names are the older ones with underscores.

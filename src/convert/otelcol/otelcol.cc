@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/collector.h"
 #include "convert/otelcol/environment.h"
@@ -30,6 +31,8 @@ Result<> check_pipeline(const YamlNode& root, const YamlMember& pipeline) {
   const std::string where = fmt::format("service::pipelines::{}: ", pipeline.key);
   for (const Section section : {Section::receiver, Section::processor, Section::exporter}) {
     const YamlNode* ids = pipeline.value.find(key_of(section));
+    if (ids != nullptr && !ids->is_null() && !ids->is_list())
+      return fail(fmt::format("{}{} must be a list (line {})", where, key_of(section), ids->line));
     const bool has_none = ids == nullptr || ids->items.empty();
     if (has_none && section != Section::processor)
       return fail(fmt::format("{}must have at least one {}", where, name_of(section)));
@@ -89,9 +92,7 @@ bool is_usual(const YamlNode& value) {
 void convert_logs(const YamlNode& logs, std::vector<Component>& components,
                   Diagnostics& diagnostics) {
   Component logging{"logging", {}};
-  std::string level(logs.text_of("level"));
-  std::ranges::transform(level, level.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
+  const std::string level = ascii::lower(logs.text_of("level"));
   constexpr std::string_view levels[] = {"debug", "warn", "error"};
   if (std::ranges::find(levels, level) != std::end(levels))
     logging.arguments.set("level", Value::string(level));
@@ -106,8 +107,8 @@ void convert_logs(const YamlNode& logs, std::vector<Component>& components,
     if (given != nullptr && !is_usual(*given))
       diagnostics.add(
           setting.severity,
-          fmt::format("the service/telemetry/logs/{} configuration is not supported (line {})",
-                      setting.name, given->line));
+          fmt::format("the service/telemetry/logs/{} configuration is not supported", setting.name),
+          given->line);
   }
 }
 

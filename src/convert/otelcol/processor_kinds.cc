@@ -1,4 +1,5 @@
 // Processors and connectors of an OpenTelemetry Collector.
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -6,6 +7,7 @@
 
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
+#include "convert/otelcol/substitutes.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -56,7 +58,6 @@ void reshape_limiter(Settings settings) {
 
 // Conditions without a context may stand there as they are.
 void reshape_filter(Settings settings) {
-  settings.set_default("error_mode", "propagate");
   for (const std::string_view name : {"trace_conditions", "metric_conditions", "log_conditions"}) {
     YamlNode* conditions = settings.find(name);
     const bool is_flat = conditions != nullptr && conditions->is_list() &&
@@ -73,7 +74,6 @@ void reshape_filter(Settings settings) {
 
 // Statements without a context stand in a block of their own.
 void reshape_transform(Settings settings) {
-  settings.set_default("error_mode", "propagate");
   for (const std::string signal : {"trace", "metric", "log"}) {
     const std::string name = signal + "_statements";
     YamlNode* statements = settings.find(name);
@@ -119,7 +119,46 @@ void reshape_kubernetes(Settings settings) {
   settings.if_given("exclude", [](Settings exclude) { exclude.rename("pods", "pod"); });
 }
 
+void reshape_detection(Settings settings) {
+  constexpr Rename detectors[] = {{"k8snode", "kubernetes_node"},
+                                  {"elastic_beanstalk", "elasticbeanstalk"}};
+  for (const auto& [theirs, ours] : detectors) {
+    settings.rename(theirs, ours);
+    YamlNode* list = settings.find("detectors");
+    if (list == nullptr) continue;
+    for (YamlNode& item : list->items)
+      if (item.text == theirs) item.text = ours;
+  }
+  // The Collector's default differs from ours.
+  for (const std::string_view name : {"kubernetes_node", "kubeadm"}) {
+    const YamlNode* list = settings.find("detectors");
+    if (list != nullptr &&
+        std::ranges::find(list->items, name, &YamlNode::text) != list->items.end())
+      settings.at(name).set_default("auth_type", "serviceAccount");
+  }
+  // The Collector only looks at the keys of this map.
+  settings.if_given("consul", [](Settings consul) {
+    YamlNode* meta = consul.find("meta");
+    if (meta == nullptr || !meta->is_map()) return;
+    meta->kind = YamlNode::Kind::list;
+    for (const YamlMember& member : std::exchange(meta->members, {}))
+      meta->items.push_back(text_node(member.key));
+  });
+}
+
 constexpr Kind processors[] = {
+    {.section = Section::processor,
+     .type = "resourcedetection",
+     .component = "otelcol.processor.resourcedetection",
+     .signals = "mlt",
+     .reshape = reshape_detection,
+     .is_substitute = true},
+    {.section = Section::processor,
+     .type = "resource",
+     .component = "otelcol.processor.transform",
+     .signals = "mlt",
+     .is_substitute = true,
+     .build = build_resource_processor},
     {Section::processor, "attributes", "otelcol.processor.attributes", "mlt", reshape_matching},
     {Section::processor, "batch", "otelcol.processor.batch", "mlt", reshape_batch},
     {Section::processor, "cumulativetodelta", "otelcol.processor.cumulativetodelta", "m"},

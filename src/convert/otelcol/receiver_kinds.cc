@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <string>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/kinds.h"
+#include "convert/otelcol/substitutes.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -18,8 +20,7 @@ void count_bytes(Settings settings, std::string_view name) {
   double bytes = 0;
   const auto [unit_begin, error] =
       std::from_chars(size->text.data(), end, bytes, std::chars_format::fixed);
-  std::string unit(trim(std::string_view(unit_begin, end)));
-  for (char& letter : unit) letter |= 0x20;  // Lower case.
+  const std::string unit = ascii::lower(trim(std::string_view(unit_begin, end)));
   if (error != std::errc() || unit.empty()) return;
   constexpr std::string_view prefixes = "kmgtp";
   const size_t power = prefixes.find(unit[0]);
@@ -126,6 +127,12 @@ void reshape_file_stats(Settings settings) {
 }
 
 constexpr Kind receivers[] = {
+    {.section = Section::receiver,
+     .type = "prometheus",
+     .component = "otelcol.receiver.prometheus",
+     .signals = "m",
+     .is_substitute = true,
+     .build = build_prometheus_receiver},
     {Section::receiver, "otlp", "otelcol.receiver.otlp", "mlt", reshape_otlp_receiver},
     {Section::receiver, "jaeger", "otelcol.receiver.jaeger", "t", reshape_jaeger},
     {Section::receiver, "zipkin", "otelcol.receiver.zipkin", "t", reshape_http<zipkin_endpoint>},

@@ -153,8 +153,8 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
     const std::string what = fmt::format("there is no counterpart of \"{}\"", member.key);
     if (!is_known(member.key))
       return reader_.mistake(member.line, fmt::format("{}: {}", component_, what));
-    return diagnostics_.add(Severity::warning,
-                            fmt::format("{}: {} (line {})", component_, what, member.line));
+    return diagnostics_.add(Severity::warning, fmt::format("{}: {}", component_, what),
+                            member.line);
   }
   const Field& field = *found.field;
   if (field.kind == FieldKind::attribute) return read_attribute(member, field, into);

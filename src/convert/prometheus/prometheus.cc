@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text.h"
+#include "convert/outline.h"
 #include "convert/prometheus/remote_write.h"
 #include "convert/prometheus/scrape.h"
 #include "convert/source_fields.h"
@@ -27,27 +28,15 @@ constexpr std::string_view root_fields[] = {"global",
                                             "remote_read",
                                             "otlp"};
 
-constexpr std::string_view global_fields[] = {"scrape_interval",
-                                              "scrape_timeout",
-                                              "scrape_protocols",
-                                              "evaluation_interval",
-                                              "rule_query_offset",
-                                              "query_log_file",
-                                              "scrape_failure_log_file",
-                                              "external_labels",
-                                              "body_size_limit",
-                                              "sample_limit",
-                                              "target_limit",
-                                              "label_limit",
-                                              "label_name_length_limit",
-                                              "label_value_length_limit",
-                                              "keep_dropped_targets",
-                                              "metric_name_validation_scheme",
-                                              "metric_name_escaping_scheme",
-                                              "scrape_native_histograms",
-                                              "extra_scrape_metrics",
-                                              "convert_classic_histograms_to_nhcb",
-                                              "always_scrape_classic_histograms"};
+constexpr Outline outlines[] = {
+    {"global/external_labels", "labels.Labels", "*"},
+    {"runtime", "config.plain", "gogc"},
+    {"otlp", "config.plain",
+     "promote_all_resource_attributes promote_resource_attributes ignore_resource_attributes "
+     "translation_strategy keep_identifying_resource_attributes convert_histograms_to_nhcb "
+     "promote_scope_metadata label_name_underscore_sanitization "
+     "label_name_preserve_multiple_underscores"},
+};
 
 bool is_given(const YamlNode* node) {
   return node != nullptr && (node->is_scalar() || !node->items.empty() || !node->members.empty());
@@ -93,19 +82,29 @@ class Converter {
   Converter(Catalogue catalogue, Purpose purpose) : catalogue_(catalogue), purpose_(purpose) {}
 
   Conversion convert(const YamlNode& root) {
+    Conversion result;
     const YamlNode none;
     const YamlNode* given = root.find("global");
     const YamlNode& global = given == nullptr ? none : *given;
     reader_.check_names(root, "config.plain", root_fields);
-    reader_.check_names(global, "config.plain", global_fields);
+    reader_.check_names(global, "config.plain", global_fields());
+    check_outlines(root, outlines, purpose_, reader_, result.diagnostics);
     check_times(global);
     convert_remote_write(root.find("remote_write"), global);
     std::set<std::string_view> jobs;
     for (const YamlNode& scrape :
-         reader_.items(root.find("scrape_configs"), "*config.ScrapeConfig"))
+         reader_.items(root.find("scrape_configs"), "*config.ScrapeConfig")) {
+      check_scrape_outline(scrape, purpose_, reader_, result.diagnostics);
       convert_scrape_config(scrape, global, jobs);
-    Conversion result;
+    }
+    if (blocks_.remote_writes.empty() && !blocks_.scrapes.empty()) {
+      blocks_.remote_writes.push_back(remote_write_without_endpoint(*root.find("scrape_configs"),
+                                                                    global, "default", catalogue_,
+                                                                    reader_, result.diagnostics));
+      blocks_.remote_write_summary = "Converted 0 remote_write[s] \"\" into...";
+    }
     if (auto right = reader_.result(); !right) {
+      result.diagnostics = {};
       result.diagnostics.add(
           Severity::critical,
           fmt::format("failed to parse Prometheus config: {}", right.error().message()));

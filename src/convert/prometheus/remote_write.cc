@@ -51,6 +51,18 @@ Component convert_remote_writes(const YamlNode* configs, const YamlNode& global,
   return component;
 }
 
+Component remote_write_without_endpoint(const YamlNode& scrapes, const YamlNode& global,
+                                        std::string label, Catalogue catalogue,
+                                        SourceReader& reader, Diagnostics& diagnostics) {
+  Component component = convert_remote_writes(nullptr, global, std::move(label), catalogue, reader);
+  diagnostics.add(Severity::warning,
+                  "There is no remote_write, and this program answers no queries: add an endpoint "
+                  "to " +
+                      component.id() + ", or the scraped metrics go nowhere",
+                  scrapes.line);
+  return component;
+}
+
 void check_remote_writes(const YamlNode* configs, Diagnostics& diagnostics) {
   if (configs == nullptr) return;
   for (const YamlNode& config : configs->items) check_http_client(config, diagnostics);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "convert/http_client.h"
+#include "convert/outline.h"
 #include "convert/prometheus/service_discovery.h"
 #include "schema/fields.h"
 
@@ -24,6 +25,35 @@ constexpr std::string_view inherited[] = {"body_size_limit",
                                           "scrape_protocols",
                                           "always_scrape_classic_histograms",
                                           "convert_classic_histograms_to_nhcb"};
+
+constexpr std::string_view fields_of_global[] = {"scrape_interval",
+                                                 "scrape_timeout",
+                                                 "scrape_protocols",
+                                                 "evaluation_interval",
+                                                 "rule_query_offset",
+                                                 "query_log_file",
+                                                 "scrape_failure_log_file",
+                                                 "external_labels",
+                                                 "body_size_limit",
+                                                 "sample_limit",
+                                                 "target_limit",
+                                                 "label_limit",
+                                                 "label_name_length_limit",
+                                                 "label_value_length_limit",
+                                                 "keep_dropped_targets",
+                                                 "metric_name_validation_scheme",
+                                                 "metric_name_escaping_scheme",
+                                                 "scrape_native_histograms",
+                                                 "extra_scrape_metrics",
+                                                 "convert_classic_histograms_to_nhcb",
+                                                 "always_scrape_classic_histograms"};
+
+constexpr Outline scrape_outlines[] = {
+    {"static_configs/*/labels", "model.LabelSet", "*"},
+    {"docker_sd_configs/*/filters/*", "moby.Filter", "name values"},
+    {"dockerswarm_sd_configs/*/filters/*", "moby.Filter", "name values"},
+    {"ec2_sd_configs/*/filters/*", "aws.EC2Filter", "name values"},
+};
 
 // Fields that our scrapes have no use for.
 constexpr std::string_view not_converted[] = {"metric_name_validation_scheme",
@@ -193,6 +223,13 @@ void convert_scrape(const ScrapeInput& input, SourceReader& reader, Blocks& bloc
   arguments.set("targets", convert_targets(input, reader, blocks));
   blocks.scrapes.push_back(
       {std::move(scrape), fmt::format("Converted scrape_configs job_name {} into...", quote(job))});
+}
+
+std::span<const std::string_view> global_fields() { return fields_of_global; }
+
+void check_scrape_outline(const YamlNode& config, Purpose purpose, SourceReader& reader,
+                          Diagnostics& diagnostics) {
+  check_outlines(config, scrape_outlines, purpose, reader, diagnostics);
 }
 
 void check_scrape(const YamlNode& config, Purpose purpose, Diagnostics& diagnostics) {

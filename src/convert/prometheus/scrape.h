@@ -43,6 +43,11 @@ struct ScrapeInput {
 };
 
 void convert_scrape(const ScrapeInput& input, SourceReader& reader, Blocks& blocks);
+// Returns the keys of Prometheus' block `global`.
+std::span<const std::string_view> global_fields();
+// Checks the keys inside a scrape config that no schema of ours describes.
+void check_scrape_outline(const YamlNode& config, Purpose purpose, SourceReader& reader,
+                          Diagnostics& diagnostics);
 void check_scrape(const YamlNode& config, Purpose purpose, Diagnostics& diagnostics);
 
 }  // namespace alloy::convert::prometheus

@@ -5,8 +5,11 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "convert/outline.h"
+#include "convert/prometheus/scrape.h"
 #include "convert/promtail/clients.h"
 #include "convert/promtail/scrape.h"
+#include "convert/promtail/server.h"
 #include "convert/source_file.h"
 
 namespace alloy::convert::promtail {
@@ -16,6 +19,38 @@ constexpr std::string_view root_fields[] = {
     "global",        "server",        "client",  "clients", "positions", "scrape_configs",
     "target_config", "limits_config", "options", "tracing", "wal"};
 constexpr std::string_view default_positions = "/var/log/positions.yaml";
+
+// These parts are the same in Grafana Agent.
+constexpr Outline part_outlines[] = {
+    {"global/file_watch_config", "file.WatchConfig", "min_poll_frequency max_poll_frequency"},
+    {"positions", "positions.Config", "filename", "sync_period ignore_invalid_yaml"},
+    {"target_config", "file.Config", "sync_period stdin"},
+    {"limits_config", "limit.Config",
+     "readline_rate readline_burst readline_rate_enabled readline_rate_drop max_streams "
+     "max_line_size max_line_size_truncate"},
+    {"clients/*", "client.raw", "*", "stream_lag_labels"},
+    {"clients/*/tls_config", "config.plain", "*", "max_version"},
+    {"client/tls_config", "config.plain", "*", "max_version"},
+    {"scrape_configs/*/kafka/authentication/tls_config", "config.plain",
+     "ca cert key ca_file cert_file key_file server_name insecure_skip_verify min_version",
+     "max_version"},
+    {"scrape_configs/*/kafka/authentication/sasl_config", "scrapeconfig.KafkaSASLConfig",
+     "mechanism user password use_tls ca cert key ca_file cert_file key_file server_name "
+     "insecure_skip_verify min_version",
+     "max_version"},
+};
+
+constexpr Outline own_outlines[] = {
+    {"global", "config.GlobalConfig", "file_watch_config"},
+    {"tracing", "tracing.Config", "enabled"},
+    {"wal", "wal.Config", "enabled dir cleanSegmentsOlderThan watchConfig"},
+    {"wal/watchConfig", "wal.WatchConfig", "minReadFrequency maxReadFrequency"},
+    {"options", "config.Options", "", "stream_lag_labels"},
+    {"server/http_tls_config", "server.TLSConfig",
+     "cert key client_ca cert_file key_file client_auth_type client_ca_file"},
+    {"server/grpc_tls_config", "server.TLSConfig",
+     "cert key client_ca cert_file key_file client_auth_type client_ca_file"},
+};
 
 // An empty map for what is not there.
 const YamlNode& part(const YamlNode& root, std::string_view name) {
@@ -50,6 +85,13 @@ void check_server(const YamlNode& server, Diagnostics& diagnostics) {
   }
 }
 
+void check_stdin(const YamlNode& root, Diagnostics& diagnostics) {
+  if (part(root, "target_config").is_true("stdin")) {
+    diagnostics.add(Severity::error,
+                    "reading targets from stdin is not supported in Alloy configuration file");
+  }
+}
+
 void check(const YamlNode& root, Diagnostics& diagnostics) {
   if (part(root, "wal").is_true("enabled"))
     diagnostics.add(Severity::error, "Promtail's WAL is currently not supported in Alloy");
@@ -66,16 +108,8 @@ void check(const YamlNode& root, Diagnostics& diagnostics) {
                     "automatically. Refer to the documentation on how to configure tracing in "
                     "Alloy.");
   }
-  if (part(root, "target_config").is_true("stdin")) {
-    diagnostics.add(Severity::error,
-                    "reading targets from stdin is not supported in Alloy configuration file");
-  }
+  check_stdin(root, diagnostics);
   check_server(part(root, "server"), diagnostics);
-  for (std::string_view name : {"sync_period", "ignore_invalid_yaml"}) {
-    if (const YamlNode* given = part(root, "positions").find(name))
-      diagnostics.add_ignored(fmt::format("positions.{}", name), given->line);
-  }
-  if (!part(root, "options").members.empty()) diagnostics.add_ignored("options");
 }
 
 std::vector<Component> convert_clients(const Part& part_of, SourceReader& reader) {
@@ -114,7 +148,12 @@ Shared read_shared(const YamlNode& root, Catalogue catalogue,
 
 void convert_all(const Part& whole, std::string prefix, SourceReader& reader,
                  Diagnostics& diagnostics, std::vector<Component>& components) {
+  check_outlines(whole.root, part_outlines, whole.purpose, reader, diagnostics);
   std::vector<Component> clients = convert_clients(whole, reader);
+  if (const YamlNode& scrapes = part(whole.root, "scrape_configs");
+      clients.empty() && !scrapes.items.empty())
+    diagnostics.add(Severity::warning, "There are no clients, so the logs go nowhere",
+                    scrapes.line);
   Shared shared = read_shared(whole.root, whole.catalogue, clients);
   shared.label_prefix = std::move(prefix);
   shared.purpose = whole.purpose;
@@ -124,6 +163,7 @@ void convert_all(const Part& whole, std::string prefix, SourceReader& reader,
     const std::string_view job = scrape.text_of("job_name");
     if (!jobs.insert(job).second)
       reader.refuse(fmt::format("found multiple scrape configs with job name {}", quote(job)));
+    prometheus::check_scrape_outline(scrape, whole.purpose, reader, diagnostics);
     convert_scrape(scrape, shared, reader, diagnostics, components);
   }
   for (Component& client : clients) components.push_back(std::move(client));
@@ -133,6 +173,8 @@ Conversion convert_root(const YamlNode& root, Catalogue catalogue, Purpose purpo
   Conversion result;
   SourceReader reader;
   reader.check_names(root, "promtailconvert.Config", root_fields);
+  check_outlines(root, own_outlines, purpose, reader, result.diagnostics);
+  check_own_server(part(root, "server"), purpose, reader, result.diagnostics);
   check(root, result.diagnostics);
   std::vector<Component> components;
   convert_all({root, "default", catalogue, purpose}, "", reader, result.diagnostics, components);
@@ -162,6 +204,7 @@ Conversion convert(const Input& input) {
 
 void convert_part(const Part& part, SourceReader& reader, Diagnostics& diagnostics,
                   std::vector<Component>& components) {
+  if (part.purpose == Purpose::text) check_stdin(part.root, diagnostics);
   convert_all(part, part.label, reader, diagnostics, components);
 }
 

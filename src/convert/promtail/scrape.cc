@@ -101,9 +101,10 @@ class ScrapeConverter {
       Component agent = component("discovery.consulagent");
       agent.arguments.label = numbered_label(label_, count++);
       reader_.read(config, {"consulagent.plain", fields, names}, agent.arguments);
-      if (config.find("node_meta") != nullptr) {
+      if (const YamlNode* given = config.find("node_meta")) {
         diagnostics_.add(Severity::warning,
-                         "node_meta is not used by discovery.consulagent and will be ignored");
+                         "node_meta is not used by discovery.consulagent and will be ignored",
+                         given->line);
       }
       targets_.add(agent.id() + ".targets");
       components_.push_back(std::move(agent));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "convert/outline.h"
 
 namespace alloy::convert::promtail {
 namespace {
@@ -56,6 +57,36 @@ constexpr std::string_view unsupported[] = {
     "log_request_at_info_level_enabled",
     "http_path_prefix",
 };
+
+// Settings that newer versions of Promtail's server have, and that only tune it.
+constexpr std::string_view tuning[] = {"cluster_validation",
+                                       "create_new_traces",
+                                       "enable_open_metrics_text_created_samples",
+                                       "grpc_collect_max_streams_by_conn",
+                                       "grpc_server_num_workers",
+                                       "grpc_server_read_buffer_size",
+                                       "grpc_server_recv_buffer_pools_enabled",
+                                       "grpc_server_stats_tracking_enabled",
+                                       "grpc_server_write_buffer_size",
+                                       "http_log_closed_connections_without_response_enabled",
+                                       "http_server_read_header_timeout",
+                                       "log_request_exclude_headers_list",
+                                       "log_request_headers",
+                                       "log_source_ips_full",
+                                       "proxy_protocol_enabled",
+                                       "report_grpc_codes_in_instrumentation_label_enabled",
+                                       "throughput",
+                                       "trace_request_exclude_headers_list",
+                                       "trace_request_headers"};
+
+// Only Promtail's own server has these.
+constexpr std::string_view of_own_server[] = {
+    "external_url",          "health_check_target", "disable",        "profiling_enabled",
+    "enable_runtime_reload", "http_tls_config",     "grpc_tls_config"};
+
+bool is_among(std::span<const std::string_view> names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
 
 // Written even where it is our default, which these blocks have only as a whole.
 Expression field_value(const YamlNode& node, Type type, SourceReader& reader) {
@@ -112,7 +143,9 @@ void convert_server(const YamlNode* server, SourceReader& reader, Diagnostics& d
     } else if (auto known = std::ranges::find(fields, member.key, &ServerField::source);
                known != std::end(fields)) {
       into.block(known->block).set(known->ours, field_value(member.value, known->type, reader));
-    } else if (std::ranges::find(unsupported, member.key) == std::end(unsupported)) {
+    } else if (is_among(tuning, member.key)) {
+      diagnostics.add_ignored(fmt::format("server.{}", member.key), member.line);
+    } else if (!is_among(unsupported, member.key)) {
       reader.unknown_field(member, "server.Config");
     }
   }
@@ -122,6 +155,21 @@ void convert_server(const YamlNode* server, SourceReader& reader, Diagnostics& d
       diagnostics.add(Severity::error, fmt::format("{} is not supported in server config", name));
     }
   }
+}
+
+void check_own_server(const YamlNode& server, Purpose purpose, SourceReader& reader,
+                      Diagnostics& diagnostics) {
+  for (const YamlMember& member : server.members) {
+    const std::string& key = member.key;
+    if (key.ends_with("_tls_config")) diagnostics.add_ignored("server." + key, member.line);
+    if (is_among(of_own_server, key) || is_among(unsupported, key) || is_among(tuning, key) ||
+        std::ranges::find(fields, key, &ServerField::source) != std::end(fields))
+      continue;
+    report_mistake(member.line, fmt::format("field {} not found in type server.Config", key),
+                   purpose, reader, diagnostics);
+  }
+  if (server.find("http_listen_port") != nullptr || server.find("http_listen_address") != nullptr)
+    diagnostics.add(Severity::info, "Pass the server's address as --server.http.listen-addr");
 }
 
 }  // namespace alloy::convert::promtail

@@ -119,10 +119,11 @@ void adapt_azure(const YamlNode& config, SourceReader&, Diagnostics&, Draft& int
 constexpr Rename gelf_names[] = {{"labels", ""}};  // There is no place for them with us.
 
 void adapt_gelf(const YamlNode& config, SourceReader&, Diagnostics& diagnostics, Draft&) {
-  if (config.find("labels") != nullptr)
+  if (const YamlNode* labels = config.find("labels"))
     diagnostics.add(Severity::warning,
                     "the labels of gelf are not converted: loki.source.gelf has "
-                    "none, use loki.process or loki.relabel to add them");
+                    "none, use loki.process or loki.relabel to add them",
+                    labels->line);
 }
 
 constexpr Source table[] = {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
@@ -42,7 +43,8 @@ bool read_fields(const YamlNode& config, std::string_view stage, const Schema& s
     if (!found || found.field->kind != FieldKind::attribute) {
       context.diagnostics.add(
           Severity::warning,
-          fmt::format("pipeline_stages.{} has no field {}, which is ignored", stage, member.key));
+          fmt::format("pipeline_stages.{} has no field {}, which is ignored", stage, member.key),
+          member.line);
       continue;
     }
     into.set(found.field->name, reader.value(member.value, *found.field->type));
@@ -171,8 +173,7 @@ bool convert_metrics(const YamlNode& config, const Context& context, Draft& stag
   std::ranges::sort(metrics, {}, &YamlMember::key);
   const Schema& schema = stage_schema(context, "metrics");
   for (const YamlMember* metric : metrics) {
-    std::string type(metric->value.text_of("type"));
-    std::ranges::transform(type, type.begin(), [](char c) { return static_cast<char>(c | 0x20); });
+    const std::string type = ascii::lower(metric->value.text_of("type"));
     const std::string name = fmt::format("metric.{}", type);
     const FoundField found = find_field(schema, nullptr, name);
     if (!found) {
@@ -245,6 +246,14 @@ void convert_stage(const YamlNode& node, const Context& context, Draft& into) {
     return;
   }
   const std::string_view ours = known->ours.empty() ? known->name : known->ours;
+  const bool takes_list = known->convert == &convert_list;
+  if (config.is_scalar() || (takes_list ? config.is_map() : config.is_list())) {
+    context.diagnostics.add(
+        Severity::warning,
+        fmt::format("pipeline_stages.{} takes a {}, so its settings are ignored", name,
+                    takes_list ? "list" : "map"),
+        node.line);
+  }
   Draft stage;
   const bool is_right =
       known->convert != nullptr
@@ -256,10 +265,7 @@ void convert_stage(const YamlNode& node, const Context& context, Draft& into) {
 }  // namespace
 
 Result<ByteSize> read_size(std::string_view text) {
-  std::string upper(text);
-  std::ranges::transform(upper, upper.begin(), [](char c) {
-    return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  });
+  const std::string upper = ascii::upper(text);
   auto bytes = parse_byte_size(upper.ends_with('B') ? upper : upper + 'B');
   if (bytes) return bytes;
   return fail(fmt::format("strconv.UnmarshalText: parsing {}: invalid syntax", quote(upper)),

@@ -1,0 +1,192 @@
+// The Collector's `prometheus` receiver and `prometheusremotewrite` exporter.
+#include <fmt/format.h>
+
+#include "convert/otelcol/environment.h"
+#include "convert/otelcol/kinds.h"
+#include "convert/otelcol/pipelines.h"
+#include "convert/otelcol/settings_reader.h"
+#include "convert/otelcol/substitutes.h"
+#include "convert/prometheus/scrape.h"
+#include "syntax/literal.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+constexpr Outline receiver_outlines[] = {
+    {"", "prometheusreceiver.Config", "config target_allocator report_extra_scrape_metrics",
+     "trim_metric_suffixes use_start_time_metric start_time_metric_regex api_server"},
+    {"config", "config.plain", "global scrape_configs scrape_config_files", "runtime otlp"},
+    {"config/global", "config.plain", "*", "external_labels evaluation_interval"},
+};
+
+constexpr Outline writer_outlines[] = {
+    {"", "prometheusremotewriteexporter.Config",
+     "endpoint headers timeout tls proxy_url auth external_labels namespace add_metric_suffixes "
+     "resource_to_telemetry_conversion target_info disable_scope_info retry_on_failure "
+     "protobuf_message translation_strategy",
+     "remote_write_queue wal max_batch_size_bytes max_batch_request_parallelism send_metadata "
+     "export_created_metric compression read_buffer_size write_buffer_size max_idle_conns "
+     "max_idle_conns_per_host max_conns_per_host idle_conn_timeout disable_keep_alives "
+     "http2_read_idle_timeout http2_ping_timeout force_attempt_http2"},
+    {"resource_to_telemetry_conversion", "resourcetotelemetry.Settings", "enabled",
+     "exclude_service_attributes clear_after_copy"},
+    {"target_info", "prometheusremotewriteexporter.TargetInfo", "enabled"},
+    {"retry_on_failure", "configretry.BackOffConfig", "enabled initial_interval max_interval",
+     "max_elapsed_time multiplier randomization_factor"},
+};
+
+const YamlNode& member_or_null(const YamlNode& map, std::string_view key) {
+  static const YamlNode none;
+  const YamlNode* found = map.find(key);
+  return found == nullptr ? none : *found;
+}
+
+void copy_setting(const YamlNode& from, std::string_view name, Settings into,
+                  std::string_view ours) {
+  if (const YamlNode* given = from.find(name)) into.set(ours, *given);
+}
+
+// prometheus.remote_write takes no handler, so it gets the extension's settings.
+void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoint) {
+  const YamlNode* extension = member_or_null(s.root, "extensions").find(id.text);
+  const Kind* kind =
+      extension == nullptr ? nullptr : find_kind(Section::extension, type_of(id.text));
+  const std::string_view type = kind == nullptr ? "" : kind->type;
+  if (type == "basicauth") {
+    endpoint.set("basic_auth", member_or_null(*extension, "client_auth"));
+  } else if (type == "bearertokenauth") {
+    copy_setting(*extension, "scheme", endpoint.at("authorization"), "type");
+    const bool has_file = extension->find("filename") != nullptr;
+    copy_setting(*extension, has_file ? "filename" : "token", endpoint.at("authorization"),
+                 has_file ? "credentials_file" : "credentials");
+  } else if (type == "oauth2client") {
+    endpoint.set("oauth2", *extension);
+    endpoint.at("oauth2").rename("tls", "tls_config");
+  } else if (type == "sigv4auth") {
+    copy_setting(*extension, "region", endpoint.at("sigv4"), "region");
+    copy_setting(member_or_null(*extension, "assume_role"), "arn", endpoint.at("sigv4"),
+                 "role_arn");
+  } else {
+    s.refuse("auth config", id.line);
+  }
+}
+
+YamlNode remote_write_settings(const Substitution& s) {
+  YamlNode node;
+  Settings endpoint(node);
+  copy_setting(s.settings, "endpoint", endpoint, "url");
+  copy_setting(s.settings, "timeout", endpoint, "remote_timeout");
+  copy_setting(s.settings, "tls", endpoint, "tls_config");
+  for (const std::string_view name : {"headers", "proxy_url", "protobuf_message"})
+    copy_setting(s.settings, name, endpoint, name);
+  // The scheme of the URL decides about TLS.
+  endpoint.if_given("tls_config", [](Settings tls) { tls.remove("insecure"); });
+  const YamlNode& retry = member_or_null(s.settings, "retry_on_failure");
+  if (retry.says("enabled", false))
+    s.diagnostics.add_ignored("retry_on_failure.enabled", retry.line);
+  copy_setting(retry, "initial_interval", endpoint.at("queue_config"), "min_backoff");
+  copy_setting(retry, "max_interval", endpoint.at("queue_config"), "max_backoff");
+  endpoint.set("send_native_histograms", text_node("true"));
+  if (const YamlNode* id = s.settings.find("auth")) add_credentials(s, *id, endpoint);
+  YamlNode whole;
+  copy_setting(s.settings, "external_labels", Settings(whole), "external_labels");
+  Settings(whole).set("endpoint", {.kind = YamlNode::Kind::list, .items = {std::move(node)}});
+  return whole;
+}
+
+YamlNode exporter_settings(const Substitution& s) {
+  YamlNode node;
+  Settings exporter(node);
+  copy_setting(s.settings, "add_metric_suffixes", exporter, "add_metric_suffixes");
+  copy_setting(member_or_null(s.settings, "resource_to_telemetry_conversion"), "enabled", exporter,
+               "resource_to_telemetry_conversion");
+  copy_setting(member_or_null(s.settings, "target_info"), "enabled", exporter,
+               "include_target_info");
+  if (s.settings.is_true("disable_scope_info"))
+    exporter.set("include_scope_labels", text_node("false"));
+  const YamlNode& strategy = member_or_null(s.settings, "translation_strategy");
+  if (strategy.text == "UnderscoreEscapingWithoutSuffixes") {
+    exporter.set("add_metric_suffixes", text_node("false"));
+  } else if (!strategy.text.empty() && strategy.text != "UnderscoreEscapingWithSuffixes") {
+    s.refuse("translation_strategy config", strategy.line);
+  }
+  return node;
+}
+
+void read_into(const Substitution& s, const YamlNode& settings, Component& component) {
+  const Schema* schema = find_arguments(s.catalogue, component.name);
+  if (schema == nullptr) return s.reader.refuse("this program has no " + component.name);
+  SettingsReader(s.reader, s.diagnostics, s.what, [](std::string_view) {
+    return "";
+  }).read(settings, *schema, component.arguments);
+}
+
+}  // namespace
+
+void build_prometheus_receiver(const Substitution& s) {
+  s.check(receiver_outlines);
+  const YamlNode& config = member_or_null(s.settings, "config");
+  const YamlNode& global = member_or_null(config, "global");
+  s.reader.check_names(global, "config.plain", prometheus::global_fields());
+  if (const YamlNode* given = s.settings.find("target_allocator"))
+    s.refuse("target_allocator config", given->line);
+  if (const YamlNode* given = config.find("scrape_config_files"))
+    s.refuse("scrape_config_files config", given->line);
+  prometheus::Blocks blocks;
+  for (const YamlNode& job :
+       s.reader.items(config.find("scrape_configs"), "*config.ScrapeConfig")) {
+    const std::string label =
+        fmt::format("{}_{}", s.component.arguments.label, job.text_of("job_name"));
+    prometheus::check_scrape_outline(job, Purpose::text, s.reader, s.diagnostics);
+    // There is no text of Grafana Alloy to follow, so every kind of discovery is converted.
+    prometheus::convert_scrape({.config = job,
+                                .global = global,
+                                .label = syntax::sanitize_identifier(label),
+                                .receiver = s.component.id() + ".receiver",
+                                .catalogue = s.catalogue,
+                                .purpose = Purpose::run},
+                               s.reader, blocks);
+    prometheus::check_scrape(job, Purpose::run, s.diagnostics);
+  }
+  for (auto& [scrape, summary] : blocks.scrapes) {
+    // Without metadata, counters and histograms would become gauges.
+    scrape.arguments.set("honor_metadata", Value::boolean(true));
+    if (s.settings.is_true("report_extra_scrape_metrics"))
+      scrape.arguments.set("extra_metrics", Value::boolean(true));
+  }
+  s.diagnostics.add(Severity::warning,
+                    s.what +
+                        ": honor_metadata needs --stability.level=experimental; without it, "
+                        "all metrics become gauges",
+                    s.settings.line);
+  for (Component& made : std::move(blocks).in_order()) s.others.push_back(std::move(made));
+}
+
+void build_remote_write_exporter(const Substitution& s) {
+  s.check(writer_outlines);
+  if (s.settings.text_of("endpoint").empty())
+    s.reader.mistake(s.settings.line, s.what + ": endpoint is missing");
+  Component writer{"prometheus.remote_write", {}};
+  writer.arguments.label = s.component.arguments.label;
+  read_into(s, remote_write_settings(s), writer);
+  std::string receiver = writer.id();
+  s.others.push_back(std::move(writer));
+  if (const std::string_view prefix = s.settings.text_of("namespace"); !prefix.empty()) {
+    Component relabel{"prometheus.relabel", {}};
+    relabel.arguments.label = s.component.arguments.label;
+    relabel.arguments.set("forward_to", Expression{fmt::format("[{}.receiver]", receiver)});
+    Draft& rule = relabel.arguments.add("rule");
+    rule.set("source_labels", Value::array({Value::string("__name__")}));
+    rule.set("target_label", Value::string("__name__"));
+    // The Collector puts an underscore for what a metric's name can't have.
+    const std::string plain =
+        has_variable(prefix) ? std::string(prefix) : syntax::sanitize_identifier(prefix);
+    rule.set("replacement", Value::string(plain + "_$1"));
+    receiver = relabel.id();
+    s.others.push_back(std::move(relabel));
+  }
+  read_into(s, exporter_settings(s), s.component);
+  s.component.arguments.set("forward_to", Expression{fmt::format("[{}.receiver]", receiver)});
+}
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,30 @@
+// Checks the keys of those maps of a source that no schema of ours describes, so that nothing is
+// passed over in silence.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "convert/convert.h"
+#include "convert/source_fields.h"
+
+namespace alloy::convert {
+
+// Describes the maps at one place. The lists of keys have blanks between them.
+struct Outline {
+  std::string_view path;           // "metrics/configs/*": keys, and a star for each item of a list.
+  std::string_view type;           // As the other program's errors name it.
+  std::string_view keys;           // Converted, or reported elsewhere. A star allows all keys.
+  std::string_view left_out = {};  // Valid, but not converted: these get a warning.
+};
+
+// An unknown key is a mistake for the reader. In a configuration that is to run it is a warning,
+// because such a configuration may be in service.
+void check_outlines(const YamlNode& root, std::span<const Outline> outlines, Purpose purpose,
+                    SourceReader& reader, Diagnostics& diagnostics);
+
+// Reports a mistake in the same way.
+void report_mistake(size_t line, std::string what, Purpose purpose, SourceReader& reader,
+                    Diagnostics& diagnostics);
+
+}  // namespace alloy::convert
