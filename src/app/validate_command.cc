@@ -8,6 +8,7 @@
 #include "app/run_options.h"
 #include "app/service_blocks.h"
 #include "app/testing/test_file.h"
+#include "app/trial_load.h"
 #include "component/registry.h"
 #include "runtime/validate.h"
 
@@ -22,15 +23,18 @@ struct ValidateCommandOptions {
 
 Result<int> validate(const ValidateCommandOptions& options, const Invocation& call) {
   TRY(const auto format, parse_diagnostics_format(options.format));
-  TRY(const auto source, read_any_config(options.source, call.arguments[0]));
-  const auto diagnostics =
-      runtime::validate(source, {.components = built_in_components(),
-                                 .components_left_out = components_left_out(),
-                                 .services = describe_service_blocks(),
-                                 .stability_min = options.source.stability,
-                                 .community_enabled = options.source.community_components,
-                                 .is_strict = options.is_strict,
-                                 .check_test_file = testing::check_test_file});
+  const auto warn = [&](const std::string& loss) { call.console.err("(Warning) " + loss + "\n"); };
+  TRY(const auto source, read_any_config(options.source, call.arguments[0], warn));
+  const runtime::ValidateOptions rules = {.components = built_in_components(),
+                                          .components_left_out = components_left_out(),
+                                          .services = describe_service_blocks(),
+                                          .stability_min = options.source.stability,
+                                          .community_enabled = options.source.community_components,
+                                          .is_strict = options.is_strict,
+                                          .check_test_file = testing::check_test_file};
+  syntax::Diagnostics diagnostics = runtime::validate(source, rules);
+  if (options.is_strict && !diagnostics.has_errors())
+    diagnostics.merge(find_mistakes_by_loading(source, rules));
   if (format != DiagnosticsFormat::text) {
     call.console.out(format_diagnostics(diagnostics, format));
   } else if (!diagnostics.empty()) {

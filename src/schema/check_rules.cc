@@ -33,9 +33,9 @@ std::optional<Value> stand_in_for(const MemberType& declared, Filling filling) {
 struct Trial {
   std::optional<EvaluationError> mistake;
   std::vector<std::string_view> known_names;
-  std::vector<std::string_view> unknown_names;
+  std::vector<std::string_view> unknown_names;  // Without those that are only wiring.
+  bool has_stand_ins = false;
   bool is_possible = true;
-  bool is_only_wiring_unknown = true;
 };
 
 Trial try_decoding(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
@@ -47,8 +47,8 @@ Trial try_decoding(const Schema& schema, syntax::Body body, const Evaluation& ev
       trial.known_names.push_back(attribute.name.name);
       return std::nullopt;
     }
-    trial.unknown_names.push_back(attribute.name.name);
-    if (!is_wiring(type)) trial.is_only_wiring_unknown = false;
+    trial.has_stand_ins = true;
+    if (!is_wiring(type)) trial.unknown_names.push_back(attribute.name.name);
     std::optional<Value> value = stand_in_for(type, filling);
     if (!value) trial.is_possible = false;
     return value;
@@ -70,7 +70,7 @@ std::optional<EvaluationError> find_certain_mistake(const Schema& schema, syntax
                                                     const Evaluation& evaluation,
                                                     const IsKnownExpression& is_known) {
   const Trial filled = try_decoding(schema, body, evaluation, is_known, Filling::filled);
-  if (!filled.mistake || filled.unknown_names.empty()) return filled.mistake;
+  if (!filled.mistake || !filled.has_stand_ins) return filled.mistake;
   if (!filled.is_possible || filled.mistake->has_place()) return std::nullopt;
   const Trial empty = try_decoding(schema, body, evaluation, is_known, Filling::empty);
   const std::string& message = filled.mistake->message();
@@ -78,7 +78,7 @@ std::optional<EvaluationError> find_certain_mistake(const Schema& schema, syntax
   const auto is_named = [&](std::string_view name) { return message.contains(name); };
   if (std::ranges::any_of(filled.unknown_names, is_named)) return std::nullopt;
   // Both stand-ins for a text may be wrong in the same way, so the message has to blame another.
-  if (!filled.is_only_wiring_unknown && std::ranges::none_of(filled.known_names, is_named))
+  if (!filled.unknown_names.empty() && std::ranges::none_of(filled.known_names, is_named))
     return std::nullopt;
   return filled.mistake;
 }

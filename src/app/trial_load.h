@@ -1,0 +1,15 @@
+// The last step of `validate --strict`: loads a configuration as `alloy test` does, to find what
+// components only refuse when they are built. Only those that compute are built, and nothing is
+// written or sent.
+#pragma once
+
+#include "runtime/config_source.h"
+#include "runtime/validate.h"
+
+namespace alloy::app {
+
+// Returns the mistakes that follow from the text alone.
+syntax::Diagnostics find_mistakes_by_loading(const runtime::ConfigSource& source,
+                                             const runtime::ValidateOptions& options);
+
+}  // namespace alloy::app
