@@ -105,8 +105,11 @@ Result<ProfileTarget> make_profile_target(const Target& target, const WantedProf
   labels.erase_if([](const Label& label) {
     return label.name.starts_with("__") && label.name != metric_name_label;
   });
-  labels.set("otel.scope.name", "com.grafana.alloy/pyroscope.scrape");
-  labels.set("otel.scope.version", version);
+  // A target may name a scope of its own, to which our version doesn't belong.
+  constexpr std::string_view own_scope = "com.grafana.alloy/pyroscope.scrape";
+  if (labels.get("otel.scope.name").empty()) labels.set("otel.scope.name", own_scope);
+  if (labels.get("otel.scope.name") == own_scope && labels.get("otel.scope.version").empty())
+    labels.set("otel.scope.version", version);
   result.labels = labels.build();
   return result;
 }

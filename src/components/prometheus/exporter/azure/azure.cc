@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "base/sha256.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/azure/answers.h"
+#include "components/prometheus/exporter/azure/instance.h"
 #include "components/prometheus/exporter/azure/questions.h"
 #include "components/shared/clouds/retries.h"
 #include "components/shared/exporter/exporter.h"
@@ -17,6 +17,7 @@
 #include "components/shared/exporter/side_by_side.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
+#include "text/digest.h"
 #include "text/go_strings.h"
 
 namespace alloy::prometheus::exporter_azure {
@@ -236,8 +237,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
   TRY(auto client,
       net::HttpClient::create(options.executor.any(), {.proxy = {.from_environment = true}}));
   return Exporter{
-      // Nothing that anybody could read, as in Grafana Alloy.
-      .instance = sha256_hex(options.global_id()).substr(0, 32),
+      .instance = md5_hex(settings_as_yaml(arguments)),
       .source = std::make_shared<Azure>(std::move(arguments), std::move(cloud),
                                         std::move(get_token), std::move(client), options.logger)};
 }

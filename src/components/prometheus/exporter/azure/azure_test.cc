@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "components/prometheus/exporter/azure/answers.h"
+#include "components/prometheus/exporter/azure/instance.h"
 #include "components/prometheus/exporter/azure/questions.h"
 #include "components/shared/testing/exporter_harness.h"
 
@@ -16,7 +17,14 @@ TEST_CASE("prometheus.exporter.azure exports a target that names what it watches
             .target_of(R"(subscriptions = ["s"]
 resource_type = "Microsoft.Storage/storageAccounts"
 metrics = ["Availability"])")
-            .starts_with("integrations/azure "));
+            .starts_with("integrations/azure cf81075b52ff5ae8b0d74fa01dedb16c"));
+}
+
+TEST_CASE("prometheus.exporter.azure writes a filter of several lines as Go does, for its hash") {
+  using namespace prometheus::exporter_azure;
+  CHECK(settings_as_yaml({.subscriptions = {"1"}, .resource_graph_query_filter = "where a\n| b"})
+            .starts_with("subscriptions:\n    - \"1\"\n"
+                         "resource_graph_query_filter: |-\n    where a\n    | b\nregions: []\n"));
 }
 
 TEST_CASE("prometheus.exporter.azure asks for all series and for what a metric has") {
