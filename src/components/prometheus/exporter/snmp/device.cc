@@ -22,6 +22,8 @@ class Reader {
  private:
   Task<Result<>> get(std::vector<ObjectId> ids);
   Task<Result<Values>> walk(ObjectId start);
+  // Counts the memory that a variable takes, and fails once all of them take too much.
+  Result<> make_room(const net::SnmpVariable& variable);
   // The objects to get and to walk, once the filters have had their say.
   Task<> apply_filters(std::vector<ObjectId>* gets, std::vector<ObjectId>* walks);
 
@@ -30,12 +32,21 @@ class Reader {
   const int version_;
   const WalkSettings settings_;
   Values values_;
+  size_t bytes_ = 0;
 };
 
 net::SnmpPdu question_of(net::SnmpPdu::Type type, std::span<const ObjectId> ids) {
   net::SnmpPdu pdu{.type = type};
   for (const ObjectId& id : ids) pdu.variables.push_back({.id = id});
   return pdu;
+}
+
+Result<> Reader::make_room(const net::SnmpVariable& variable) {
+  constexpr size_t bytes_max = size_t{256} << 20;
+  bytes_ +=
+      variable.bytes.size() + sizeof(uint32_t) * (2 * variable.id.size() + variable.object.size());
+  if (bytes_ > bytes_max) return fail("the device has too many values");
+  return {};
 }
 
 Task<Result<>> Reader::get(std::vector<ObjectId> ids) {
@@ -53,9 +64,11 @@ Task<Result<>> Reader::get(std::vector<ObjectId> ids) {
       ids.erase(ids.begin() + static_cast<ptrdiff_t>(at + bad - 1));
       continue;
     }
-    for (const net::SnmpVariable& variable : answer.variables)
-      if (variable.kind != net::SnmpVariable::Kind::none)
-        values_.insert_or_assign(variable.id, variable);
+    for (const net::SnmpVariable& variable : answer.variables) {
+      if (variable.kind == net::SnmpVariable::Kind::none) continue;
+      CO_TRY(make_room(variable));
+      values_.insert_or_assign(variable.id, variable);
+    }
     at += count;
   }
   co_return Result<>();
@@ -78,6 +91,7 @@ Task<Result<Values>> Reader::walk(ObjectId start) {
       if (variable.kind == net::SnmpVariable::Kind::none) co_return found;
       has_ended = !starts_with(variable.id, start);
       if (has_ended) break;
+      CO_TRY(make_room(variable));
       found.insert_or_assign(variable.id, variable);
       last = variable.id;
     }
