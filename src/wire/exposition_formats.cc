@@ -5,9 +5,9 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/protobuf.h"
 #include "wire/exposition.h"
 #include "wire/float_text.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::wire {
 namespace {

@@ -3,9 +3,8 @@
 
 #include <cstring>
 
+#include "base/protobuf.h"
 #include "base/text.h"
-#include "wire/protobuf_reader.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::wire {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "wire/protobuf_reader.h"
+#include "base/protobuf.h"
 
 namespace alloy::wire {
 namespace {

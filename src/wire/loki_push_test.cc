@@ -5,8 +5,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/protobuf.h"
 #include "wire/loki_push_reader.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::wire {
 namespace {

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "base/text.h"
 #include "wire/float_text.h"
 #include "wire/protobuf_histogram.h"
-#include "wire/protobuf_reader.h"
 
 namespace alloy::wire {
 

@@ -2,7 +2,7 @@
 
 #include <bit>
 
-#include "wire/protobuf_reader.h"
+#include "base/protobuf.h"
 
 namespace alloy::wire {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "wire/protobuf_reader.h"
+#include "base/protobuf.h"
 
 namespace alloy::wire {
 

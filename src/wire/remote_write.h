@@ -12,12 +12,11 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/protobuf.h"
 #include "signals/metric_batch.h"
 #include "signals/native_histogram.h"
 
 namespace alloy::wire {
-
-class ProtobufReader;
 
 enum class RemoteWriteProtocol : uint8_t { v1, v2 };
 

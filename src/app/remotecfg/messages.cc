@@ -1,6 +1,6 @@
 #include "app/remotecfg/messages.h"
 
-#include "services/protobuf_writer.h"
+#include "base/protobuf.h"
 
 namespace alloy::app::remotecfg {
 namespace {

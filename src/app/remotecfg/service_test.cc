@@ -5,9 +5,9 @@
 #include <fstream>
 #include <thread>
 
+#include "base/protobuf.h"
 #include "component/registry.h"
 #include "components/discovery/shared/testing/fake_server.h"
-#include "services/protobuf_writer.h"
 
 namespace alloy::app::remotecfg {
 namespace {

@@ -3,10 +3,10 @@
 #include <charconv>
 
 #include "base/file.h"
+#include "base/protobuf.h"
 #include "base/text.h"
 #include "services/gzip.h"
 #include "services/profiling/symbols.h"
-#include "services/protobuf_writer.h"
 
 namespace alloy {
 namespace {

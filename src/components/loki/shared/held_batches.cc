@@ -2,9 +2,8 @@
 
 #include <cstring>
 
+#include "base/protobuf.h"
 #include "queue/record.h"
-#include "wire/protobuf_reader.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::loki {
 namespace {
@@ -16,15 +15,15 @@ enum Field : uint32_t { labels_field = 1, metadata_field, parsed_field, time_fie
 std::string write_labels(std::span<const Label> labels) {
   std::string text;
   for (const Label& label : labels) {
-    wire::protobuf::append_bytes_field(text, 1, label.name);
-    wire::protobuf::append_bytes_field(text, 2, label.value);
+    protobuf::append_bytes_field(text, 1, label.name);
+    protobuf::append_bytes_field(text, 2, label.value);
   }
   return text;
 }
 
-std::vector<Label> read_labels(wire::ProtobufReader& fields) {
+std::vector<Label> read_labels(ProtobufReader& fields) {
   std::vector<Label> labels;
-  wire::ProtobufReader reader(fields.bytes());
+  ProtobufReader reader(fields.bytes());
   while (reader.next()) {
     if (reader.field() == 1) labels.push_back({.name = reader.bytes(), .value = {}});
     if (reader.field() == 2 && !labels.empty()) labels.back().value = reader.bytes();
@@ -36,7 +35,7 @@ std::vector<Label> read_labels(wire::ProtobufReader& fields) {
 }  // namespace
 
 std::string write_held_batch(std::span<const LogEntry> entries, const SeriesStore& store) {
-  using namespace wire::protobuf;
+  using namespace protobuf;
   std::string text(sizeof(uint64_t), '\0');
   const Series* labels = nullptr;
   for (const LogEntry& entry : entries) {
@@ -60,7 +59,7 @@ Result<> read_held_batch(std::string_view text, SeriesStore& store, LogBatchBuil
   std::memcpy(&sum, text.data(), sizeof sum);
   text.remove_prefix(sizeof sum);
   if (queue::checksum(text) != sum) return fail("it is cut off or damaged");
-  wire::ProtobufReader fields(text);
+  ProtobufReader fields(text);
   LogEntry entry;
   while (fields.next()) {
     if (fields.field() == labels_field)
