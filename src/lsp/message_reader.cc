@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 namespace alloy::lsp {
@@ -13,12 +14,10 @@ namespace {
 constexpr std::string_view length_name = "content-length:";
 constexpr std::string_view empty_line = "\r\n\r\n";
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
-
 // Returns the position of the length field's name, in upper or lower case.
 size_t find_length(std::string_view text, size_t from = 0) {
-  const auto found =
-      std::ranges::search(text.substr(std::min(from, text.size())), length_name, {}, lower);
+  const auto found = std::ranges::search(text.substr(std::min(from, text.size())), length_name, {},
+                                         ascii::to_lower);
   return found.empty() ? std::string_view::npos : static_cast<size_t>(found.begin() - text.begin());
 }
 
@@ -48,7 +47,7 @@ size_t find_head(std::string_view text, size_t from) {
 // Tells whether the text can be the beginning of a header.
 bool begins_head(std::string_view text) {
   const std::string_view name = text.substr(0, length_name.size());
-  return std::ranges::equal(name, length_name.substr(0, name.size()), {}, lower) &&
+  return std::ranges::equal(name, length_name.substr(0, name.size()), {}, ascii::to_lower) &&
          text.substr(name.size()).find_first_not_of(" \t\r0123456789") == std::string_view::npos;
 }
 

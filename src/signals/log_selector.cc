@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "text/go_string.h"
 
@@ -35,8 +36,6 @@ bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
          static_cast<unsigned char>(c) >= 0x80;
 }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 }  // namespace
 
 class LogSelectorParser {
@@ -131,10 +130,10 @@ Result<> LogSelectorParser::advance() {
   if (place_ >= text_.size()) return {};
   if (at() == '"' || at() == '`' || at() == '\'') return scan_string();
   const size_t start = place_;
-  if (is_letter(at()) || is_digit(at())) {
+  if (is_letter(at()) || ascii::is_digit(at())) {
     // A number ends at the first letter.
-    const bool is_number = is_digit(at());
-    while (is_digit(at()) || (is_number ? at() == '.' : is_letter(at()))) step();
+    const bool is_number = ascii::is_digit(at());
+    while (ascii::is_digit(at()) || (is_number ? at() == '.' : is_letter(at()))) step();
     token_ = Token::identifier;
     value_ = text_.substr(start, place_ - start);
     return {};

@@ -6,19 +6,15 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include "text/hex.h"
+
 namespace alloy {
 namespace {
 
 using Bytes = std::array<unsigned char, EVP_MAX_MD_SIZE>;
 
 std::string hex_of(const Bytes& bytes, unsigned size) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string hex;
-  for (unsigned i = 0; i < size; ++i) {
-    hex += digits[bytes[i] >> 4];
-    hex += digits[bytes[i] & 15];
-  }
-  return hex;
+  return to_hex({reinterpret_cast<const char*>(bytes.data()), size});
 }
 
 std::string digest(const EVP_MD* kind, std::string_view text) {

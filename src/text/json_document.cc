@@ -9,6 +9,7 @@
 
 #include <simdjson.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "text/whole_characters.h"
@@ -45,8 +46,6 @@ std::string_view type_name(element_type type) {
       return "a number";
   }
 }
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
 // Returns the longest valid JSON number at the beginning, or an empty text.
 std::string_view number_at(std::string_view text) {
@@ -136,7 +135,7 @@ JsonNode JsonNode::operator[](std::string_view name) const {
     return found;
   }
   for (const auto& [key, member] : object) {
-    if (!std::ranges::equal(key, name, {}, lower, lower)) continue;
+    if (!std::ranges::equal(key, name, {}, ascii::to_lower, ascii::to_lower)) continue;
     found.state_ = state_;
     found.element_ = std::bit_cast<std::array<std::byte, 16>>(member);
   }

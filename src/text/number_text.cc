@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <limits>
 
+#include "base/ascii.h"
+
 namespace alloy {
 namespace {
 
@@ -20,18 +22,17 @@ bool append_special(double value, std::string& out) {
   return true;
 }
 
-char lower_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
-
 bool equals_word(std::string_view text, std::string_view word) {
   if (text.size() != word.size()) return false;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (lower_case(text[i]) != word[i]) return false;
+    if (ascii::to_lower(text[i]) != word[i]) return false;
   }
   return true;
 }
 
 bool is_digit(char c, bool is_hex) {
-  return (c >= '0' && c <= '9') || (is_hex && lower_case(c) >= 'a' && lower_case(c) <= 'f');
+  return (c >= '0' && c <= '9') ||
+         (is_hex && ascii::to_lower(c) >= 'a' && ascii::to_lower(c) <= 'f');
 }
 
 // Underscores may only separate digits.
@@ -124,7 +125,7 @@ std::optional<double> parse_double(std::string_view text) {
   }
   if (equals_word(whole, "nan")) return std::numeric_limits<double>::quiet_NaN();
   auto format = std::chars_format::general;
-  if (text.size() > 2 && text[0] == '0' && lower_case(text[1]) == 'x') {
+  if (text.size() > 2 && text[0] == '0' && ascii::to_lower(text[1]) == 'x') {
     if (!text.contains('p') && !text.contains('P')) return std::nullopt;
     format = std::chars_format::hex;
     text.remove_prefix(2);
@@ -158,7 +159,7 @@ std::optional<int64_t> parse_integer(std::string_view text, int base) {
   if (base == 0) {
     base = 10;
     if (text.size() > 1 && text[0] == '0') {
-      const char kind = lower_case(text[1]);
+      const char kind = ascii::to_lower(text[1]);
       base = kind == 'x' ? 16 : kind == 'b' ? 2 : 8;
       text.remove_prefix(base == 8 && kind != 'o' ? 1 : 2);
       if (text.starts_with('_')) text.remove_prefix(1);

@@ -2,6 +2,7 @@
 // show them; what a token may look like decides which bodies are accepted.
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "wire/exposition.h"
 
 namespace alloy::wire {
@@ -13,7 +14,6 @@ namespace {
 constexpr bool is_name_start(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
 constexpr bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
 }  // namespace
@@ -63,7 +63,7 @@ ExpositionParser::Token ExpositionParser::lex_name(Token kind, State after) {
   const bool with_colon = kind == Token::metric_name;
   const auto is_part = [&](char c) { return is_name_start(c) || (with_colon && c == ':'); };
   if (!is_part(at(position_))) return Token::invalid;
-  while (is_part(at(position_)) || is_digit(at(position_))) ++position_;
+  while (is_part(at(position_)) || ascii::is_digit(at(position_))) ++position_;
   return accept(0, kind, after);
 }
 
@@ -184,7 +184,7 @@ ExpositionParser::Token ExpositionParser::lex_prometheus_end() {
   }
   if (at(position_) == '\n') return accept(1, Token::linebreak, State::initial);
   const size_t start = position_;
-  while (is_digit(at(position_))) ++position_;
+  while (ascii::is_digit(at(position_))) ++position_;
   return position_ == start ? Token::invalid : accept(0, Token::timestamp, State::timestamp);
 }
 

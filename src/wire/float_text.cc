@@ -5,20 +5,13 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "base/ascii.h"
 #include "base/float_text.h"
 #include "base/text.h"
 
 namespace alloy::wire {
 
 namespace {
-
-bool equals_ignoring_case(std::string_view text, std::string_view lower) {
-  if (text.size() != lower.size()) return false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if ((text[i] | 0x20) != lower[i]) return false;
-  }
-  return true;
-}
 
 std::unexpected<Error> refuse(std::string_view text, std::string_view why) {
   return fail("strconv.ParseFloat: parsing " + quote_abridged(text) + ": " + std::string(why),
@@ -37,10 +30,11 @@ Result<double> parse_float(std::string_view text) {
     is_negative = digits.front() == '-';
     digits.remove_prefix(1);
   }
-  if (equals_ignoring_case(digits, "inf") || equals_ignoring_case(digits, "infinity")) {
+  if (ascii::equals_ignoring_case(digits, "inf") ||
+      ascii::equals_ignoring_case(digits, "infinity")) {
     return is_negative ? -INFINITY : INFINITY;
   }
-  if (equals_ignoring_case(text, "nan")) return std::bit_cast<double>(normal_nan_bits);
+  if (ascii::equals_ignoring_case(text, "nan")) return std::bit_cast<double>(normal_nan_bits);
   // std::from_chars accepts more texts that begin with a letter than Go does.
   if (digits.empty() || (digits.front() != '.' && (digits.front() < '0' || digits.front() > '9'))) {
     return refuse(text, "invalid syntax");

@@ -37,6 +37,14 @@ TEST_CASE("positions are written as Alloy does, and read back") {
   CHECK(parse_positions("")->empty());
 }
 
+TEST_CASE("positions keep paths with characters that YAML has no place for") {
+  const Positions positions = {{{"/a\xC2\x81 \xC2\x85 \xE2\x80\xA8 \x7F \xEF\xBF\xBF", "{}"}, "1"},
+                               {{"/" + std::string(3000, 'x'), "{}"}, "2"}};
+  const auto read = parse_positions(write_positions(positions));
+  REQUIRE(read);
+  CHECK(*read == positions);
+}
+
 TEST_CASE("what is no positions file is an error") {
   CHECK_FALSE(parse_positions("positions: [1]\n"));
   CHECK_FALSE(parse_positions("positions:\n  a: b\n"));

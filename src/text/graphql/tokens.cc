@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 namespace alloy::graphql {
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool begins_name(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 
 std::string next_as_text(std::string_view rest) {
@@ -111,7 +111,7 @@ Token TokenReader::next() {
   if (rest_.empty()) return {.place = place()};
   const char c = rest_[0];
   if (begins_name(c)) return read_name();
-  if (is_digit(c) || c == '-') return read_number();
+  if (ascii::is_digit(c) || c == '-') return read_number();
   if (rest_.starts_with("\"\"\"")) return read_block();
   if (c == '"') return read_text();
   if (rest_.starts_with("...") || std::string_view("!$&():=@[]{}|").contains(c)) {
@@ -127,7 +127,7 @@ Token TokenReader::next() {
 
 Token TokenReader::read_name() {
   size_t size = 1;
-  while (size < rest_.size() && (begins_name(rest_[size]) || is_digit(rest_[size]))) ++size;
+  while (size < rest_.size() && (begins_name(rest_[size]) || ascii::is_digit(rest_[size]))) ++size;
   Token token{
       .kind = Token::Kind::name, .value = std::string(rest_.substr(0, size)), .place = place()};
   advance(size);
@@ -139,7 +139,7 @@ Token TokenReader::read_number() {
   const std::string_view all = rest_;
   const auto read_digits = [this] {
     size_t size = 0;
-    while (size < rest_.size() && is_digit(rest_[size])) ++size;
+    while (size < rest_.size() && ascii::is_digit(rest_[size])) ++size;
     advance(size);
     return size;
   };
@@ -149,7 +149,7 @@ Token TokenReader::read_number() {
   if (rest_[0] == '-') advance(1);
   const bool begins_with_zero = rest_.starts_with('0');
   if (begins_with_zero) advance(1);
-  if (begins_with_zero && !rest_.empty() && is_digit(rest_[0]))
+  if (begins_with_zero && !rest_.empty() && ascii::is_digit(rest_[0]))
     return broken(
         fmt::format("Invalid number, unexpected digit after 0: {}.", next_as_text(rest_)));
   if (!begins_with_zero && read_digits() == 0) return digit_expected();

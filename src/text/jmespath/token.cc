@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "text/json/json_parser.h"
 
@@ -10,8 +11,6 @@ namespace alloy::jmespath {
 namespace {
 
 bool is_name_start(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 struct Spelling {
   std::string_view text;
   TokenKind kind;
@@ -108,11 +107,11 @@ Result<Token> next_token(std::string_view& text) {
     text.remove_prefix(size);
     return token;
   };
-  const auto is_name = [](char c) { return is_name_start(c) || is_digit(c); };
+  const auto is_name = [](char c) { return is_name_start(c) || ascii::is_digit(c); };
   const char first = text[0];
   if (is_name_start(first)) return take(TokenKind::name, run_of(text, 1, is_name));
-  if (is_digit(first) || (first == '-' && text.size() > 1 && is_digit(text[1]))) {
-    return take(TokenKind::number, run_of(text, 1, is_digit));
+  if (ascii::is_digit(first) || (first == '-' && text.size() > 1 && ascii::is_digit(text[1]))) {
+    return take(TokenKind::number, run_of(text, 1, ascii::is_digit));
   }
   if (first == '$') {
     const size_t size = run_of(text, 1, is_name);

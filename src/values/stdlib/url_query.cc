@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "text/hex.h"
 
 namespace alloy::stdlib {
 namespace {
@@ -10,13 +11,6 @@ namespace {
 bool is_plain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
          c == '_' || c == '.' || c == '~';
-}
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 }  // namespace
@@ -44,8 +38,8 @@ Result<std::string> unescape_query(std::string_view text) {
       out += text[i];
     } else {
       std::string_view escape = text.substr(i, 3);
-      int high = escape.size() == 3 ? hex_value(escape[1]) : -1;
-      int low = escape.size() == 3 ? hex_value(escape[2]) : -1;
+      int high = escape.size() == 3 ? hex_digit_value(escape[1]) : -1;
+      int low = escape.size() == 3 ? hex_digit_value(escape[2]) : -1;
       if (high < 0 || low < 0) {
         return fail(fmt::format("invalid URL escape {}", quote(escape)), ErrorKind::invalid);
       }

@@ -155,7 +155,8 @@ struct OutputArguments {
   static constexpr auto schema() {
     using T = OutputArguments;
     return fields(optional<&T::metrics>("metrics", "Components that receive metrics."),
-                  optional<&T::logs>("logs", "Has no effect: Beyla produces no logs."),
+                  optional<&T::logs>("logs", "Components that receive logs.")
+                      .ignored("Beyla produces no logs."),
                   optional<&T::traces>("traces", "Components that receive traces."));
   }
 };

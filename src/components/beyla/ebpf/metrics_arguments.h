@@ -221,9 +221,8 @@ struct Metrics {
         optional<&T::ttl>("ttl", "How long to export a series that no longer changes."),
         optional<&T::span_service_cache_size>(
             "span_service_cache_size", "Number of services whose span metrics are remembered."),
-        optional<&T::native_histograms>(
-            "native_histograms",
-            "Has no effect: each scrape that asks for native histograms gets them."),
+        optional<&T::native_histograms>("native_histograms", "Whether to offer native histograms.")
+            .ignored("Each scrape that asks for native histograms gets them."),
         block<&T::buckets>("buckets", "Bucket boundaries of histograms."),
         block<&T::native_histogram>("native_histogram", "Settings of native histograms."));
   }

@@ -35,8 +35,10 @@ struct Arguments {
         optional<&T::partition>("partition", "Admin partition to query."),
         optional<&T::tag_separator>("tag_separator", "Separator between the tags of a service."),
         optional<&T::scheme>("scheme", "Scheme of the Consul API."),
-        optional<&T::username>("username", "Has no effect: use basic_auth."),
-        optional<&T::password>("password", "Has no effect: use basic_auth."),
+        optional<&T::username>("username", "User name for the Consul API.")
+            .ignored("Use basic_auth."),
+        optional<&T::password>("password", "Password for the Consul API.")
+            .ignored("Use basic_auth."),
         optional<&T::allow_stale>("allow_stale",
                                   "Whether any server may answer, not only the leader."),
         optional<&T::services>("services", "Services to discover; all by default."),

@@ -1,18 +1,13 @@
 // discovery.dns looks up names in the DNS and makes targets of the answers.
 #include "net/socket/dns.h"
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "components/discovery/dns/search_list.h"
 #include "components/discovery/shared/refresh.h"
 
 namespace alloy::discovery::dns {
 namespace {
-
-// The types of records, as upper case text.
-std::string upper(std::string text) {
-  std::ranges::transform(text, text.begin(), [](char c) { return std::toupper(c); });
-  return text;
-}
 
 struct Arguments {
   std::vector<std::string> names;
@@ -28,7 +23,7 @@ struct Arguments {
         optional<&Arguments::port>("port", "Port of the targets; not used for SRV records."));
   }
   Result<> validate() const {
-    const std::string kind = upper(type);
+    const std::string kind = ascii::upper(type);
     const bool needs_port = kind == "A" || kind == "AAAA" || kind == "MX" || kind == "NS";
     if (!needs_port && kind != "SRV") return fail("invalid DNS-SD records type " + type);
     if (needs_port && port == 0)
@@ -49,7 +44,7 @@ class Dns final : public RefreshDiscoverer {
   Dns(Arguments arguments, const DiscoveryContext& context)
       : RefreshDiscoverer("dns", arguments.refresh_interval, context),
         arguments_(std::move(arguments)),
-        type_(upper(arguments_.type)),
+        type_(ascii::upper(arguments_.type)),
         lookups_(context.metrics.counter("prometheus_sd_dns_lookups_total",
                                          "The number of DNS-SD lookups.")),
         failures_(context.metrics.counter("prometheus_sd_dns_lookup_failures_total",

@@ -32,6 +32,18 @@ class Folder {
 
 }  // namespace
 
+TEST_CASE("discovery.file reads JSON with a byte order mark, and in UTF-16") {
+  Folder folder;
+  folder.write("a.json", "\xEF\xBB\xBF[{\"targets\":[\"a:1\"]}]");
+  std::string wide = "\xFF\xFE";
+  for (const char c : std::string_view(R"([{"targets":["b:1"]}])")) wide += {c, '\0'};
+  folder.write("b.json", wide);
+  ComponentHarness harness(discovery_file);
+  REQUIRE(harness.update(fmt::format("files = [\"{}\"]", folder.path("*.json"))));
+  harness.start();
+  CHECK(wait_for_targets(harness, folder.line("a:1", "a.json") + folder.line("b:1", "b.json")));
+}
+
 TEST_CASE("discovery.file reads what matches and follows changes without waiting") {
   Folder folder;
   folder.write("a.json", R"([{"targets":["a:1"]}])");

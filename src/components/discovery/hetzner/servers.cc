@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
+
 namespace alloy::discovery::hetzner {
 namespace {
 
@@ -14,13 +16,6 @@ void put_private_addresses(TargetBuilder& builder, JsonNode server,
         if (attached["network"].integer() == network["id"].integer())
           builder.put_sanitized("__meta_hetzner_hcloud_private_ipv4_", network["name"].text(),
                                 attached["ip"].text());
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 }  // namespace
@@ -78,7 +73,7 @@ std::vector<Target> robot_targets(JsonNode servers, int port) {
   for (const JsonNode& entry : servers.elements()) {
     const JsonNode server = entry["server"];
     const auto address = server["server_ip"].text();
-    const std::string center = lower(server["dc"].text());
+    const std::string center = ascii::lower(server["dc"].text());
     builder.reset();
     builder.put_copy("__address__", join_host_port(address, port));
     builder.put("__meta_hetzner_role", "robot");

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 namespace alloy::prometheus::scrape {
@@ -49,14 +50,6 @@ struct MediaType {
   }
 };
 
-std::string to_lower(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + 32);
-  }
-  return lower;
-}
-
 bool is_token(std::string_view text) {
   constexpr std::string_view separators = "()<>@,;:\\\"/[]?= \t";
   return !text.empty() && std::ranges::all_of(text, [&](char c) {
@@ -81,7 +74,7 @@ std::optional<std::string> read_quoted(std::string_view& rest) {
 std::optional<MediaType> parse_media_type(std::string_view text) {
   MediaType media;
   std::string_view rest = text.substr(std::min(text.find(';'), text.size()));
-  media.type = to_lower(trim(text.substr(0, text.size() - rest.size())));
+  media.type = ascii::lower(trim(text.substr(0, text.size() - rest.size())));
   const size_t slash = media.type.find('/');
   if (slash == std::string::npos ? !is_token(media.type)
                                  : !is_token(std::string_view(media.type).substr(0, slash)) ||
@@ -94,7 +87,7 @@ std::optional<MediaType> parse_media_type(std::string_view text) {
     if (rest.empty()) break;
     const size_t equal = rest.find('=');
     if (equal == std::string_view::npos || !is_token(rest.substr(0, equal))) return std::nullopt;
-    std::string name = to_lower(rest.substr(0, equal));
+    std::string name = ascii::lower(rest.substr(0, equal));
     rest.remove_prefix(equal + 1);
     std::optional<std::string> value;
     if (rest.starts_with('"')) {

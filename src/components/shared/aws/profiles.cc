@@ -3,19 +3,13 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ascii.h"
 #include "base/environment.h"
 #include "base/file.h"
 #include "base/text.h"
 
 namespace alloy::aws {
 namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
 
 // A value ends where a comment begins, which takes a blank before it.
 std::string_view without_comment(std::string_view value) {
@@ -63,7 +57,7 @@ std::map<std::string, Profile, std::less<>> parse_profiles(std::string_view text
     const bool is_nested = line[0] == ' ' || line[0] == '\t';
     const size_t equals = content.find('=');
     if (section == nullptr || is_nested || equals == std::string_view::npos) continue;
-    section->insert_or_assign(lower(trim(content.substr(0, equals))),
+    section->insert_or_assign(ascii::lower(trim(content.substr(0, equals))),
                               std::string(without_comment(content.substr(equals + 1))));
   }
   return sections;

@@ -9,15 +9,10 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "net/signing.h"
+#include "text/hex.h"
 
 namespace alloy::aws {
 namespace {
-
-std::string hex(std::string_view bytes) {
-  std::string out;
-  for (const char c : bytes) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return out;
-}
 
 // A signature is only valid for this time and purpose.
 struct Scope {
@@ -45,8 +40,8 @@ std::string signature_of(std::string_view canonical, const SignableRequest& requ
   for (const std::string_view part : {std::string_view(scope.date), request.region, request.service,
                                       std::string_view("aws4_request")})
     key = net::hmac_sha256(key, part);
-  return hex(net::hmac_sha256(key, fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", scope.stamp,
-                                               scope.text, sha256_hex(canonical))));
+  return to_hex(net::hmac_sha256(key, fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", scope.stamp,
+                                                  scope.text, sha256_hex(canonical))));
 }
 
 std::string canonical_query(const net::Url& url) {

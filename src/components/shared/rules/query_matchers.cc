@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "text/go_string.h"
 
@@ -16,25 +17,18 @@ bool is_name_start(char c) {
 bool is_name_part(char c) { return is_name_start(c) || (c >= '0' && c <= '9'); }
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
-
 // Words of PromQL that are no metric, wherever they stand.
 bool is_keyword(std::string_view word) {
   constexpr std::string_view words[] = {
       "and", "or",  "unless",     "by",          "without", "on",     "ignoring", "bool",
       "nan", "inf", "group_left", "group_right", "atan2",   "offset", "smoothed", "anchored"};
-  return std::ranges::find(words, lower(word)) != std::end(words);
+  return std::ranges::find(words, ascii::lower(word)) != std::end(words);
 }
 // Tells whether a list of labels follows the word.
 bool takes_labels(std::string_view word) {
   constexpr std::string_view words[] = {"by",       "without",    "on",
                                         "ignoring", "group_left", "group_right"};
-  return std::ranges::find(words, lower(word)) != std::end(words);
+  return std::ranges::find(words, ascii::lower(word)) != std::end(words);
 }
 
 // Reads a query and writes it with other selectors.

@@ -4,19 +4,16 @@
 
 #include "base/text.h"
 #include "net/url.h"
+#include "text/hex.h"
 
 namespace alloy::rules {
 namespace {
-
-bool is_hex(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
 
 bool is_uid(std::string_view text) {
   constexpr std::string_view shape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
   if (text.size() != shape.size()) return false;
   for (size_t i = 0; i < shape.size(); ++i)
-    if (shape[i] == '-' ? text[i] != '-' : !is_hex(text[i])) return false;
+    if (shape[i] == '-' ? text[i] != '-' : !is_hex_digit(text[i])) return false;
   return true;
 }
 

@@ -1,5 +1,6 @@
 // loki.source.journal reads the journal of systemd and hands its entries on.
 
+#include "base/ascii.h"
 #include "base/private_storage.h"
 #include "base/text.h"
 #include "component/component.h"
@@ -61,12 +62,6 @@ std::string_view priority_keyword(std::string_view priority) {
                                                         "warning", "notice", "info", "debug"};
   const bool is_known = priority.size() == 1 && priority[0] >= '0' && priority[0] <= '7';
   return is_known ? keywords[static_cast<size_t>(priority[0] - '0')] : priority;
-}
-
-std::string lower(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
 }
 
 std::string as_json(const JournalEntry& entry) {
@@ -248,7 +243,7 @@ void SourceJournal::add(const JournalEntry& entry, const Arguments& arguments, B
   for (const auto& [name, value] : entry.fields) {
     if (name == "MESSAGE") message = value;
     if (name == "PRIORITY") labels.set("__journal_priority_keyword", priority_keyword(value));
-    labels.set(labels.keep("__journal_" + lower(name)), value);
+    labels.set(labels.keep("__journal_" + ascii::lower(name)), value);
   }
   const std::string json = arguments.format_as_json ? as_json(entry) : "";
   if (arguments.format_as_json) message = json;

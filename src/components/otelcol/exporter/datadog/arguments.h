@@ -61,7 +61,9 @@ struct TraceArguments {
         optional<&T::peer_tags_aggregation>(
             "peer_tags_aggregation", "Whether to split the statistics by the called service."),
         optional<&T::peer_tags>("peer_tags", "Additional tags that identify the called service."),
-        optional<&T::trace_buffer>("trace_buffer", "Has no effect: the sending queue is used."));
+        optional<&T::trace_buffer>("trace_buffer",
+                                   "Number of payloads of traces to keep in memory.")
+            .ignored("The sending queue is used."));
   }
   bool operator==(const TraceArguments&) const = default;
 };
@@ -190,8 +192,8 @@ struct LogArguments {
         optional<&T::endpoint>("endpoint", "URL to use instead of the site's."),
         optional<&T::use_compression>("use_compression", "Whether to compress logs with gzip."),
         optional<&T::compression_level>("compression_level", "Compression level, up to 9."),
-        optional<&T::batch_wait>("batch_wait",
-                                 "Has no effect: use the batch block of sending_queue."));
+        optional<&T::batch_wait>("batch_wait", "Seconds to wait for more logs.")
+            .ignored("Use the batch block of sending_queue."));
   }
   bool operator==(const LogArguments&) const = default;
 };

@@ -16,6 +16,17 @@ std::string mistake(std::string_view yaml) {
   return modules ? "" : modules.error().message();
 }
 
+TEST_CASE("prometheus.exporter.blackbox takes a timeout without a unit, and merged modules") {
+  const auto modules = read_modules(R"(
+modules:
+  a: &a {prober: http, timeout: 5}
+  b: {<<: [*a], timeout: 7000000000})");
+  REQUIRE(modules);
+  CHECK(modules->at("a")->timeout == 5s);
+  CHECK(modules->at("b")->timeout == 7s);
+  CHECK(modules->at("b")->prober == "http");
+}
+
 TEST_CASE("prometheus.exporter.blackbox refuses modules it does not understand, with their line") {
   CHECK(mistake("modules: {a: {prober: http, timeout: 5s}}") == "");
   CHECK(mistake("") == "");

@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
+#include "text/hex.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {
@@ -35,10 +37,7 @@ void append_byte(std::string& out, unsigned char byte, std::string_view special)
 }
 
 std::string hex(std::string_view bytes, bool is_upper) {
-  std::string out;
-  for (const unsigned char byte : bytes)
-    fmt::format_to(std::back_inserter(out), fmt::runtime(is_upper ? "{:02X}" : "{:02x}"), byte);
-  return out;
+  return is_upper ? ascii::upper(to_hex(bytes)) : to_hex(bytes);
 }
 
 std::string base64(std::string_view bytes) {

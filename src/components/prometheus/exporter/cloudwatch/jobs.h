@@ -163,8 +163,11 @@ struct Arguments {
                                       "Queries AWS independently of the scrapes."),
         optional<&T::labels_snake_case>("labels_snake_case",
                                         "Whether the names of labels are in snake case."),
-        optional<&T::aws_sdk_version_v2>("aws_sdk_version_v2", "Has no effect."),
-        optional<&T::debug>("debug", "Has no effect."));
+        optional<&T::aws_sdk_version_v2>("aws_sdk_version_v2",
+                                         "Which version of AWS's library to use.")
+            .ignored("No library of AWS is used."),
+        optional<&T::debug>("debug", "Whether AWS's library logs its requests.")
+            .ignored("No library of AWS is used."));
   }
   // In the words of Grafana Alloy.
   Result<> check() const;

@@ -51,7 +51,8 @@ struct Arguments {
         optional<&T::github_app_installation_id>("github_app_installation_id",
                                                  "Id of its installation."),
         optional<&T::github_rate_limit>(
-            "github_rate_limit", "Has no effect: the tokens of an App are renewed in time."));
+            "github_rate_limit", "Number of remaining requests at which an App's token is renewed.")
+            .ignored("The tokens of an App are renewed in time."));
   }
   bool is_app() const { return github_app_id != 0 || !github_app_key_path.empty(); }
 };

@@ -51,9 +51,10 @@ struct Arguments {
             "connection_string",
             "Address of the database: oracle://user:password@host:1521/service, host:1521/service "
             "or a name in tnsnames.ora."),
-        optional<&T::max_idle_conns>("max_idle_conns",
-                                     "Has no effect: a scrape uses one connection."),
-        optional<&T::max_open_conns>("max_open_conns", "Has no effect."),
+        optional<&T::max_idle_conns>("max_idle_conns", "Maximum number of idle connections.")
+            .ignored("A scrape uses one connection."),
+        optional<&T::max_open_conns>("max_open_conns", "Maximum number of connections.")
+            .ignored("A scrape uses one connection."),
         optional<&T::query_timeout>("query_timeout", "Timeout for a query, in seconds."),
         optional<&T::default_metrics>(
             "default_metrics", "Path of a TOML file with queries that replace the built-in ones."),

@@ -54,9 +54,9 @@ struct WalkArguments {
         optional<&T::max_repetitions>("max_repetitions", "Maximum number of objects per response."),
         optional<&T::retries>("retries", "Number of retries."),
         optional<&T::timeout>("timeout", "Timeout for a response."),
-        optional<&T::use_unconnected_udp_socket>(
-            "use_unconnected_udp_socket",
-            "Has no effect: only responses of the device are accepted."));
+        optional<&T::use_unconnected_udp_socket>("use_unconnected_udp_socket",
+                                                 "Whether responses may come from another address.")
+            .ignored("Only responses of the device are accepted."));
   }
 };
 

@@ -6,17 +6,16 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/civil_time.h"
 #include "base/text.h"
+#include "text/hex.h"
 
 namespace alloy::prometheus::exporter_snmp {
 namespace {
 
 std::string hex(std::string_view bytes) {
-  if (bytes.empty()) return "";
-  std::string text = "0x";
-  for (const char c : bytes) text += fmt::format("{:02X}", static_cast<unsigned char>(c));
-  return text;
+  return bytes.empty() ? "" : "0x" + ascii::upper(to_hex(bytes));
 }
 
 // The text with U+FFFD for each run of bytes that aren't UTF-8.

@@ -36,7 +36,8 @@ struct Arguments {
         required<&T::warehouse>("warehouse", "Warehouse that runs the queries."),
         optional<&T::exclude_deleted_tables>("exclude_deleted_tables",
                                              "Whether to exclude deleted tables."),
-        optional<&T::enable_tracing>("enable_tracing", "Has no effect."));
+        optional<&T::enable_tracing>("enable_tracing", "Whether Snowflake's driver logs its calls.")
+            .ignored("No driver of Snowflake is used."));
   }
   Result<> check() const {
     if (account_name.empty()) return fail("account_name must be specified");

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/static/text_families.h"
 #include "text/number_text.h"
@@ -17,8 +18,6 @@ namespace {
 bool is_blank(char c) { return c == ' ' || c == '\t'; }
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // Formats a single byte as Go's %q does.
 std::string quote_byte(char c) {
@@ -277,7 +276,8 @@ std::string_view Reader::read_name(bool may_have_colons) {
   const size_t start = at_;
   while (at_ < text_.size()) {
     const char c = text_[at_];
-    if (!is_letter(c) && !(may_have_colons && c == ':') && !(at_ > start && is_digit(c))) break;
+    if (!is_letter(c) && !(may_have_colons && c == ':') && !(at_ > start && ascii::is_digit(c)))
+      break;
     ++at_;
   }
   return text_.substr(start, at_ - start);

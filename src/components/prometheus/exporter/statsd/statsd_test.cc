@@ -128,6 +128,35 @@ TEST_CASE("prometheus.exporter.statsd refuses mappings that can't work") {
   CHECK(map("mappings: x", "a").contains("cannot unmarshal"));
 }
 
+TEST_CASE("prometheus.exporter.statsd weighs the old and the new place of options") {
+  const auto both = read_mapping_config(R"(
+defaults:
+  buckets: [1]
+  histogram_options: {buckets: [2]}
+  quantiles: [{quantile: 0.1, error: 0.01}]
+  summary_options: {quantiles: [{quantile: 0.2, error: 0.01}]}
+mappings:
+  - {match: a, name: a, observer_type: histogram, buckets: [3], histogram_options: {buckets: []}}
+  - {match: b, name: b, observer_type: summary, quantiles: [{quantile: 0.3, error: 0.01}]}
+  - {match: c, name: c, quantiles: [{quantile: 0.3, error: 0.01}]})");
+  REQUIRE(both);
+  CHECK(both->defaults.buckets == std::vector<double>{2});
+  CHECK(both->defaults.summary.objectives == Objectives{{0.2, 0.01}});
+  CHECK(both->mappings[0].buckets == std::vector<double>{3});
+  CHECK(both->mappings[1].summary.objectives == Objectives{{0.3, 0.01}});
+  CHECK(both->mappings[2].summary.objectives == Objectives{{0.2, 0.01}});
+  CHECK(both->warnings.size() == 1);
+  CHECK(read_mapping_config("defaults: {buckets: [1]}")->defaults.buckets ==
+        std::vector<double>{1});
+}
+
+TEST_CASE("prometheus.exporter.statsd takes an empty map for no mappings, with a warning") {
+  const auto config = read_mapping_config("mappings: {}");
+  REQUIRE(config);
+  CHECK(config->warnings.size() == 1);
+  CHECK_FALSE(read_mapping_config("mappings: {match: a}"));
+}
+
 struct Fixture {
   explicit Fixture(std::string_view yaml = "", CacheOptions cache = {},
                    size_t series_max = MetricStore::series_default_max)
