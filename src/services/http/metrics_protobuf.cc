@@ -3,8 +3,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/protobuf.h"
 #include "services/http/metrics_endpoint.h"
-#include "services/protobuf_writer.h"
 
 namespace alloy {
 namespace {
