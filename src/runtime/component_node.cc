@@ -5,6 +5,7 @@
 #include "schema/encode.h"
 #include "schema/guards.h"
 #include "schema/json.h"
+#include "schema/warnings.h"
 
 namespace alloy::runtime {
 namespace {
@@ -69,6 +70,8 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }
+  if (instance == nullptr || context.occasion == Occasion::load)
+    log_warnings(*type_.arguments, context.block->body, context.file->name(), make_logger());
   if (instance == nullptr) co_return co_await build(*std::move(decoded));
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
