@@ -98,18 +98,24 @@ class KubernetesApi(Server):
             return self.stream(handler, lambda: self.logs.get(pod, []),
                                lambda line: line if line[:19] >= since else "")
         if query.get("sendInitialEvents"):
-            return self.say(handler, {"message": "sendInitialEvents is not supported"}, 422)
+            return self.say(handler, {"message": "sendInitialEvents is forbidden for watch unless the "
+                                                 "WatchList feature gate is enabled"}, 422)
         if query.get("watch"):
             since = int(query.get("resourceVersion", "0"))
             if since < self.oldest:
-                return self.say(handler, {"message": "too old resource version"}, 410)
+                # A watch that has been accepted reports its failure with status 200.
+                status = {"kind": "Status", "code": 410, "message": "too old resource version"}
+                return self.say(handler, {"type": "ERROR", "object": status})
             return self.stream(handler, lambda: self.events,
-                               lambda e: e[2] if e[0] > since and e[1] == path else "")
+                               lambda e: e[2] if e[0] > since and e[1] == path else "",
+                               time.monotonic() + int(query["timeoutSeconds"]))
         with self.lock:
             things = list(self.objects.get(path, {}).values())
             name = path.split("/")[-1]
             one = self.objects.get("/api/v1/pods", {}).get(name) if "/pods/" in path else None
             answer = one or {"metadata": {"resourceVersion": str(self.version)}, "items": things}
+        if "/pods/" in path and not one:
+            return self.say(handler, {"message": f'pods "{name}" not found'}, 404)
         return self.say(handler, answer)
 
     def say(self, handler, thing, status=200):
@@ -120,8 +126,8 @@ class KubernetesApi(Server):
         handler.end_headers()
         handler.wfile.write(body)
 
-    def stream(self, handler, things, text_of):
-        """Sends the existing items and then new ones until the streams are broken."""
+    def stream(self, handler, things, text_of, end=float("inf")):
+        """Sends the existing items and then new ones until the end, or until the streams are broken."""
         handler.send_response(200)
         handler.send_header("Content-Type", "application/json")
         handler.send_header("Transfer-Encoding", "chunked")
@@ -130,7 +136,7 @@ class KubernetesApi(Server):
         with self.lock:
             generation = self.generation
         try:
-            while True:
+            while time.monotonic() < end:
                 with self.lock:
                     self.lock.wait_for(lambda: len(things()) > sent or self.generation != generation, 0.5)
                     is_broken = self.generation != generation
@@ -143,5 +149,6 @@ class KubernetesApi(Server):
                 if text:
                     handler.wfile.write(f"{len(text.encode()):x}\r\n{text}\r\n".encode())
                     handler.wfile.flush()
+            handler.wfile.write(b"0\r\n\r\n")
         except OSError:
             handler.close_connection = True

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/list_reader.h"
 #include "components/shared/kubernetes/object_stores.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -21,9 +22,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     changes.changes.push_back({object->key(), object});
     stores.apply(type, "", std::move(changes));
   };
-  for (const ObjectType* type : {&namespace_type, &node_type, &pod_type, &service_type, role.type})
-    if (const auto list = parse_object_list(text, *type))
+  for (const ObjectType* type :
+       {&namespace_type, &node_type, &pod_type, &service_type, role.type}) {
+    ListReader reader(*type);
+    if (!reader.take(text.substr(0, size / 2)) || !reader.take(text.substr(size / 2))) continue;
+    if (const auto list = reader.finish())
       for (const ClusterObjectPointer& object : list->objects) take(object, *type);
+  }
   if (const auto event = parse_watch_event(text, *role.type))
     if (event->object != nullptr) take(event->object, *role.type);
   stores.make_groups();

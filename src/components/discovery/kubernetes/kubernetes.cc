@@ -152,6 +152,9 @@ Selectors Kubernetes::selectors_of(const ObjectType& type) const {
 }
 
 Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
+  ApiHealth health([&sink](const std::string& problem) {
+    sink.report(problem.empty() ? Result<>() : fail(problem));
+  });
   TargetWatch watch(
       {.executor = context_.executor.any(),
        .client = *place_.client,
@@ -162,20 +165,16 @@ Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
                        .name_space = arguments_.attach_metadata.name_space},
        .selectors_of = [this](const ObjectType& type) { return selectors_of(type); },
        .clock = context_.clock,
-       .on_groups =
-           [&sink](std::vector<TargetGroup> groups, bool is_complete) {
-             sink.update(std::move(groups));
-             if (is_complete) sink.report({});
-           },
+       .on_groups = [&sink](std::vector<TargetGroup> groups) { sink.update(std::move(groups)); },
        .on_changes = [this](const ObjectType& type,
                             const ChangeCounts& counts) { count_changes(type, counts); },
        .on_failure =
-           [this, &sink](const ObjectType& type, const Error& error) {
+           [this](const ObjectType& type, const Error& error) {
              failures_.add();
              context_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
-             sink.report(std::unexpected(error));
-           }});
+           },
+       .health = &health});
   co_await watch.run(std::move(stop));
 }
 

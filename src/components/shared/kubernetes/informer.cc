@@ -1,27 +1,26 @@
-// Listing and watching.
 #include "components/shared/kubernetes/informer.h"
 
+#include <atomic>
+
+#include "base/backoff.h"
 #include "base/text.h"
+#include "components/shared/kubernetes/list_reader.h"
 #include "net/url.h"
 
 namespace alloy::kubernetes {
 namespace {
 
 constexpr size_t page_size = 500;
-constexpr Duration list_timeout = 60s;
-constexpr Duration watch_slack = 30s;  // Adds to the objects that the server was given.
-// A streamed list may pause for this long before its end.
-constexpr Duration silence_max = 20s;
-constexpr Duration backoff_min = 800ms;
-constexpr Duration backoff_max = 30s;
+constexpr Duration backoff_min = 600ms;
+constexpr Duration backoff_max = 22s;
+constexpr double backoff_jitter = 0.3;
 constexpr Duration watch_lasts = 2s;  // One that ends earlier is asked for ever more seldom.
-constexpr size_t line_bytes_max = size_t{32} << 20;
-constexpr int gone = 410;
+constexpr size_t refusal_bytes_max = size_t{64} << 10;
+constexpr int bad_request = 400;
 constexpr int forbidden = 403;
-
-bool is_done(const Result<>& result) {
-  return !result && result.error().kind() == ErrorKind::not_found;
-}
+constexpr int gone = 410;
+constexpr int unprocessable = 422;
+constexpr int too_many_requests = 429;
 
 }  // namespace
 
@@ -37,6 +36,10 @@ Error status_error(int status, std::string_view status_line, std::string_view bo
   return Error(
       fmt::format("the server answered {}: {}", status_line, trim(body.substr(0, shown_max))),
       kind);
+}
+
+bool is_silence(const Error& error) {
+  return error.kind() == ErrorKind::timeout || error.message().contains("connection lost");
 }
 
 Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& type) {
@@ -62,70 +65,128 @@ Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& ty
   return event;
 }
 
-Result<ObjectList> parse_object_list(std::string_view body, const ObjectType& type) {
-  TRY(const auto document, JsonDocument::parse(body));
-  const JsonNode root = document.root();
-  ObjectList list;
-  for (const JsonNode& item : root["items"].elements()) list.objects.push_back(type.decode(item));
-  list.version = root["metadata"]["resourceVersion"].text();
-  list.next = root["metadata"]["continue"].text();
-  TRY(document.check());
-  return list;
-}
-
-// Takes a watch's bytes apart into lines and hands on what they say. While an initial list streams
-// in, objects are gathered until the bookmark that ends it.
-class Informer::Stream {
+// The answer to a request. Its bytes come on the client's strand.
+class Informer::Answer {
  public:
-  Stream(Informer& informer, bool is_initial) : informer_(informer), is_initial_(is_initial) {}
+  virtual ~Answer() = default;
 
-  Result<> take_head(const net::Response& response) {
-    status_ = response.status;
-    status_line_ = response.status_line;
+  virtual Result<> take_head(const net::Response& head) {
+    status_line_ = head.status_line;
+    is_http2_ = head.http_major >= 2;
+    status_ = head.status;
+    progress_.notify();
     return {};
   }
   Result<> take(std::string_view piece) {
     progress_.notify();
-    buffer_ += piece;
-    if (status_ != 200) return buffer_.size() > line_bytes_max ? fail("too long") : Result<>();
-    size_t begin = 0;
-    for (size_t end = 0; (end = buffer_.find('\n', begin)) != std::string::npos; begin = end + 1)
-      TRY(take_line(std::string_view(buffer_).substr(begin, end - begin)));
-    buffer_.erase(0, begin);
-    if (buffer_.size() > line_bytes_max) return fail("an object is too large");
-    flush();
+    if (status_ == 200) return content_ = take_content(piece);
+    if (refusal_.size() < refusal_bytes_max) refusal_ += piece;
     return {};
   }
-  Result<> finish() {
-    if (status_ != 200) return std::unexpected(status_error(status_, status_line_, buffer_));
-    TRY(take_line(buffer_));
-    flush();
-    return {};
+  Result<> refusal() const {
+    if (status_ == 200 || status_ == 0) return {};
+    return std::unexpected(status_error(status_, status_line_, refusal_));
   }
-  // From any thread.
-  bool is_initial() const { return is_initial_; }
-  Event& progress() { return progress_; }
+  const Result<>& content() const { return content_; }
+  // The name of the kind that asks for metadata only.
+  virtual std::string_view metadata_kind() const = 0;
+
+  // These can be called from any thread.
+  virtual Duration silence_max() const = 0;  // Zero ends the request without an error.
   int status() const { return status_; }
-  // Tells whether something other than objects arrived before the end of the list.
-  bool is_foreign() const { return is_foreign_; }
+  bool is_http2() const { return is_http2_; }
+  Event& progress() { return progress_; }
 
  private:
+  virtual Result<> take_content(std::string_view piece) = 0;
+
+  std::atomic<int> status_ = 0;
+  std::atomic<bool> is_http2_ = false;
+  std::string status_line_;
+  std::string refusal_;
+  Result<> content_;
+  Event progress_;
+};
+
+class Informer::ListAnswer final : public Answer {
+ public:
+  explicit ListAnswer(const Options& options)
+      : reader_(options.type), silence_max_(options.patience.list) {}
+  Result<ObjectList> finish() { return reader_.finish(); }
+  std::string_view metadata_kind() const override { return "PartialObjectMetadataList"; }
+  Duration silence_max() const override { return silence_max_; }
+
+ private:
+  Result<> take_content(std::string_view piece) override { return reader_.take(piece); }
+
+  ListReader reader_;
+  const Duration silence_max_;
+};
+
+// Takes a watch's bytes apart into lines and hands on what they say. While an initial list streams
+// in, objects are gathered until the bookmark that ends it.
+class Informer::WatchAnswer final : public Answer {
+ public:
+  enum class Begins : unsigned char { with_list, at_version };
+  WatchAnswer(Informer& informer, Begins begins)
+      : informer_(informer),
+        begins_(begins),
+        duration_(choose_duration()),
+        is_listing_(begins == Begins::with_list) {}
+
+  Result<> take_head(const net::Response& head) override {
+    if (head.status == 200 && !is_listing_) informer_.recover();
+    return Answer::take_head(head);
+  }
+  Result<> finish() {
+    TRY(take_line(line_));
+    flush();
+    return {};
+  }
+  std::string_view metadata_kind() const override { return "PartialObjectMetadata"; }
+  Duration silence_max() const override {
+    const Patience& patience = informer_.options_.patience;
+    if (is_listing_) return patience.streamed_list;
+    // Without pings, the long watch that has brought the list makes way for short ones.
+    if (begins_ == Begins::with_list && !is_http2()) return Duration::zero();
+    return duration_ + patience.end_of_watch;
+  }
+  // The server is to end the watch after this time.
+  std::chrono::seconds duration() const { return duration_; }
+  bool is_listing() const { return is_listing_; }
+  // Tells whether the server has said that it can't stream lists, rather than "not now".
+  bool is_unsupported() const {
+    return status() == bad_request || status() == unprocessable || is_foreign_ ||
+           (!content() && content().error().message().contains("RequestWatchProgress"));
+  }
+
+ private:
+  // A long one takes five to ten minutes, so that not all watches end at once.
+  std::chrono::seconds choose_duration() {
+    if (!informer_.has_pings_ && begins_ == Begins::at_version)
+      return informer_.options_.patience.short_watch;
+    return std::chrono::seconds(std::uniform_int_distribution(300, 600)(informer_.random_));
+  }
+  Result<> take_content(std::string_view piece) override {
+    Result<> taken;
+    for (size_t end = 0; taken && (end = piece.find('\n')) != std::string_view::npos;) {
+      taken = take_line(line_ += piece.substr(0, end));
+      line_.clear();
+      piece.remove_prefix(end + 1);
+    }
+    flush();
+    TRY(std::move(taken));
+    line_ += piece;
+    if (line_.size() > object_bytes_max) return fail("an object is too large");
+    return {};
+  }
   Result<> take_line(std::string_view line) {
     if (trim(line).empty()) return {};
-    auto parsed = parse_watch_event(line, informer_.options_.type);
-    // A server may answer with something else altogether, such as a plain list.
-    if (is_initial_ && (parsed ? parsed->kind == WatchEvent::Kind::other
-                               : parsed.error().kind() != ErrorKind::not_found))
-      is_foreign_ = true;
-    TRY(auto event, std::move(parsed));
-    if (!event.version.empty() && !is_initial_) informer_.version_ = event.version;
+    TRY(auto event, parse_watch_event(line, informer_.options_.type));
+    if (!event.version.empty() && !is_listing_) informer_.version_ = event.version;
     switch (event.kind) {
       case WatchEvent::Kind::bookmark:
-        if (event.ends_initial_list && is_initial_) {
-          changes_.is_complete = true;
-          is_initial_ = false;
-          informer_.version_ = event.version;
-        }
+        if (event.ends_initial_list && is_listing_) end_list(std::move(event.version));
         break;
       case WatchEvent::Kind::changed:
         changes_.changes.push_back({event.object->key(), event.object});
@@ -134,23 +195,32 @@ class Informer::Stream {
         changes_.changes.push_back({event.object->key(), nullptr});
         break;
       case WatchEvent::Kind::other:
+        // A server may answer with something else altogether, such as a plain list.
+        is_foreign_ = is_listing_;
         break;
     }
     return {};
   }
+  void end_list(std::string version) {
+    changes_.is_complete = true;
+    is_listing_ = false;
+    informer_.version_ = std::move(version);
+    informer_.recover();
+    flush();
+    progress().notify();
+  }
   void flush() {
-    if (is_initial_ || (changes_.changes.empty() && !changes_.is_complete)) return;
+    if (is_listing_ || (changes_.changes.empty() && !changes_.is_complete)) return;
     informer_.options_.on_changes(std::exchange(changes_, {}));
   }
 
   Informer& informer_;
-  std::atomic<bool> is_initial_;
+  const Begins begins_;
+  const std::chrono::seconds duration_;
+  std::atomic<bool> is_listing_;
   bool is_foreign_ = false;
-  int status_ = 0;
-  std::string status_line_;
-  std::string buffer_;
+  std::string line_;  // Its end hasn't arrived yet.
   ObjectChanges changes_;
-  Event progress_;
 };
 
 Informer::Informer(Options options) : options_(std::move(options)) {}
@@ -168,36 +238,52 @@ std::string Informer::url_with(std::string query) const {
   return url;
 }
 
-// Between five and ten minutes, so that not all watches end at once.
-unsigned Informer::watch_seconds() {
-  return std::uniform_int_distribution<unsigned>(300, 600)(random_);
+void Informer::recover() {
+  if (options_.health != nullptr) options_.health->recover(this);
 }
 
 Task<> Informer::run(StopToken stop) {
-  Duration backoff = backoff_min;
+  Backoff backoff(backoff_min, backoff_max);
   while (!stop.stop_requested()) {
     const auto result = co_await step(stop);
-    if (stop.stop_requested()) co_return;
-    if (is_done(result)) {
+    if (stop.stop_requested()) break;
+    if (!result && result.error().kind() == ErrorKind::not_found) {
       version_.reset();  // 410: what we know is too old to go on from.
     } else if (!result) {
+      // A role that only allows to list still gets the changes, if late.
+      if (result.error().kind() == ErrorKind::invalid) version_.reset();
+      if (options_.health != nullptr) options_.health->fail(this, result.error().message());
       options_.on_failure(result.error());
     }
-    if (std::exchange(has_watched_, false)) backoff = backoff_min;
-    const double jitter = std::uniform_real_distribution<>(0.5, 1.0)(random_);
-    co_await options_.clock.sleep(std::chrono::duration_cast<Duration>(backoff * jitter), stop);
-    backoff = std::min(backoff * 2, backoff_max);
+    const Watched watched = std::exchange(watched_, Watched::briefly);
+    if (watched != Watched::briefly) backoff.reset();
+    if (watched != Watched::to_its_end)
+      co_await options_.clock.sleep(jittered(backoff.next(), backoff_jitter), stop);
   }
+  recover();
 }
 
 Task<Result<>> Informer::step(StopToken stop) {
-  if (version_) co_return co_await watch(stop);
-  if (can_stream_lists_) {
-    auto result = co_await streaming_list(stop);
-    if (can_stream_lists_) co_return result;
+  if (!version_ && can_stream_lists_) {
+    WatchAnswer answer(*this, WatchAnswer::Begins::with_list);
+    auto result = co_await watch(
+        "allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&sendInitialEvents=true"
+        "&watch=true",
+        &answer, stop);
+    const bool has_ended = !answer.is_listing() && (!result || answer.is_http2());
+    // Silence may also come from a proxy that holds streams back, but lets lists through.
+    const bool is_away =
+        answer.status() == too_many_requests ||
+        (answer.status() == 0 && !result && result.error().kind() != ErrorKind::timeout);
+    if (has_ended || is_away || stop.stop_requested()) co_return result;
+    // After any other failure, a plain list is tried, but only this time.
+    if (answer.is_listing() && answer.is_unsupported()) can_stream_lists_ = false;
   }
-  CO_TRY(co_await list(stop));
-  co_return co_await watch(std::move(stop));
+  if (!version_) CO_TRY(co_await list(stop));
+  WatchAnswer answer(*this, WatchAnswer::Begins::at_version);
+  std::string query = "allowWatchBookmarks=true&watch=true";
+  if (!version_->empty()) query += "&resourceVersion=" + net::escape_query(*version_);
+  co_return co_await watch(std::move(query), &answer, std::move(stop));
 }
 
 Task<Result<>> Informer::list(StopToken stop) {
@@ -206,14 +292,11 @@ Task<Result<>> Informer::list(StopToken stop) {
   std::string next;
   do {
     std::string query = fmt::format("limit={}", page_size);
-    // The first page may come from the server's cache.
+    // This lets the server answer from its cache, which spares etcd, but then it makes no pages.
     query += next.empty() ? "&resourceVersion=0" : "&continue=" + net::escape_query(next);
-    net::Request request{.url = url_with(std::move(query)), .timeout = list_timeout};
-    request.headers.add("Accept", "application/json");
-    CO_TRY(const auto response, co_await options_.client.fetch(std::move(request), stop));
-    if (response.status != 200)
-      co_return std::unexpected(status_error(response.status, response.status_line, response.body));
-    CO_TRY(auto page, parse_object_list(response.body, options_.type));
+    ListAnswer answer(options_);
+    CO_TRY(co_await fetch(std::move(query), &answer, stop));
+    CO_TRY(auto page, answer.finish());
     for (ClusterObjectPointer& object : page.objects) {
       std::string key = object->key();
       all.changes.push_back({std::move(key), std::move(object)});
@@ -226,68 +309,67 @@ Task<Result<>> Informer::list(StopToken stop) {
   co_return Result<>();
 }
 
-Task<Result<>> Informer::watch(StopToken stop) {
-  Stream stream(*this, false);
-  std::string query = "allowWatchBookmarks=true&watch=true";
-  if (!version_->empty()) query += "&resourceVersion=" + net::escape_query(*version_);
-  co_return co_await read_stream(std::move(query), &stream, std::move(stop));
-}
-
-// A watch that begins with all objects there are. A server that refuses it, or does not know it and
-// never ends the list, is asked for plain lists from then on.
-Task<Result<>> Informer::streaming_list(StopToken stop) {
-  Stream stream(*this, true);
-  StopSource give_up;
-  const std::stop_callback pass_on(stop, [&give_up] { give_up.request_stop(); });
-  TaskGroup reading(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
-  Result<> result;
-  bool is_reading = true;
-  struct Read {
-    static Task<> run(Informer* self, Stream* stream, StopToken stop, Result<>* result,
-                      bool* is_reading) {
-      *result = co_await self->read_stream(
-          "allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&sendInitialEvents=true"
-          "&watch=true",
-          stream, std::move(stop));
-      *is_reading = false;
-      stream->progress().notify();
-    }
-  };
-  reading.spawn(Read::run(this, &stream, give_up.get_token(), &result, &is_reading));
-  bool was_silent = false;
-  while (is_reading && stream.is_initial() && !was_silent)
-    was_silent = co_await stream.progress().wait(stop, silence_max) == Wake::elapsed;
-  if (was_silent && stream.is_initial()) give_up.request_stop();
-  co_await reading.join();
-  const bool was_refused = stream.status() != 200 && stream.status() != 0;
-  if (stream.is_initial() && !stop.stop_requested() &&
-      (was_silent || was_refused || stream.is_foreign()))
-    can_stream_lists_ = false;
+Task<Result<>> Informer::watch(std::string query, WatchAnswer* answer, StopToken stop) {
+  query += fmt::format("&timeoutSeconds={}", answer->duration().count());
+  const SteadyTime began = options_.clock.steady();
+  auto result = co_await fetch(std::move(query), answer, std::move(stop));
+  const bool has_lasted = answer->status() == 200 && !answer->is_listing() &&
+                          options_.clock.steady() - began > watch_lasts;
+  watched_ = !has_lasted ? Watched::briefly : result ? Watched::to_its_end : Watched::until_cut;
+  // The same version would lead to the same error.
+  if (!answer->content()) version_.reset();
+  if (result && answer->silence_max() != Duration::zero()) co_return answer->finish();
+  if (result || !answer->content()) co_return result;
+  // Proxies cut connections on which nothing happens; the next watch shows whether the server is
+  // still there. Silence is different: changes may have been missed for a while.
+  if (has_lasted && !is_silence(result.error())) co_return Result<>();
   co_return result;
 }
 
-Task<Result<>> Informer::read_stream(std::string query, Stream* stream, StopToken stop) {
-  const unsigned seconds = watch_seconds();
-  query += fmt::format("&timeoutSeconds={}", seconds);
-  net::Request request{.url = url_with(std::move(query)),
-                       .timeout = std::chrono::seconds(seconds) + watch_slack,
-                       .body_size_max = 0};
+Task<Result<>> Informer::fetch(std::string query, Answer* answer, StopToken stop) {
+  net::Request request{.url = url_with(std::move(query)), .timeout = 0s, .body_size_max = 0};
   request.throttle = options_.throttle;
-  request.headers.add("Accept", "application/json");
-  request.on_head = [stream](const net::Response& head) { return stream->take_head(head); };
-  Result<> content;
-  request.on_body = [stream, &content](std::string_view piece) {
-    return content = stream->take(piece);
+  request.headers.add(
+      "Accept", options_.type.needs_only_metadata
+                    ? fmt::format("application/json;as={};g=meta.k8s.io;v=v1,application/json",
+                                  answer->metadata_kind())
+                    : "application/json");
+  request.on_head = [answer](const net::Response& head) { return answer->take_head(head); };
+  request.on_body = [answer](std::string_view piece) { return answer->take(piece); };
+  struct Fetch {
+    static Task<> run(net::HttpClient* client, net::Request wanted, StopToken until, Answer* into,
+                      std::optional<Result<net::Response>>* response) {
+      *response = co_await client->fetch(std::move(wanted), std::move(until));
+      into->progress().notify();
+    }
   };
-  const SteadyTime began = options_.clock.steady();
-  const auto response = co_await options_.client.fetch(std::move(request), std::move(stop));
-  has_watched_ = stream->status() == 200 && !stream->is_initial() &&
-                 options_.clock.steady() - began > watch_lasts;
-  CO_TRY(std::move(content));
-  // Proxies cut connections on which nothing happens.
-  if (!response && has_watched_) co_return Result<>();
-  CO_TRY(response);
-  co_return stream->finish();
+  StopSource give_up;
+  std::optional<Result<net::Response>> response;
+  TaskGroup fetching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
+  fetching.spawn(
+      Fetch::run(&options_.client, std::move(request), give_up.get_token(), answer, &response));
+  Duration silence = answer->silence_max();
+  while (!response && silence != Duration::zero()) {
+    const Wake wake = co_await answer->progress().wait(stop, silence);
+    const bool is_held_back = options_.throttle != nullptr && options_.throttle->is_closed();
+    if (wake == Wake::stopped || (wake == Wake::elapsed && !is_held_back)) break;
+    silence = answer->silence_max();
+  }
+  const bool has_ended = response.has_value();
+  give_up.request_stop();
+  co_await fetching.join();
+  if (answer->status() != 0) has_pings_ = answer->is_http2();
+  CO_TRY(answer->refusal());
+  CO_TRY(Result<>(answer->content()));
+  if (silence == Duration::zero() || (response && *response)) co_return Result<>();
+  if (!has_ended || !response) {
+    co_return fail(fmt::format("the API server has been silent for {}", format_duration(silence)),
+                   ErrorKind::timeout);
+  }
+  // Other kinds would be taken for the server's answers: a missing token file is no 410.
+  const Error& error = response->error();
+  co_return fail(error.message(),
+                 error.kind() == ErrorKind::timeout ? ErrorKind::timeout : ErrorKind::failed);
 }
 
 }  // namespace alloy::kubernetes

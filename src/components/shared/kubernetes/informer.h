@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "components/shared/kubernetes/api_health.h"
 #include "components/shared/kubernetes/objects.h"
 #include "net/http/client/http_client.h"
 
@@ -31,6 +32,15 @@ struct Selectors {
   bool operator==(const Selectors&) const = default;
 };
 
+// How long the server may stay silent.
+struct Patience {
+  Duration streamed_list = 20s;
+  Duration list = 70s;  // The server gives up after a minute.
+  // Without pings, only the end of a watch shows that its connection is alive.
+  std::chrono::seconds short_watch = 30s;
+  Duration end_of_watch = 10s;  // Adds to the time after which the server was asked to end it.
+};
+
 class Informer {
  public:
   struct Options {
@@ -40,11 +50,14 @@ class Informer {
     std::string name_space;  // Empty: all.
     Selectors selectors;
     Clock& clock;
-    // Both are called from any thread and must be quick.
+    // Both are called from any thread and must be quick. Kind invalid means "forbidden".
     std::function<void(ObjectChanges)> on_changes;
     std::function<void(const Error&)> on_failure;
     // Decides when to accept more changes; null means always.
     std::shared_ptr<net::Throttle> throttle = nullptr;
+    // Has the failure until the next watch begins; may be null.
+    ApiHealth* health = nullptr;
+    Patience patience = {};
   };
   explicit Informer(Options options);
 
@@ -52,22 +65,26 @@ class Informer {
   Task<> run(StopToken stop);
 
  private:
-  class Stream;
+  class Answer;
+  class ListAnswer;
+  class WatchAnswer;
+  // How the last watch went, which decides about the pause before the next one.
+  enum class Watched : unsigned char { briefly, until_cut, to_its_end };
 
   std::string url_with(std::string query) const;
   Task<Result<>> step(StopToken stop);
   Task<Result<>> list(StopToken stop);
-  Task<Result<>> watch(StopToken stop);
-  Task<Result<>> streaming_list(StopToken stop);
-  Task<Result<>> read_stream(std::string query, Stream* stream, StopToken stop);
-  unsigned watch_seconds();
+  Task<Result<>> watch(std::string query, WatchAnswer* answer, StopToken stop);
+  Task<Result<>> fetch(std::string query, Answer* answer, StopToken stop);
+  void recover();
 
   Options options_;
   bool can_stream_lists_ = true;
+  bool has_pings_ = true;  // Only HTTP/2 has them; the last answer tells.
   // The version from which to watch; nothing if it is unknown.
   std::optional<std::string> version_;
-  bool has_watched_ = false;  // Whether the last watch lasted, however it ended.
-  std::mt19937 random_{std::random_device{}()};
+  Watched watched_ = Watched::briefly;
+  std::minstd_rand random_{std::random_device{}()};
 };
 
 // A watch's line: what happened to which object. For Informer and for fuzzing.
@@ -81,14 +98,9 @@ struct WatchEvent {
 // Fails with what the server reports; kind not_found where it has forgotten the version (410).
 Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& type);
 
-struct ObjectList {
-  std::vector<ClusterObjectPointer> objects;
-  std::string version;
-  std::string next;  // To go on with, when there are more.
-};
-Result<ObjectList> parse_object_list(std::string_view body, const ObjectType& type);
-
 // Returns the error of a failed request: "pods is forbidden: …", or its status and body.
 Error status_error(int status, std::string_view status_line, std::string_view body);
+// Tells whether a request has failed because neither it nor a ping got an answer.
+bool is_silence(const Error& error);
 
 }  // namespace alloy::kubernetes

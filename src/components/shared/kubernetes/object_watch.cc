@@ -6,8 +6,8 @@
 namespace alloy::kubernetes {
 
 ObjectWatch::ObjectWatch(std::shared_ptr<ApiClient> client, std::vector<Wanted> wanted,
-                         Clock& clock, Logger logger)
-    : client_(std::move(client)), clock_(clock), logger_(std::move(logger)) {
+                         Clock& clock, Logger logger, ApiHealth* health)
+    : client_(std::move(client)), clock_(clock), logger_(std::move(logger)), health_(health) {
   for (Wanted& one : wanted) {
     tables_[one.type];
     followed_.push_back({std::move(one), false, {}});
@@ -34,10 +34,11 @@ Informer ObjectWatch::make_informer(size_t index) {
                          logger_.warn("failed to list or watch objects",
                                       {{"resource", followed.wanted.type->plural}, {"err", error}});
                          const std::lock_guard lock(mutex_);
-                         followed.failure = error.message();
+                         followed.failure = error;
                          failure_ = error.message();
                          has_news_.notify();
-                       }});
+                       },
+                   .health = health_});
 }
 
 Task<> ObjectWatch::run(StopToken stop) {
@@ -51,6 +52,7 @@ Task<> ObjectWatch::run(StopToken stop) {
 }
 
 Task<bool> ObjectWatch::next(StopToken stop, Duration timeout) {
+  changes_ = std::vector<Change>();
   if (co_await has_news_.wait(std::move(stop), timeout) == Wake::stopped) co_return false;
   std::vector<std::pair<size_t, ObjectChanges>> news;
   {
@@ -71,16 +73,37 @@ void ObjectWatch::apply(Followed& followed, ObjectChanges changes) {
     std::erase_if(table, [&](const auto& entry) {
       const bool is_elsewhere =
           !wanted.name_space.empty() && entry.second->meta.name_space != wanted.name_space;
-      return !is_elsewhere && !present.contains(entry.first);
+      if (is_elsewhere || present.contains(entry.first)) return false;
+      changes_.push_back({wanted.type, entry.second, nullptr});
+      return true;
     });
   }
   for (ObjectChange& change : changes.changes) {
+    const auto known = table.find(change.key);
+    ClusterObjectPointer before = known == table.end() ? nullptr : known->second;
     if (change.object == nullptr || (wanted.filter && !wanted.filter(*change.object))) {
-      table.erase(change.key);
-    } else {
-      table[change.key] = std::move(change.object);
+      if (before == nullptr) continue;
+      table.erase(known);
+      changes_.push_back({wanted.type, std::move(before), nullptr});
+    } else if (before == nullptr || !wanted.type->equal(*before, *change.object)) {
+      table.insert_or_assign(std::move(change.key), change.object);
+      changes_.push_back({wanted.type, std::move(before), std::move(change.object)});
     }
   }
+}
+
+bool ObjectWatch::is_listed(const ObjectType& type) const {
+  return std::ranges::all_of(followed_, [&](const Followed& followed) {
+    return followed.is_listed || followed.wanted.type != &type;
+  });
+}
+
+bool ObjectWatch::is_forbidden() const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(followed_, [](const Followed& followed) {
+    return !followed.is_listed && followed.failure &&
+           followed.failure->kind() == ErrorKind::invalid;
+  });
 }
 
 bool ObjectWatch::is_complete() const {
@@ -94,7 +117,7 @@ std::string ObjectWatch::missing() const {
     if (followed.is_listed) continue;
     if (!missing.empty()) missing += ", ";
     missing += followed.wanted.type->plural;
-    if (!followed.failure.empty()) missing += ": " + followed.failure;
+    if (followed.failure) missing += ": " + followed.failure->message();
   }
   return missing;
 }
@@ -104,6 +127,13 @@ const ObjectTable& ObjectWatch::objects(const ObjectType& type) const { return t
 std::string ObjectWatch::take_failure() {
   const std::lock_guard lock(mutex_);
   return std::exchange(failure_, {});
+}
+
+Task<> rest_after_work(Clock* clock, SteadyTime began, StopToken stop) {
+  constexpr int rest_per_work = 50;
+  const Duration took = clock->steady() - began;
+  if (took < 1ms) co_return;
+  co_await clock->sleep(std::min<Duration>(took * rest_per_work, 5s), std::move(stop));
 }
 
 }  // namespace alloy::kubernetes

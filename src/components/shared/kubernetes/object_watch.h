@@ -29,16 +29,29 @@ class ObjectWatch {
     std::function<bool(const ClusterObject&)> filter = nullptr;
   };
 
+  // A change of what is known of an object. Before it is added and after it is gone, it is null.
+  struct Change {
+    const ObjectType* type;
+    ClusterObjectPointer before;
+    ClusterObjectPointer after;
+  };
+
   ObjectWatch(std::shared_ptr<ApiClient> client, std::vector<Wanted> wanted, Clock& clock,
-              Logger logger);
+              Logger logger, ApiHealth* health = nullptr);
 
   // Follows the cluster until asked to stop. On a strand; everything below on the same.
   Task<> run(StopToken stop);
 
   // Waits for news and takes them in; false when asked to stop.
   Task<bool> next(StopToken stop, Duration timeout = Duration::max());
+  // What the last call of next() has taken in, in its order.
+  const std::vector<Change>& changes() const { return changes_; }
   // Tells whether everything has been listed once. Before that, only a part is known.
   bool is_complete() const;
+  // The same for one kind.
+  bool is_listed(const ObjectType& type) const;
+  // Tells whether the server has forbidden to list a kind that has never been listed.
+  bool is_forbidden() const;
   // The kinds that have not been listed yet, and why ("pods: forbidden"). For errors.
   std::string missing() const;
 
@@ -56,7 +69,7 @@ class ObjectWatch {
   struct Followed {
     Wanted wanted;
     bool is_listed = false;
-    std::string failure;  // Guarded by mutex_.
+    std::optional<Error> failure;  // Guarded by mutex_.
   };
 
   Informer make_informer(size_t index);
@@ -65,7 +78,9 @@ class ObjectWatch {
   const std::shared_ptr<ApiClient> client_;
   Clock& clock_;
   const Logger logger_;
+  ApiHealth* const health_;
   std::vector<Followed> followed_;
+  std::vector<Change> changes_;
   std::map<const ObjectType*, ObjectTable> tables_;
 
   mutable std::mutex mutex_;  // Guards the next two.
@@ -73,5 +88,9 @@ class ObjectWatch {
   std::string failure_;
   Event has_news_;
 };
+
+// Pauses after work that grows with the number of selected objects, so that changes gather and
+// the work takes a small share of a core. After little work, it returns at once.
+Task<> rest_after_work(Clock* clock, SteadyTime began, StopToken stop);
 
 }  // namespace alloy::kubernetes

@@ -176,6 +176,7 @@ struct ObjectType {
   bool is_namespaced;
   ClusterObjectPointer (*decode)(JsonNode node);
   bool (*equal)(const ClusterObject& left, const ClusterObject& right);
+  bool needs_only_metadata = false;  // The server is asked to leave out the rest.
 };
 
 // The type of objects that `decode` reads into a T, which compares with ==.

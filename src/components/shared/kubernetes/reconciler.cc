@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace alloy::kubernetes {
 namespace {
 
@@ -13,7 +15,7 @@ constexpr int tries_max = 6;
 }  // namespace
 
 Reconciler::Reconciler(const alloy::Options& options, std::string metrics_prefix)
-    : options_(options), metrics_prefix_(std::move(metrics_prefix)) {}
+    : options_(options), metrics_prefix_(std::move(metrics_prefix)), health_(options.host) {}
 
 void Reconciler::count(std::string_view what, std::string_view help, std::string_view type) {
   options_.metrics
@@ -24,8 +26,7 @@ void Reconciler::count(std::string_view what, std::string_view help, std::string
 
 bool Reconciler::is_listed(ObjectWatch& cluster) {
   if (cluster.is_complete()) return true;
-  if (!cluster.take_failure().empty())
-    options_.host.set_health(HealthState::unhealthy, cluster.missing());
+  if (!cluster.take_failure().empty()) health_.set_own(cluster.missing());
   return false;
 }
 
@@ -39,7 +40,7 @@ void Reconciler::fail_event(const Error& error, std::string_view type, int tries
   count("events_retried", "Total number of retries across all events, partitioned by event type.",
         type);
   options_.logger.error("failed to process event, will retry", {{"err", error}});
-  options_.host.set_health(HealthState::unhealthy, error.message());
+  health_.set_own(error.message());
 }
 
 Task<> Reconciler::run(ReconcilerSettings settings, Step step, StopToken stop) {
@@ -55,11 +56,11 @@ Task<> Reconciler::run(ReconcilerSettings settings, Step step, StopToken stop) {
                         "",
                         {.label = settings.resources.text(), .field = {}},
                         fits(settings.resources)}},
-                      options_.clock, options_.logger);
+                      options_.clock, options_.logger, &health_);
   TaskGroup tasks(options_.strand, TaskGroup::Strands::shared);
   tasks.spawn(cluster.run(stop));
   SteadyTime next_interval = options_.clock.steady();
-  Duration retry = retry_min;
+  Backoff retry(retry_min, retry_max);
   Duration pause = settings.interval;
   int tries = 0;
   while (co_await cluster.next(stop, pause)) {
@@ -74,15 +75,14 @@ Task<> Reconciler::run(ReconcilerSettings settings, Step step, StopToken stop) {
     if (result) {
       if (reason == Reason::interval) next_interval = options_.clock.steady() + settings.interval;
       pause = std::max(next_interval - options_.clock.steady(), retry_min);
-      retry = retry_min;
+      retry.reset();
       tries = 0;
-      options_.host.set_health(HealthState::healthy, "");
+      health_.set_own("");
       continue;
     }
     fail_event(result.error(), type, ++tries);
     next_interval = options_.clock.steady();
-    pause = std::min(retry, settings.interval);
-    retry = std::min(retry * 2, retry_max);
+    pause = std::min(retry.next(), settings.interval);
   }
   co_await tasks.join();
 }

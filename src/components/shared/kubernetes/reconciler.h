@@ -46,6 +46,7 @@ class Reconciler {
 
   const alloy::Options& options_;
   const std::string metrics_prefix_;
+  ApiHealth health_;
 };
 
 }  // namespace alloy::kubernetes

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "components/shared/kubernetes/list_reader.h"
 #include "components/shared/kubernetes/object_stores.h"
 
 namespace alloy::discovery::kubernetes {
@@ -14,7 +15,9 @@ class Cluster {
       : stores_(*find_role(role), attachments) {}
 
   void list(const ObjectType& type, std::string_view items) {
-    auto list = parse_object_list(fmt::format(R"({{"items":[{}]}})", items), type);
+    ListReader reader(type);
+    REQUIRE(reader.take(fmt::format(R"({{"items":[{}]}})", items)));
+    auto list = reader.finish();
     REQUIRE(list);
     ObjectChanges changes{.is_complete = true, .changes = {}};
     for (ClusterObjectPointer& object : list->objects) {

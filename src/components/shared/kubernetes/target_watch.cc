@@ -41,7 +41,8 @@ Informer TargetWatch::make_informer(size_t index) {
            [this, index, type = followed.type](const Error& error) {
              options_.on_failure(*type, error);
              if (error.kind() == ErrorKind::invalid) add_news({index, std::nullopt});
-           }});
+           },
+       .health = options_.health});
 }
 
 // From any thread.
@@ -96,7 +97,7 @@ Task<> TargetWatch::run(StopToken stop) {
     auto groups = stores_.make_groups([this](const std::string& key) { return is_ready(key); });
     const bool is_complete = std::ranges::all_of(followed_, &Followed::is_known);
     // Where nothing may be listed, nothing is known: not even that there are no targets.
-    if (is_complete || !groups.empty()) options_.on_groups(std::move(groups), is_complete);
+    if (is_complete || !groups.empty()) options_.on_groups(std::move(groups));
   }
   co_await tasks.join();
 }

@@ -26,10 +26,11 @@ class TargetWatch {
     Clock& clock;
     // Called by run(): groups that have changed, and what happened to objects. The groups are
     // complete unless the server forbids to list something, such as a namespace.
-    std::function<void(std::vector<TargetGroup>, bool is_complete)> on_groups;
+    std::function<void(std::vector<TargetGroup>)> on_groups;
     std::function<void(const ObjectType&, const ChangeCounts&)> on_changes;
     // From any thread.
     std::function<void(const ObjectType&, const Error&)> on_failure;
+    ApiHealth* health = nullptr;
   };
   explicit TargetWatch(Options options);
 

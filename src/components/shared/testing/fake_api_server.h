@@ -9,6 +9,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/clock.h"
 #include "base/executor.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
@@ -17,8 +18,9 @@ namespace alloy::kubernetes {
 
 class FakeApiServer {
  public:
-  // Decides whether lists can be streamed or only requested in pages.
-  enum class Lists : unsigned char { streamed, plain };
+  // Decides whether lists can be streamed. With `plain`, the feature is off; with `old_etcd`, it
+  // is on but the storage can't do it, which the server says within the stream.
+  enum class Lists : unsigned char { streamed, plain, old_etcd };
 
   explicit FakeApiServer(Lists lists = Lists::plain) : lists_(lists) {
     net::HttpServerOptions options;
@@ -40,13 +42,16 @@ class FakeApiServer {
   std::string url() const { return "http://" + server_->address(); }
 
   // Adds or changes an object below a path ("/api/v1/pods"), and tells those who watch. `rest` is
-  // what follows the metadata, beginning with a comma.
-  void put(const std::string& path, const std::string& name, const std::string& rest) {
+  // what follows the metadata, beginning with a comma; `meta` adds to the metadata and ends with
+  // one.
+  void put(const std::string& path, const std::string& name, const std::string& rest,
+           const std::string& meta = "") {
     std::lock_guard lock(mutex_);
-    const std::string object = fmt::format(
-        R"({{"metadata":{{"name":"{0}",{3}"uid":"u-{0}",)"
-        R"("resourceVersion":"{1}"}}{2}}})",
-        name, ++version_, rest, path.ends_with("/namespaces") ? "" : R"("namespace":"d",)");
+    const std::string object =
+        fmt::format(R"({{"metadata":{{"name":"{0}",{3}"uid":"u-{0}",)"
+                    R"("resourceVersion":"{1}"}}{2}}})",
+                    name, ++version_, rest,
+                    meta + (path.ends_with("/namespaces") ? "" : R"("namespace":"d",)"));
     const bool is_new = objects_[path].insert_or_assign(name, object).second;
     events_.push_back(
         {version_, path,
@@ -93,6 +98,12 @@ class FakeApiServer {
     ++generation_;
     end_ = end;
   }
+  // Watches that are open or begin meanwhile fall silent for good, as behind a proxy that has lost
+  // its backend.
+  void set_silent(bool is_silent) {
+    std::lock_guard lock(mutex_);
+    silent_before_ = is_silent ? SIZE_MAX : requests_.size();
+  }
   // Everything, or what has `part` in its path, is refused with this status from now on; 0:
   // nothing.
   void refuse(int status, std::string part = "") {
@@ -117,13 +128,22 @@ class FakeApiServer {
     std::string line;
   };
 
+  struct Watch {
+    std::string path;
+    std::string first;  // The lines of the initial list.
+    unsigned seen;
+    unsigned generation;
+    size_t number;  // Of its request.
+    SteadyTime end;
+  };
+
   static Task<net::ServerResponse> answer(FakeApiServer* self, net::ServerRequest request) {
     std::map<std::string, std::string> query;
     for (auto& [name, value] : net::parse_query(request.query)) query[name] = value;
     std::lock_guard lock(self->mutex_);
     self->requests_.push_back(request.target);
     if (self->refusal_ != 0 && request.path.contains(self->refused_part_))
-      co_return status(self->refusal_, "not now");
+      co_return self->refusal(request.path);
     if (const auto text = self->texts_.find(request.path); text != self->texts_.end()) {
       net::ServerResponse response;
       response.body = text->second;
@@ -141,9 +161,13 @@ class FakeApiServer {
     if (query["watch"] != "true") co_return self->list(request.path);
     const bool is_initial = query["sendInitialEvents"] == "true";
     if (is_initial && self->lists_ == Lists::plain)
-      co_return status(422, "sendInitialEvents is not supported");
+      co_return status(
+          422,
+          "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled");
+    if (is_initial && self->lists_ == Lists::old_etcd)
+      co_return error_event(500, "the required storage feature RequestWatchProgress is disabled");
     const auto from = static_cast<unsigned>(std::atoi(query["resourceVersion"].c_str()));
-    if (!is_initial && from < self->oldest_) co_return status(410, "too old resource version");
+    if (!is_initial && from < self->oldest_) co_return error_event(410, "too old resource version");
     net::ServerResponse response;
     response.headers.set("Content-Type", "application/json");
     std::string first;
@@ -155,10 +179,15 @@ class FakeApiServer {
           "\"annotations\":{{\"k8s.io/initial-events-end\":\"true\"}}}}}}}}\n",
           self->version_);
     }
-    response.stream = [self, path = request.path, first, seen = is_initial ? self->version_ : from,
-                       generation = self->generation_,
-                       stop = request.stop](std::shared_ptr<net::BodyWriter> writer) {
-      return watch(self, path, first, seen, generation, stop, std::move(writer));
+    const Watch wanted{.path = request.path,
+                       .first = first,
+                       .seen = is_initial ? self->version_ : from,
+                       .generation = self->generation_,
+                       .number = self->requests_.size(),
+                       .end = real_clock().steady() +
+                              std::chrono::seconds(std::atoi(query["timeoutSeconds"].c_str()))};
+    response.stream = [self, wanted, stop = request.stop](std::shared_ptr<net::BodyWriter> writer) {
+      return watch(self, wanted, stop, std::move(writer));
     };
     co_return response;
   }
@@ -170,6 +199,22 @@ class FakeApiServer {
     return response;
   }
 
+  // A watch that has been accepted reports its failure with status 200.
+  static net::ServerResponse error_event(int code, std::string_view message) {
+    net::ServerResponse response = status(code, message);
+    response.status = 200;
+    response.body = fmt::format("{{\"type\":\"ERROR\",\"object\":{}}}\n", response.body);
+    return response;
+  }
+
+  // The message doesn't contain the number of the status.
+  net::ServerResponse refusal(std::string_view path) const {
+    const std::string_view resource = path.substr(path.rfind('/') + 1);
+    return status(refusal_,
+                  refusal_ == 403 ? fmt::format("{} is forbidden: not now", resource) : "not now");
+  }
+
+  // As from the cache of a real server, all objects come at once, whatever the limit is.
   net::ServerResponse list(const std::string& path) {
     std::string items;
     for (const auto& [name, object] : objects_[path]) items += (items.empty() ? "" : ",") + object;
@@ -180,18 +225,18 @@ class FakeApiServer {
     return response;
   }
 
-  static Task<Result<>> watch(FakeApiServer* self, std::string path, std::string first,
-                              unsigned seen, unsigned generation, StopToken stop,
+  static Task<Result<>> watch(FakeApiServer* self, Watch wanted, StopToken stop,
                               std::shared_ptr<net::BodyWriter> writer) {
-    if (!first.empty()) CO_TRY(co_await writer->write(first));
+    // An empty line makes the head leave at once, as it does with a real server.
+    CO_TRY(co_await writer->write(wanted.first + "\n"));
     while (!stop.stop_requested() && !self->stop_.stop_requested()) {
       std::string lines;
-      {
-        std::lock_guard lock(self->mutex_);
-        if (self->generation_ != generation) co_return self->end();
+      if (std::lock_guard lock(self->mutex_); wanted.number > self->silent_before_) {
+        if (self->generation_ != wanted.generation) co_return self->end();
+        if (real_clock().steady() >= wanted.end) break;
         for (const EventLine& event : self->events_) {
-          if (event.version <= seen || event.path != path) continue;
-          seen = event.version;
+          if (event.version <= wanted.seen || event.path != wanted.path) continue;
+          wanted.seen = event.version;
           lines += event.line + "\n";
         }
       }
@@ -235,6 +280,7 @@ class FakeApiServer {
   unsigned version_ = 100;
   unsigned oldest_ = 0;
   unsigned generation_ = 0;
+  size_t silent_before_ = 0;
   End end_ = End::proper;
   int refusal_ = 0;
   std::string refused_part_;

@@ -77,6 +77,13 @@ bool has_job_ended(JsonNode pod, const ContainerStatus& status, WallTime now) {
 
 }  // namespace
 
+bool is_another_pod(std::string_view pod_json, std::string_view uid) {
+  const auto document = JsonDocument::parse(pod_json);
+  if (!document) return false;
+  const std::string_view its_uid = document->root()["metadata"]["uid"].text();
+  return !its_uid.empty() && its_uid != uid;
+}
+
 Result<bool> has_container_ended(std::string_view pod_json, std::string_view container,
                                  std::string_view uid, WallTime now) {
   TRY(const auto document, JsonDocument::parse(pod_json));

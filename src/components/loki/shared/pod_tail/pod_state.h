@@ -15,4 +15,7 @@ namespace alloy::loki {
 Result<bool> has_container_ended(std::string_view pod_json, std::string_view container,
                                  std::string_view uid, WallTime now);
 
+// Tells whether the pod that has a name now isn't the one with this uid.
+bool is_another_pod(std::string_view pod_json, std::string_view uid);
+
 }  // namespace alloy::loki

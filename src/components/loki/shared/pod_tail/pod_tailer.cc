@@ -1,10 +1,10 @@
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 
 #include <charconv>
-#include <random>
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "components/loki/shared/pod_tail/pod_state.h"
 #include "components/shared/kubernetes/informer.h"
 #include "components/shared/kubernetes/times.h"
@@ -18,7 +18,8 @@ namespace {
 constexpr Duration connection_lifetime = 1h;
 constexpr Duration pod_timeout = 30s;
 constexpr Duration backoff_min = 10ms;
-constexpr Duration backoff_max = 1min;
+constexpr Duration backoff_max = 45s;
+constexpr double backoff_jitter = 0.3;
 // One that ends earlier, without a line, is repeated ever more seldom.
 constexpr Duration connection_lasts = 10s;
 // A stream is checked this often for lines that have stopped arriving.
@@ -49,6 +50,13 @@ std::optional<PodLogPosition> find_position(const PositionsFile& positions,
     if (const auto position = parse_exact_position(*exact))
       if (position->last_ns / nanoseconds_a_microsecond == microseconds) return position;
   return PodLogPosition{.last_ns = microseconds * nanoseconds_a_microsecond, .lines_at_last = 0};
+}
+
+// Tells whether the API server is out of reach (0) or refuses us. Other answers are about one
+// container, which may not have started yet, or about its node.
+bool concerns_all_logs(int status) {
+  constexpr int statuses[] = {0, 401, 403, 429, 502, 503, 504};
+  return std::ranges::find(statuses, status) != std::end(statuses);
 }
 
 }  // namespace
@@ -99,10 +107,11 @@ class PodTailer::Stream {
     const std::lock_guard lock(mutex_);
     return is_complete_;
   }
-  bool has_begun() const {
+  int status() const {
     const std::lock_guard lock(mutex_);
-    return status_ == 200;
+    return status_;
   }
+  bool has_begun() const { return status() == 200; }
   Event& progress() { return progress_; }
   const std::shared_ptr<net::Throttle>& throttle() const { return throttle_; }
 
@@ -159,10 +168,11 @@ void PodTailer::report(WallTime when, std::string error) {
 
 Task<> PodTailer::run(StopToken stop) {
   logger_.info("tailer running");
-  Duration backoff = backoff_min;
-  std::minstd_rand random(std::random_device{}());
-  while (!stop.stop_requested()) {
-    const auto result = co_await tail(stop);
+  Backoff backoff(backoff_min, backoff_max);
+  Name name = Name::ours;
+  while (!stop.stop_requested() && name != Name::taken) {
+    const auto result =
+        name == Name::ours ? co_await tail(stop) : Result<>(fail("the pod doesn't exist"));
     if (stop.stop_requested()) break;
     if (!result) {
       report(environment_.clock.wall(), result.error().message());
@@ -171,12 +181,21 @@ Task<> PodTailer::run(StopToken stop) {
       logger_.info("container terminated, stopping tailer");
       break;
     }
-    if (std::exchange(has_worked_, false)) backoff = backoff_min;
-    const double jitter = std::uniform_real_distribution<>(0.5, 1.0)(random);
-    co_await environment_.clock.sleep(std::chrono::duration_cast<Duration>(backoff * jitter), stop);
-    backoff = std::min(backoff * 2, backoff_max);
+    if (std::exchange(has_worked_, false)) backoff.reset();
+    co_await environment_.clock.sleep(jittered(backoff.next(), backoff_jitter), stop);
+    if (!stop.stop_requested()) name = co_await look_up_name(stop);
+    if (name == Name::free) environment_.health.recover(this);
   }
+  environment_.health.recover(this);
   logger_.info("tailer exited");
+}
+
+// Where the pod can't be read, its log is tried anyway.
+Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
+  const auto pod = co_await settings_.client->get(
+      kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
+  if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
+  co_return is_another_pod(*pod, target_.uid) ? Name::taken : Name::ours;
 }
 
 std::string PodTailer::log_url() const {
@@ -200,8 +219,9 @@ Task<Result<>> PodTailer::tail(StopToken stop) {
   Stream stream;
   net::Request request{.url = log_url(), .timeout = connection_lifetime, .body_size_max = 0};
   request.throttle = stream.throttle();
-  request.on_head = [&stream, opened = settings_.opened](const net::Response& head) {
-    if (head.is_success()) opened->notify();
+  request.on_head = [this, &stream](const net::Response& head) {
+    if (head.is_success()) settings_.opened->notify();
+    if (!concerns_all_logs(head.status)) environment_.health.recover(this);
     return stream.take_head(head);
   };
   request.on_body = [&stream](std::string_view piece) { return stream.take(piece); };
@@ -210,7 +230,8 @@ Task<Result<>> PodTailer::tail(StopToken stop) {
   struct Fetch {
     static Task<> run(net::HttpClient* client, net::Request wanted, StopToken until, Stream* into) {
       auto response = co_await client->fetch(std::move(wanted), std::move(until));
-      const bool is_old = !response && response.error().kind() == ErrorKind::timeout;
+      const bool is_old =
+          !response && response.error().kind() == ErrorKind::timeout && into->has_begun();
       into->end(response || is_old ? Result<>() : std::unexpected(response.error()),
                 response.has_value());
     }
@@ -228,6 +249,9 @@ Task<Result<>> PodTailer::tail(StopToken stop) {
   give_up.request_stop();
   stream.throttle()->open();
   co_await fetching.join();
+  if (!result && !stop.stop_requested() &&
+      (concerns_all_logs(stream.status()) || kubernetes::is_silence(result.error())))
+    environment_.health.fail(this, result.error().message());
   co_return result;
 }
 

@@ -15,6 +15,7 @@
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
 #include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api_health.h"
 #include "signals/series.h"
 
 namespace alloy::loki {
@@ -27,6 +28,7 @@ struct PodTailEnvironment {
   Clock& clock;
   Logger logger;
   Counter& dropped_lines;  // Counts lines that are out of order.
+  kubernetes::ApiHealth& health;
 };
 
 // The settings for reading logs. They are replaced as a whole.
@@ -63,11 +65,14 @@ class PodTailer {
  private:
   class Stream;
   struct Batch;
+  // Logs are asked for by the name of the pod, which the next pod of a StatefulSet takes over.
+  enum class Name : unsigned char { ours, free, taken };
 
   Task<Result<>> tail(StopToken stop);
   Task<Result<>> hand_on(Stream* stream, PodLogReader* reader, StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, PodLogReader* reader, StopToken stop);
   Task<bool> has_ended(StopToken stop);
+  Task<Name> look_up_name(StopToken stop);
   std::string log_url() const;
   void save(const PodLogPosition& position);
   void commit(const PodLogPosition& position);

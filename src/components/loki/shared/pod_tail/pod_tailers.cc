@@ -45,6 +45,7 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                        std::string metric)
     : executor_(options.executor),
       strand_(options.strand),
+      health_(options.host),
       environment_{.store = options.services.get<SeriesStore>(),
                    .forwarder = std::move(forwarder),
                    .positions = nullptr,
@@ -52,7 +53,8 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                    .logger = options.logger,
                    .dropped_lines = options.metrics.counter(
                        std::move(metric), "Total number of lines that were left out.",
-                       {{"reason", "out_of_order"}})},
+                       flow::lost(flow::logs), {{"reason", "out_of_order"}}),
+                   .health = health_},
       tasks_(options.executor.any()) {}
 
 PodTailers::~PodTailers() = default;

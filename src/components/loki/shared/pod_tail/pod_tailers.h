@@ -50,6 +50,9 @@ class PodTailers {
   void update(std::shared_ptr<kubernetes::ApiClient> client, bool tail_from_end);
   void update(WantedPods wanted);
 
+  // The health of the component, which the tailers report to.
+  kubernetes::ApiHealth& health() { return health_; }
+
   // Until asked to stop. On the component's strand.
   Task<> run(StopToken stop);
 
@@ -73,6 +76,7 @@ class PodTailers {
 
   Executor& executor_;
   const AnyExecutor strand_;
+  kubernetes::ApiHealth health_;
   PodTailEnvironment environment_;
   PodTailSettings settings_;
   std::shared_ptr<kubernetes::ApiClient> running_client_;  // The client of the running tailers.

@@ -176,6 +176,33 @@ TEST_CASE("loki.source.kubernetes leaves a container alone that has ended") {
   CHECK(f.source.shown_debug_info().contains("d/p:c"));
 }
 
+TEST_CASE("loki.source.kubernetes doesn't read the log of the pod that has taken its pod's name") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  // The connection is cut, so nothing suggests that the container has ended.
+  f.server.answer_with(pod_path, R"({"metadata":{"name":"p","uid":"another"}})");
+  f.server.disconnect(kubernetes::FakeApiServer::End::abrupt);
+  CHECK(f.source.wait_until([&] {
+    f.source.clock().advance(1s);
+    return f.server.count("/pods/p") >= 2;
+  }));
+  f.source.stop();
+  CHECK(f.server.count("/log?") == 1);
+}
+
+TEST_CASE("loki.source.kubernetes is unhealthy while it may not read logs") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.server.refuse(403, "/log");
+  f.start();
+  REQUIRE(f.source.wait_until([&] { return f.source.health().state == HealthState::unhealthy; }));
+  f.server.refuse(0);
+  REQUIRE(f.has_lines(1));
+  CHECK(f.source.health().state == HealthState::healthy);
+}
+
 TEST_CASE("a server before Kubernetes 1.29 misses that logs are rotated") {
   CHECK(misses_rotation("v1.28.3"));
   CHECK(misses_rotation("1.9"));

@@ -64,7 +64,8 @@ Task<> Follower::run(StopToken stop) {
              environment_.logger.warn("failed to list or watch events",
                                       {{"namespace", name_space_}, {"err", error}});
            },
-       .throttle = throttle_});
+       .throttle = throttle_,
+       .health = &environment_.health});
   TaskGroup tasks(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   tasks.spawn(informer.run(stop));
   co_await hand_on(stop);
@@ -145,7 +146,7 @@ void Follower::add(const ClusterEvent& event, Batch& batch) {
   if (event.object_name.empty()) {
     environment_.metrics
         .counter("loki_source_kubernetes_events_dropped_total",
-                 "Total number of events that could not become a line.",
+                 "Total number of events that could not become a line.", flow::lost(flow::logs),
                  {{"reason", "no_involved_object"}})
         .add();
     environment_.logger.error("error handling event",

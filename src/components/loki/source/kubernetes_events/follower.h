@@ -33,6 +33,7 @@ struct FollowerEnvironment {
   Clock& clock;
   Logger logger;
   MetricRegistry& metrics;
+  kubernetes::ApiHealth& health;
 };
 
 class Follower {

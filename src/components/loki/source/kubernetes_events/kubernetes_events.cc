@@ -90,6 +90,7 @@ class Events final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
   std::shared_ptr<const Setup> running_setup_;  // The settings of the running followers.
+  kubernetes::ApiHealth health_{options().host};
   TaskGroup tasks_;
   Event changed_;
   Event ended_;
@@ -182,7 +183,8 @@ void Events::start(const std::string& name_space) {
                                            .positions = positions_,
                                            .clock = clock(),
                                            .logger = logger(),
-                                           .metrics = options().metrics};
+                                           .metrics = options().metrics,
+                                           .health = health_};
   const Spelling spelling = {
       .job = arguments.job_name,
       .instance = options().global_id(),

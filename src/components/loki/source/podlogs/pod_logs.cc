@@ -150,4 +150,18 @@ FoundPods find_pods(const PodLogs& pod_logs, const kubernetes::ObjectWatch& clus
   return found;
 }
 
+bool concerns_any(std::span<const ObjectWatch::Change> changes, const ObjectWatch& cluster) {
+  const auto is_about_pod = [](const auto& change) { return change.type == &pod_type; };
+  if (!std::ranges::all_of(changes, is_about_pod)) return true;
+  for (const auto& [key, object] : cluster.objects(pod_logs_type)) {
+    const auto selector = LabelSelector::create(static_cast<const PodLogs&>(*object).selector);
+    const auto selects = [&](const ClusterObjectPointer& pod) {
+      return selector && pod != nullptr && selector->matches(pod->meta.labels);
+    };
+    for (const ObjectWatch::Change& change : changes)
+      if (selects(change.before) || selects(change.after)) return true;
+  }
+  return false;
+}
+
 }  // namespace alloy::loki::source_podlogs

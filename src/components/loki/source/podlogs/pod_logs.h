@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -76,5 +77,9 @@ struct FoundPods {
 // The containers that one PodLogs means among the pods that are known.
 FoundPods find_pods(const PodLogs& pod_logs, const kubernetes::ObjectWatch& cluster,
                     DiscoveredLabels meta, WallTime now);
+
+// Returns false if the changes are only about pods that no PodLogs selects.
+bool concerns_any(std::span<const kubernetes::ObjectWatch::Change> changes,
+                  const kubernetes::ObjectWatch& cluster);
 
 }  // namespace alloy::loki::source_podlogs

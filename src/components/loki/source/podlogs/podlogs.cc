@@ -165,7 +165,7 @@ Task<> SourcePodLogs::follow(StopToken stop) {
                                                            {&kubernetes::pod_type, "", of_node}};
     if (!node.empty()) wanted.back().filter = is_on_node;
     cluster_ = std::make_shared<kubernetes::ObjectWatch>(setup->client, std::move(wanted), clock(),
-                                                         logger());
+                                                         logger(), &tailers_.health());
     co_await follow_once(stop);
   }
   cluster_.reset();
@@ -192,7 +192,14 @@ Task<> SourcePodLogs::follow_once(StopToken stop) {
     }
   };
   tasks.spawn(Wait::run(this, setup, &other));
-  while (co_await cluster->next(other.get_token())) reconcile(*cluster);
+  bool is_reconciled = false;
+  while (co_await cluster->next(other.get_token())) {
+    if (is_reconciled && !concerns_any(cluster->changes(), *cluster)) continue;
+    is_reconciled = cluster->is_complete();
+    const SteadyTime began = clock().steady();
+    reconcile(*cluster);
+    co_await kubernetes::rest_after_work(&clock(), began, other.get_token());
+  }
   co_await tasks.join();
 }
 

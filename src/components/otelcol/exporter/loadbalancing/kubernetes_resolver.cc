@@ -59,7 +59,7 @@ class KubernetesResolver final : public Resolver {
       const std::string failure = watch.take_failure();
       if (!failure.empty()) note_resolution(component_, name(), false);
       if (!watch.is_complete()) {
-        if (has_slices && failure.contains("403")) break;
+        if (has_slices && watch.is_forbidden()) break;
         continue;
       }
       publish(watch.objects(*type), has_slices);

@@ -1,0 +1,38 @@
+// The health of a component that talks to the API server: it is unhealthy for as long as any of its
+// watches or logs can't get through.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/mutex.h"
+
+namespace alloy {
+class ComponentHost;
+}
+
+namespace alloy::kubernetes {
+
+// Thread-safe.
+class ApiHealth {
+ public:
+  // Gets what is wrong, or nothing once all is well again. It must not call back.
+  using Report = std::function<void(const std::string& problem)>;
+  explicit ApiHealth(Report report) : report_(std::move(report)) {}
+  explicit ApiHealth(ComponentHost& host);
+
+  // `reader` identifies the watch or log. It has to recover before it goes.
+  void fail(const void* reader, std::string problem);
+  void recover(const void* reader);
+  // Sets a problem of the component itself, which takes precedence; empty means none.
+  void set_own(std::string problem);
+
+ private:
+  const Report report_;
+  Mutex mutex_;
+  std::map<const void*, std::string> problems_ GUARDED_BY(mutex_);
+  std::string own_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::kubernetes
