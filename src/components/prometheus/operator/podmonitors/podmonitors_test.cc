@@ -102,7 +102,9 @@ TEST_CASE("prometheus.operator.podmonitors becomes unhealthy when the API server
   f.server.refuse(403);
   f.start("informer_sync_timeout = \"3s\"");
   CHECK(f.wait([&] { return f.harness.health().state == HealthState::unhealthy; }));
-  CHECK(f.harness.health().message.contains("timeout exceeded while configuring informers"));
+  CHECK(f.wait([&] {
+    return f.harness.health().message.contains("timeout exceeded while configuring informers");
+  }));
   CHECK(f.harness.health().message.contains("RBAC permissions for podmonitors"));
   f.server.refuse(0);
   CHECK(f.wait([&] { return f.harness.health().state == HealthState::healthy; }));

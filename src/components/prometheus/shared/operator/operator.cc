@@ -1,5 +1,6 @@
 #include "components/prometheus/shared/operator/operator.h"
 
+#include <atomic>
 #include <set>
 
 #include "base/text.h"
@@ -55,6 +56,7 @@ struct Operator::Session {
   std::map<std::string, Known> known;
   SteadyTime secrets_read{};
   bool has_reconciled = false;
+  std::atomic<bool> has_new_peers = false;
 };
 
 // The state that other threads can read.
@@ -68,13 +70,10 @@ Operator::Operator(const MonitorKind& kind, const Options& options)
     : kind_(kind),
       options_(options),
       logger_(options.logger.with({{"kind", std::string(kind.name)}})),
+      health_(options.host),
       pools_(options),
       discovery_metrics_(options.metrics, options.id),
       shown_(std::make_shared<Shown>()) {}
-
-void Operator::set_health(HealthState state, std::string message) {
-  options_.host.set_health(state, std::move(message));
-}
 
 Result<> Operator::update(OperatorArguments arguments, bool allows_files) {
   TRY(arguments.check_stability(options_.stability_min));
@@ -87,7 +86,7 @@ Result<> Operator::update(OperatorArguments arguments, bool allows_files) {
 }
 
 Task<> Operator::run(StopToken stop) {
-  set_health(HealthState::healthy, "");
+  health_.set_own("");
   ComponentHttp::Registration registration;
   if (auto* http = options_.services.find<ComponentHttp>())
     registration = http->serve(options_.global_id(), make_handler());
@@ -133,7 +132,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   const auto access = make_access(setup->arguments, options_);
   if (!access) {
     logger_.error("error running crd manager", {{"err", access.error()}});
-    set_health(HealthState::unhealthy, access.error().message());
+    health_.set_own(access.error().message());
     co_return;
   }
   const auto& [client, selector] = *access;
@@ -148,18 +147,21 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   Session session{.setup = setup,
                   .news = {},
                   .client = client,
-                  .watch = {client, std::move(wanted), options_.clock, logger_},
+                  .watch = {client, std::move(wanted), options_.clock, logger_, &health_},
                   .sources = nullptr,
                   .known = {},
                   .secrets_read = options_.clock.steady()};
-  session.sources = std::make_unique<TargetSources>(options_, client, [this, &session] {
+  session.sources = std::make_unique<TargetSources>(options_, client, health_, [this, &session] {
     discovery_metrics_.count_received();
     session.news.notify();
   });
   Cluster::Subscription subscription;
   if (auto* cluster = options_.services.find<Cluster>();
       cluster != nullptr && setup->arguments.clustering.enabled)
-    subscription = cluster->subscribe([&session] { session.news.notify(); });
+    subscription = cluster->subscribe([&session] {
+      session.has_new_peers = true;
+      session.news.notify();
+    });
   TaskGroup tasks(options_.strand, TaskGroup::Strands::shared);
   tasks.spawn(session.watch.run(stop));
   tasks.spawn(tend(&session, stop));
@@ -181,12 +183,12 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
           "permissions for {}",
           session.watch.missing());
       logger_.error("error running crd manager", {{"err", message}});
-      set_health(HealthState::unhealthy, message);
+      health_.set_own(message);
       continue;
     }
     if (!std::exchange(has_started, true)) {
       logger_.info("informers started");
-      set_health(HealthState::healthy, "");
+      health_.set_own("");
     }
     co_await reconcile(&session, stop);
     pools_.drop_ended();
@@ -197,7 +199,13 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
 
 // Passes on news of targets.
 Task<> Operator::tend(Session* session, StopToken stop) {
-  while (co_await session->news.wait(stop) == Wake::notified) distribute(*session);
+  while (co_await session->news.wait(stop) == Wake::notified) {
+    const SteadyTime began = options_.clock.steady();
+    const bool has_new_peers = session->has_new_peers.exchange(false);
+    distribute(*session,
+               has_new_peers ? TargetSources::Wanted::all : TargetSources::Wanted::changed);
+    co_await kubernetes::rest_after_work(&options_.clock, began, stop);
+  }
 }
 
 Task<> Operator::reconcile(Session* session, StopToken stop) {
@@ -236,7 +244,7 @@ Task<> Operator::reconcile(Session* session, StopToken stop) {
     jobs.insert(jobs.end(), known.jobs.begin(), known.jobs.end());
   session->sources->update(jobs);
   pools_.update(jobs, session->setup->arguments.scrape);
-  distribute(*session);
+  distribute(*session, TargetSources::Wanted::all);
   show(*session);
 }
 
@@ -265,18 +273,14 @@ void Operator::make_jobs(Session& session, Known& known) {
   }
 }
 
-void Operator::distribute(Session& session) {
+void Operator::distribute(Session& session, TargetSources::Wanted wanted) {
   const auto* cluster =
       session.setup->arguments.clustering.enabled ? options_.services.find<Cluster>() : nullptr;
   const auto view = cluster != nullptr ? cluster->view() : nullptr;
   discovery_metrics_.begin();
-  for (const auto& [key, known] : session.known) {
-    for (const ScrapeJob& job : known.jobs) {
-      const auto targets = session.sources->targets_of(job);
-      if (!targets) continue;
-      pools_.set_targets(job.name, *targets, view.get());
-      discovery_metrics_.set_targets(job.name, targets->size(), options_.clock.wall());
-    }
+  for (const TargetSources::JobNews& news : session.sources->take_news(wanted)) {
+    if (news.kept) pools_.set_targets(news.job, *news.kept, view.get());
+    discovery_metrics_.set_targets(news.job, news.discovered, options_.clock.wall());
   }
   discovery_metrics_.end();
 }

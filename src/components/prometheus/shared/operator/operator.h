@@ -90,14 +90,14 @@ class Operator {
   Task<> tend(Session* session, StopToken stop);
   Task<> reconcile(Session* session, StopToken stop);
   void make_jobs(Session& session, Known& known);
-  void distribute(Session& session);
+  void distribute(Session& session, TargetSources::Wanted wanted);
   void show(const Session& session);
-  void set_health(HealthState state, std::string message);
   net::Handler make_handler() const;
 
   const MonitorKind& kind_;
   const Options& options_;
   const Logger logger_;
+  kubernetes::ApiHealth health_;
   ScrapePools pools_;
   DiscoveryMetrics discovery_metrics_;
   std::shared_ptr<const Setup> setup_;

@@ -6,16 +6,10 @@
 #include "base/text.h"
 #include "components/prometheus/scrape/loop_settings.h"
 #include "components/prometheus/shared/live_metrics.h"
+#include "components/prometheus/shared/operator/job_targets.h"
 
 namespace alloy::prometheus::operators {
 namespace {
-
-RelabelRulesPointer compile(const std::vector<JobRule>& rules) {
-  if (rules.empty()) return nullptr;
-  std::vector<RelabelRule> plain;
-  for (const JobRule& rule : rules) plain.push_back(rule.rule);
-  return std::make_shared<const RelabelRules>(std::move(plain));
-}
 
 scrape::Arguments as_arguments(const ScrapeJob& job, const ScrapeArguments& arguments) {
   scrape::Arguments scraping;
@@ -99,16 +93,10 @@ Result<> ScrapePools::configure(Pool& pool, const ScrapeJob& job,
   TRY(auto client, client_for(job.http));
   TRY(auto settings, scrape::make_loop_settings(as_arguments(job, arguments), job.name,
                                                 std::move(client), started_ms_));
-  settings->ingest.relabel_rules = compile(job.metric_rules);
+  settings->ingest.relabel_rules = compile_rules(job.metric_rules);
   pool.settings = std::move(settings);
   pool.target_limit = job.limits.targets;
-  pool.defaults = {.job = job.name,
-                   .interval = job.interval,
-                   .timeout = job.timeout,
-                   .metrics_path = job.metrics_path,
-                   .scheme = job.scheme,
-                   .params = job.params,
-                   .relabel_rules = compile(job.rules)};
+  pool.defaults = target_defaults_of(job);
   pool.job = job;
   pool.arguments = arguments;
   return {};

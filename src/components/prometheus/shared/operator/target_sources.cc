@@ -13,7 +13,9 @@ struct TargetSources::Source {
   StopSource stop;
   bool has_ended = false;
   bool is_known = false;
-  discovery::TargetGroups groups;
+  std::map<std::string, std::vector<Target>> groups;
+  size_t target_count = 0;
+  std::set<std::string> changed;  // The groups that the jobs haven't seen yet.
 };
 
 std::vector<SourceKey> sources_of(const ScrapeJob& job) {
@@ -35,9 +37,10 @@ std::vector<SourceKey> sources_of(const ScrapeJob& job) {
 }
 
 TargetSources::TargetSources(const Options& options, std::shared_ptr<kubernetes::ApiClient> client,
-                             std::function<void()> on_change)
+                             kubernetes::ApiHealth& health, std::function<void()> on_change)
     : options_(options),
       client_(std::move(client)),
+      health_(health),
       on_change_(std::move(on_change)),
       tasks_(options.strand, TaskGroup::Strands::shared) {}
 
@@ -59,6 +62,15 @@ void TargetSources::update(const std::vector<ScrapeJob>& jobs) {
   std::erase_if(sources_, [](const auto& entry) { return entry.second == nullptr; });
   for (const auto& [key, job] : wanted)
     if (!sources_.contains(key)) start(key, *job);
+  std::map<std::string, KnownJob> before = std::exchange(jobs_, {});
+  for (const ScrapeJob& job : jobs) {
+    auto known = before.extract(job.name);
+    if (known && known.mapped().job == job) {
+      jobs_.insert(std::move(known));
+    } else {
+      jobs_.emplace(job.name, KnownJob{job, sources_of(job), JobTargets(job)});
+    }
+  }
 }
 
 void TargetSources::drop_ended() {
@@ -76,22 +88,48 @@ void TargetSources::start(const SourceKey& key, const ScrapeJob& job) {
   }
 }
 
-std::optional<std::vector<Target>> TargetSources::targets_of(const ScrapeJob& job) const {
-  std::vector<Target> targets;
-  for (const StaticTargets& group : job.statics) {
-    for (const std::string& address : group.addresses) {
-      std::vector<Label> labels = {{"__address__", address}};
-      for (const auto& [name, value] : group.labels)
-        if (name != "__address__") labels.push_back({name, value});
-      targets.emplace_back(std::move(labels));
+// A group without targets goes.
+void TargetSources::put_groups(Source& source, std::vector<discovery::TargetGroup> groups) {
+  const bool was_known = std::exchange(source.is_known, true);
+  for (discovery::TargetGroup& group : groups) {
+    std::vector<Target>& known = source.groups[group.source];
+    if (known != group.targets) source.changed.insert(group.source);
+    source.target_count = source.target_count - known.size() + group.targets.size();
+    known = std::move(group.targets);
+    if (known.empty()) source.groups.erase(group.source);
+  }
+  if (!was_known || !source.changed.empty()) on_change_();
+}
+
+std::vector<TargetSources::JobNews> TargetSources::take_news(Wanted wanted) {
+  std::vector<JobNews> all;
+  for (auto& [name, known] : jobs_)
+    if (auto news = news_of(known, wanted)) all.push_back(*std::move(news));
+  for (auto& [key, source] : sources_) source->changed.clear();
+  return all;
+}
+
+std::optional<TargetSources::JobNews> TargetSources::news_of(KnownJob& known, Wanted wanted) {
+  const auto is_read = [this](const SourceKey& key) { return sources_.at(key)->is_known; };
+  if (!std::ranges::all_of(known.sources, is_read)) return std::nullopt;
+  JobNews news{.job = known.job.name, .discovered = known.targets.static_count()};
+  const bool is_new = !std::exchange(known.has_seen_all, true);
+  bool has_changed = is_new || wanted == Wanted::all;
+  for (size_t i = 0; i < known.sources.size(); ++i) {
+    const Source& source = *sources_.at(known.sources[i]);
+    news.discovered += source.target_count;
+    if (is_new) {
+      for (const auto& [name, targets] : source.groups) known.targets.put(i, name, targets);
+      continue;
+    }
+    for (const std::string& name : source.changed) {
+      const auto group = source.groups.find(name);
+      has_changed |= known.targets.put(
+          i, name, group == source.groups.end() ? std::span<const Target>() : group->second);
     }
   }
-  for (const SourceKey& key : sources_of(job)) {
-    const auto found = sources_.find(key);
-    if (found == sources_.end() || !found->second->is_known) return std::nullopt;
-    std::ranges::move(found->second->groups.list(), std::back_inserter(targets));
-  }
-  return targets;
+  if (has_changed) news.kept = known.targets.list();
+  return news;
 }
 
 Task<> TargetSources::watch(Source* source, SourceKey key) {
@@ -107,16 +145,16 @@ Task<> TargetSources::watch(Source* source, SourceKey key) {
        .selectors_of = nullptr,
        .clock = options_.clock,
        .on_groups =
-           [this, source](std::vector<discovery::TargetGroup> groups, bool) {
-             const bool was_known = std::exchange(source->is_known, true);
-             if (source->groups.update(std::move(groups)) || !was_known) on_change_();
+           [this, source](std::vector<discovery::TargetGroup> groups) {
+             put_groups(*source, std::move(groups));
            },
        .on_changes = nullptr,
        .on_failure =
            [this](const kubernetes::ObjectType& type, const Error& error) {
              options_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
-           }});
+           },
+       .health = &health_});
   co_await watch.run(source->stop.get_token());
   source->has_ended = true;
 }
@@ -127,8 +165,11 @@ Task<> TargetSources::poll(Source* source, HttpTargets targets) {
     auto groups = co_await ask(source, &targets);
     if (stop.stop_requested()) break;
     if (groups) {
-      const bool was_known = std::exchange(source->is_known, true);
-      if (source->groups.replace(*std::move(groups)) || !was_known) on_change_();
+      // A list is one group, because it always comes as a whole.
+      discovery::TargetGroup all;
+      for (discovery::TargetGroup& group : *groups)
+        std::ranges::move(group.targets, std::back_inserter(all.targets));
+      put_groups(*source, {std::move(all)});
     } else {
       options_.logger.error("Unable to refresh target groups", {{"err", groups.error()}});
     }

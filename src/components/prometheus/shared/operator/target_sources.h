@@ -10,8 +10,9 @@
 #include <vector>
 
 #include "component/component.h"
-#include "components/prometheus/shared/operator/scrape_job.h"
+#include "components/prometheus/shared/operator/job_targets.h"
 #include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api_health.h"
 #include "components/shared/target_groups.h"
 
 namespace alloy::prometheus::operators {
@@ -30,31 +31,47 @@ std::vector<SourceKey> sources_of(const ScrapeJob& job);
 class TargetSources {
  public:
   TargetSources(const Options& options, std::shared_ptr<kubernetes::ApiClient> client,
-                std::function<void()> on_change);
+                kubernetes::ApiHealth& health, std::function<void()> on_change);
   ~TargetSources();
 
   // Starts those that are needed, and ends the others. On a strand, as everything here.
   void update(const std::vector<ScrapeJob>& jobs);
-  // The targets of a job as they are known now; nullopt until all of its sources have been read.
-  std::optional<std::vector<Target>> targets_of(const ScrapeJob& job) const;
+  struct JobNews {
+    std::string job;
+    size_t discovered = 0;                    // Including those that its rules drop.
+    std::optional<std::vector<Target>> kept;  // Nullopt if they are the same as the last time.
+  };
+  enum class Wanted : unsigned char { changed, all };
+  // Returns news of each job whose sources have all been read.
+  std::vector<JobNews> take_news(Wanted wanted);
   // Asks all to stop, and waits.
   Task<> close();
 
  private:
   struct Source;
+  struct KnownJob {
+    ScrapeJob job;
+    std::vector<SourceKey> sources;
+    JobTargets targets;
+    bool has_seen_all = false;  // From then on, it only has to see the groups that change.
+  };
 
   void start(const SourceKey& key, const ScrapeJob& job);
   Task<> watch(Source* source, SourceKey key);
   Task<> poll(Source* source, HttpTargets targets);
   Task<Result<std::vector<discovery::TargetGroup>>> ask(Source* source, const HttpTargets* targets);
   void drop_ended();
+  void put_groups(Source& source, std::vector<discovery::TargetGroup> groups);
+  std::optional<JobNews> news_of(KnownJob& known, Wanted wanted);
 
   const Options& options_;
   const std::shared_ptr<kubernetes::ApiClient> client_;
+  kubernetes::ApiHealth& health_;
   const std::function<void()> on_change_;
   TaskGroup tasks_;
   std::map<SourceKey, std::unique_ptr<Source>> sources_;
   std::vector<std::unique_ptr<Source>> ending_;
+  std::map<std::string, KnownJob> jobs_;
 };
 
 }  // namespace alloy::prometheus::operators
