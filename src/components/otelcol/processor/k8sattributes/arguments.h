@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <fmt/format.h>
@@ -50,17 +52,23 @@ struct ExtractArguments {
 };
 
 inline constexpr std::string_view metadata_names[] = {
-    "container.id",        "container.image.name", "container.image.tag", "k8s.cluster.uid",
-    "k8s.container.name",  "k8s.cronjob.name",     "k8s.cronjob.uid",     "k8s.daemonset.name",
-    "k8s.daemonset.uid",   "k8s.deployment.name",  "k8s.deployment.uid",  "k8s.job.name",
-    "k8s.job.uid",         "k8s.namespace.name",   "k8s.node.name",       "k8s.node.uid",
-    "k8s.pod.hostname",    "k8s.pod.ip",           "k8s.pod.name",        "k8s.pod.start_time",
-    "k8s.pod.uid",         "k8s.replicaset.name",  "k8s.replicaset.uid",  "k8s.statefulset.name",
-    "k8s.statefulset.uid", "service.instance.id",  "service.name",        "service.namespace",
-    "service.version"};
+    "container.id",        "container.image.name", "container.image.tag",
+    "k8s.cluster.uid",     "k8s.container.name",   "k8s.cronjob.name",
+    "k8s.cronjob.uid",     "k8s.daemonset.name",   "k8s.daemonset.uid",
+    "k8s.deployment.name", "k8s.deployment.uid",   "k8s.job.name",
+    "k8s.job.uid",         "k8s.namespace.name",   "k8s.node.name",
+    "k8s.node.uid",        "k8s.pod.hostname",     "k8s.pod.ip",
+    "k8s.pod.name",        "k8s.pod.start_time",   "k8s.pod.uid",
+    "k8s.replicaset.name", "k8s.replicaset.uid",   "k8s.statefulset.name",
+    "k8s.statefulset.uid", "service.instance.id",  "service.name",
+    "service.namespace",   "service.version",      "container.image.repo_digests",
+    "container.image.tags"};
+inline constexpr std::string_view usual_metadata[] = {
+    "k8s.namespace.name",  "k8s.pod.name",  "k8s.pod.uid",          "k8s.pod.start_time",
+    "k8s.deployment.name", "k8s.node.name", "container.image.name", "container.image.tag"};
 
 struct ExtractBlock {
-  std::vector<std::string> metadata;
+  std::optional<std::vector<std::string>> metadata;
   std::vector<ExtractArguments> annotations;
   std::vector<ExtractArguments> labels;
   bool otel_annotations = false;
@@ -69,7 +77,8 @@ struct ExtractBlock {
   static constexpr auto schema() {
     using T = ExtractBlock;
     return fields(
-        optional<&T::metadata>("metadata", "Attributes to add; by default, the most common ones."),
+        optional<&T::metadata>(
+            "metadata", "Attributes to add; by default, the most common ones. `[]` adds none."),
         blocks<&T::annotations>("annotation", "Annotations that become attributes."),
         blocks<&T::labels>("label", "Labels that become attributes."),
         optional<&T::otel_annotations>(
@@ -84,12 +93,18 @@ struct ExtractBlock {
     for (const auto* rules : {&labels, &annotations}) {
       for (const ExtractArguments& rule : *rules) TRY(rule.check());
     }
-    for (const std::string& name : metadata) {
+    for (const std::string& name : metadata.value_or(std::vector<std::string>())) {
       if (std::ranges::find(metadata_names, name) == std::end(metadata_names)) {
         return fail(fmt::format("\"{}\" is not a supported metadata field", name));
       }
     }
     return {};
+  }
+  bool wants(std::string_view name) const {
+    const auto has_it = [name](const auto& all) {
+      return std::ranges::find(all, name) != std::end(all);
+    };
+    return metadata ? has_it(*metadata) : has_it(usual_metadata);
   }
   bool operator==(const ExtractBlock&) const = default;
 };
@@ -217,13 +232,14 @@ struct Arguments {
                                         "Whether telemetry waits until the pods are known."),
         optional<&T::wait_for_metadata_timeout>("wait_for_metadata_timeout",
                                                 "Maximum time to wait for the pods."),
-        optional<&T::watch_sync_period>("watch_sync_period", "Has no effect."),
+        optional<&T::watch_sync_period>("watch_sync_period", "How often to describe all pods anew.")
+            .ignored("Each change is applied when it arrives, also to the pods that depend on it."),
         optional<&T::pod_delete_grace_period>("pod_delete_grace_period",
                                               "How long to remember a deleted pod."),
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
-  Result<> validate() {
+  Result<> validate() const {
     constexpr std::string_view known[] = {"none", "serviceAccount", "kubeConfig", "tls"};
     if (std::ranges::find(known, auth_type) == std::end(known)) {
       return fail(fmt::format("invalid authType for kubernetes: {}", auth_type));
@@ -238,12 +254,12 @@ struct Arguments {
                             [](const auto& each) { return each.sources.size() > 4; })) {
       return fail("too many association sources. limit is 4");
     }
-    if (extract.metadata.empty()) {
-      extract.metadata = {"k8s.namespace.name",   "k8s.pod.name",        "k8s.pod.uid",
-                          "k8s.pod.start_time",   "k8s.deployment.name", "k8s.node.name",
-                          "container.image.name", "container.image.tag"};
-    }
     return {};
+  }
+  // The arguments that decide what is known about the cluster.
+  auto about_cluster() const {
+    return std::tie(auth_type, passthrough, extract, filter, associations, exclude,
+                    pod_delete_grace_period);
   }
 };
 

@@ -1,84 +1,9 @@
 #include "components/otelcol/processor/k8sattributes/pod_directory.h"
 
-#include <algorithm>
-
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include "base/text.h"
-#include "text/go_strings.h"
-
 namespace alloy::otelcol::k8sattributes {
 namespace {
 
 constexpr std::string_view container_id = "container.id";
-
-std::string key_of(size_t association, const std::vector<std::string>& values) {
-  return fmt::format("{}\n{}", association, fmt::join(values, "\n"));
-}
-
-bool is_ignored(const PodObject& pod, const Patterns& patterns) {
-  const auto annotation =
-      std::ranges::find(pod.meta.annotations, "opentelemetry.io/k8s-processor/ignore",
-                        &kubernetes::Texts::value_type::first);
-  const bool is_marked =
-      annotation != pod.meta.annotations.end() && to_lower(trim(annotation->second)) == "true";
-  return is_marked || patterns.excludes(pod.meta.name);
-}
-
-// Labels and annotations that become attributes.
-struct Extracted {
-  Facts of_pod;
-  Facts of_others;  // What the pod belongs to.
-};
-
-Extracted extract(const PodObject& pod, const PodDirectory::Rules& rules) {
-  const auto object_named = [&](const std::string& kind) -> const kubernetes::ClusterObject* {
-    if (kind == "pod") return &pod;
-    if (kind == "namespace") return rules.find(namespace_type, pod.meta.name_space);
-    if (kind == "node") return rules.find(node_type, pod.node);
-    if (!pod.owner) return nullptr;
-    const std::string key = kubernetes::object_key(pod.meta.name_space, pod.owner->name);
-    if (kind == "statefulset") return rules.find(stateful_set_type, key);
-    if (kind == "daemonset") return rules.find(daemon_set_type, key);
-    if (kind == "job") return rules.find(job_type, key);
-    const Workload* set = rules.find(replica_set_type, key);
-    if (set == nullptr || !set->owner) return nullptr;
-    return rules.find(deployment_type,
-                      kubernetes::object_key(pod.meta.name_space, set->owner->name));
-  };
-  Extracted extracted;
-  const auto add = [&](const std::vector<ExtractArguments>& wanted, std::string_view what,
-                       kubernetes::Texts kubernetes::ObjectMeta::* texts) {
-    for (const ExtractArguments& rule : wanted) {
-      const std::string kind = rule.from.empty() ? "pod" : rule.from;
-      const kubernetes::ClusterObject* object = object_named(kind);
-      if (object == nullptr) continue;
-      for (const auto& [key, value] : object->meta.*texts) {
-        std::string name = rule.tag_name;
-        if (!rule.key_regex.empty()) {
-          const SearchExpression& expression = rules.patterns.keys_of(rule);
-          if (!expression.matches(key)) continue;
-          if (!name.empty()) name = expression.replace_all(key, name);
-        } else if (key != rule.key) {
-          continue;
-        }
-        if (name.empty()) name = fmt::format("k8s.{}.{}.{}", kind, what, key);
-        (kind == "pod" ? extracted.of_pod : extracted.of_others).insert_or_assign(name, value);
-      }
-    }
-  };
-  const ExtractBlock& block = rules.arguments.extract;
-  add(block.labels, "labels", &kubernetes::ObjectMeta::labels);
-  add(block.annotations, "annotations", &kubernetes::ObjectMeta::annotations);
-  if (!block.otel_annotations) return extracted;
-  constexpr std::string_view prefix = "resource.opentelemetry.io/";
-  for (const auto& [key, value] : pod.meta.annotations) {
-    if (key.starts_with(prefix))
-      extracted.of_pod.insert_or_assign(key.substr(prefix.size()), value);
-  }
-  return extracted;
-}
 
 // Empty if the pod can't be found by this source.
 std::string value_of(const SourceArguments& source, const PodObject& pod, const Facts& facts) {
@@ -92,78 +17,166 @@ std::string value_of(const SourceArguments& source, const PodObject& pod, const 
 }
 
 // The keys of a pod for one association: one per container if their ids are a source.
-void add_keys(size_t association, const std::vector<SourceArguments>& sources, const PodObject& pod,
-              const Facts& facts, std::vector<std::string>& keys) {
+void add_keys(const std::vector<SourceArguments>& sources, const PodObject& pod, const Facts& facts,
+              std::set<std::string>& keys) {
   const auto add = [&](const std::string& container) {
-    std::vector<std::string> values;
+    std::string key;
     for (const SourceArguments& source : sources) {
-      values.push_back(source.name == container_id ? container : value_of(source, pod, facts));
-      if (values.back().empty()) return;
+      const std::string value =
+          source.name == container_id ? container : value_of(source, pod, facts);
+      if (value.empty()) return;
+      append_to_key(key, source, value);
     }
-    keys.push_back(key_of(association, values));
+    keys.insert(std::move(key));
   };
   if (std::ranges::find(sources, container_id, &SourceArguments::name) == sources.end()) {
     return add("");
   }
   for (const PodContainer& container : pod.containers) add(container.id);
-  for (const std::string& id : pod.init_container_ids) add(id);
 }
+
+std::string id_of_pod(const kubernetes::ClusterObject& pod) { return pod.meta.uid + pod.key(); }
 
 }  // namespace
 
-Result<Patterns> Patterns::create(const Arguments& arguments) {
-  Patterns patterns;
-  for (const ExcludedPod& pod : arguments.exclude.pods) {
-    TRY(SearchExpression expression, SearchExpression::create(pod.name));
-    patterns.excluded_.push_back(std::move(expression));
+void append_to_key(std::string& key, const SourceArguments& source, std::string_view value) {
+  key += value;
+  key += '\n';
+  if (source.from != "connection") key += source.name;
+  key += '\n';
+}
+
+void PodDirectory::apply(std::span<const kubernetes::ObjectWatch::Change> changes, SteadyTime now) {
+  // Pods come last, so that those of a list aren't described twice.
+  for (const auto& change : changes)
+    if (change.type != &pod_type) apply_to_other(change);
+  for (const auto& change : changes)
+    if (change.type == &pod_type) apply_to_pod(change, now);
+}
+
+void PodDirectory::apply_to_pod(const kubernetes::ObjectWatch::Change& change, SteadyTime now) {
+  if (change.after != nullptr) {
+    KnownPod& known = pods_[id_of_pod(*change.after)];
+    known.kept_until = SteadyTime::max();
+    set_pod(known, std::static_pointer_cast<const PodObject>(change.after));
   }
-  for (const auto* rules : {&arguments.extract.labels, &arguments.extract.annotations}) {
-    for (const ExtractArguments& rule : *rules) {
-      TRY(SearchExpression keys, SearchExpression::create("^(?:" + rule.key_regex + ")$"));
-      patterns.keys_.emplace(rule.key_regex, std::move(keys));
+  // After a new list, another pod may have taken the name.
+  if (change.before == nullptr ||
+      (change.after && change.after->meta.uid == change.before->meta.uid))
+    return;
+  const auto gone = pods_.find(id_of_pod(*change.before));
+  if (gone == pods_.end()) return;
+  gone->second.kept_until = now + arguments_->pod_delete_grace_period;
+  deleted_.emplace_back(gone->second.kept_until, gone->first);
+  renew_claims(gone->second);
+}
+
+void PodDirectory::apply_to_other(const kubernetes::ObjectWatch::Change& change) {
+  const auto id_of = [&](const kubernetes::ClusterObject& object) -> const std::string& {
+    return change.type->is_namespaced ? object.meta.uid : object.meta.name;
+  };
+  const auto* object = static_cast<const Workload*>(change.after.get());
+  Facts facts = object == nullptr ? Facts() : extraction_.facts_of(*change.type, *object);
+  {
+    const MutexLock lock(mutex_);
+    FactsById& all = others_[change.type];
+    if (change.before != nullptr) all.erase(id_of(*change.before));
+    if (!facts.empty()) all[id_of(*object)] = std::make_shared<const Facts>(std::move(facts));
+  }
+  if (change.before && (object == nullptr || object->meta.uid != change.before->meta.uid)) {
+    const std::string& uid = change.before->meta.uid;
+    if (dependents_.contains(uid)) {
+      deleted_owners_.insert(uid);
+    } else {
+      around_.controllers.erase(uid);
     }
   }
-  return patterns;
+  if (object == nullptr) return;
+  if (change.type == &replica_set_type) set_controller(*object, "Deployment");
+  if (change.type == &job_type) set_controller(*object, "CronJob");
+  if (change.type == &namespace_type && object->meta.name == system_namespace &&
+      std::exchange(around_.cluster_uid, object->meta.uid) != object->meta.uid) {
+    for (auto& [id, known] : pods_) renew_claims(known);
+  }
 }
 
-bool Patterns::excludes(std::string_view pod) const {
-  return std::ranges::any_of(excluded_, [&](const auto& each) { return each.matches(pod); });
+void PodDirectory::set_controller(const Workload& object, std::string_view kind) {
+  OwnerWithId controller;
+  for (const OwnerWithId& owner : object.owners)
+    if (owner.is_controller && owner.kind == kind) controller = owner;
+  const auto [known, is_new] = around_.controllers.try_emplace(object.meta.uid, controller);
+  if (!is_new && known->second == controller) return;
+  known->second = std::move(controller);
+  const auto dependents = dependents_.find(object.meta.uid);
+  if (dependents == dependents_.end()) return;
+  for (KnownPod* pod : dependents->second) renew_claims(*pod);
 }
 
-void PodDirectory::add(const PodObject& pod, Presence presence, const Rules& rules) {
-  const auto facts = std::make_shared<PodFacts>(
-      facts_of(pod, rules.find, rules.arguments.extract.deployment_name_from_replicaset));
-  const Extracted extracted = extract(pod, rules);
-  std::vector<std::string> keys;
-  Facts identifying = extracted.of_pod;
-  identifying.insert(facts->attributes.begin(), facts->attributes.end());
-  for (size_t i = 0; i < rules.arguments.associations.size(); ++i) {
-    add_keys(i, rules.arguments.associations[i].sources, pod, identifying, keys);
+// A null pod withdraws everything that refers to `known`.
+void PodDirectory::set_pod(KnownPod& known, std::shared_ptr<const PodObject> pod) {
+  const auto before = std::exchange(known.pod, std::move(pod));
+  const std::vector<OwnerWithId> none;
+  const std::vector<OwnerWithId>& owners = known.pod ? known.pod->owners : none;
+  for (const OwnerWithId& owner : owners) dependents_[owner.uid].insert(&known);
+  for (const OwnerWithId& owner : before ? before->owners : none) {
+    const auto dependents = dependents_.find(owner.uid);
+    if (dependents == dependents_.end() ||
+        std::ranges::find(owners, owner.uid, &OwnerWithId::uid) != owners.end())
+      continue;
+    dependents->second.erase(&known);
+    if (!dependents->second.empty()) continue;
+    dependents_.erase(dependents);
+    if (deleted_owners_.erase(owner.uid) > 0) around_.controllers.erase(owner.uid);
   }
-  const auto is_unwanted = [&](const auto& fact) {
-    const auto& metadata = rules.arguments.extract.metadata;
-    return std::ranges::find(metadata, fact.first) == metadata.end();
-  };
-  std::erase_if(facts->attributes, is_unwanted);
-  for (ContainerFacts& container : facts->containers) {
-    std::erase_if(container.attributes, is_unwanted);
+  renew_claims(known);
+}
+
+void PodDirectory::renew_claims(KnownPod& known) {
+  std::set<std::string> keys;
+  std::shared_ptr<const PodFacts> facts;
+  if (known.pod != nullptr) {
+    Facts identifying;
+    facts =
+        std::make_shared<const PodFacts>(extraction_.facts_of(*known.pod, around_, identifying));
+    if (extraction_.ignores(*known.pod)) facts = nullptr;
+    for (const AssociationArguments& association : arguments_->associations)
+      add_keys(association.sources, *known.pod, identifying, keys);
   }
-  for (const auto& [name, value] : extracted.of_pod)
-    facts->attributes.insert_or_assign(name, value);
-  facts->attributes.insert(extracted.of_others.begin(), extracted.of_others.end());
-  const Claim claim{.facts = is_ignored(pod, rules.patterns) ? nullptr : facts,
-                    .is_alive = presence == Presence::present && !pod.is_finished,
-                    .started = pod.started};
+  const MutexLock lock(mutex_);
+  for (const auto claim : std::exchange(known.claims, {})) claims_.erase(claim);
   for (const std::string& key : keys) {
-    const auto [known, is_new] = pods_.try_emplace(key, claim);
-    if (!is_new && known->second.yields_to(claim)) known->second = claim;
+    Claim claim{.key = key,
+                .is_alive = known.kept_until == SteadyTime::max() && !known.pod->is_finished,
+                .started = known.pod->started,
+                .serial = ++serial_};
+    known.claims.push_back(claims_.emplace(std::move(claim), facts).first);
   }
 }
 
-const PodFacts* PodDirectory::find(size_t association,
-                                   const std::vector<std::string>& values) const {
-  const auto found = pods_.find(key_of(association, values));
-  return found == pods_.end() ? nullptr : found->second.facts.get();
+SteadyTime PodDirectory::forget_deleted(SteadyTime now) {
+  for (; !deleted_.empty() && deleted_.front().first <= now; deleted_.pop_front()) {
+    const auto known = pods_.find(deleted_.front().second);
+    // A pod comes back if it matches the filter again.
+    if (known == pods_.end() || known->second.kept_until > now) continue;
+    set_pod(known->second, nullptr);
+    pods_.erase(known);
+  }
+  return deleted_.empty() ? SteadyTime::max() : deleted_.front().first;
+}
+
+std::shared_ptr<const PodFacts> PodDirectory::find_pod(std::string_view key) const {
+  const MutexLock lock(mutex_);
+  const auto found = claims_.lower_bound(key);
+  return found != claims_.end() && found->first.key == key ? found->second : nullptr;
+}
+
+std::shared_ptr<const Facts> PodDirectory::find(const kubernetes::ObjectType& type,
+                                                std::string_view id) const {
+  const MutexLock lock(mutex_);
+  const auto all = others_.find(&type);
+  if (all == others_.end()) return nullptr;
+  const auto found = all->second.find(id);
+  return found == all->second.end() ? nullptr : found->second;
 }
 
 }  // namespace alloy::otelcol::k8sattributes

@@ -1,63 +1,85 @@
-// Finds the pod that telemetry comes from by what its resource and its connection say.
+// Finds the pod that telemetry comes from by what its resource and its connection say, and the
+// attributes of the objects that it belongs to. A change costs only the work for its object.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
+#include <set>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "components/otelcol/processor/k8sattributes/arguments.h"
+#include "base/mutex.h"
 #include "components/otelcol/processor/k8sattributes/pod_facts.h"
-#include "text/search_expression.h"
 
 namespace alloy::otelcol::k8sattributes {
 
-// The expressions of the arguments, by their text.
-class Patterns {
- public:
-  static Result<Patterns> create(const Arguments& arguments);
+// Appends the value for one source of an association to the key by which its pod is found.
+void append_to_key(std::string& key, const SourceArguments& source, std::string_view value);
 
-  bool excludes(std::string_view pod) const;
-  const SearchExpression& keys_of(const ExtractArguments& rule) const {
-    return keys_.find(rule.key_regex)->second;
-  }
-
- private:
-  std::vector<SearchExpression> excluded_;
-  std::map<std::string, SearchExpression> keys_;
-};
-
-// A deleted pod is kept for a while, because its last telemetry may still arrive.
-enum class Presence : uint8_t { deleted, present };
-
-// Never changed once all pods are in it.
 class PodDirectory {
  public:
-  struct Rules {
-    const Arguments& arguments;
-    const Patterns& patterns;
-    const FindWorkload& find;
-  };
-  void add(const PodObject& pod, Presence presence, const Rules& rules);
+  PodDirectory(std::shared_ptr<const Arguments> arguments, Extraction extraction)
+      : arguments_(std::move(arguments)), extraction_(std::move(extraction)) {}
 
-  // The pod whose values for the sources of an association these are. Null if there is none, or if
-  // it is to be ignored.
-  const PodFacts* find(size_t association, const std::vector<std::string>& values) const;
+  // These are called on one strand.
+  void apply(std::span<const kubernetes::ObjectWatch::Change> changes, SteadyTime now);
+  // A deleted pod is kept for the grace period, because its last telemetry may still arrive. This
+  // forgets older ones, and returns when to call it again.
+  SteadyTime forget_deleted(SteadyTime now);
+  size_t size() const { return pods_.size(); }
+
+  // These are thread-safe.
+  const Arguments& arguments() const { return *arguments_; }
+  // Returns null if there is no such pod, or if it is to be ignored.
+  std::shared_ptr<const PodFacts> find_pod(std::string_view key) const;
+  // Namespaces and nodes are found by their name, and workloads by their uid. May return null.
+  std::shared_ptr<const Facts> find(const kubernetes::ObjectType& type, std::string_view id) const;
 
  private:
   // Several pods may claim the same address, because a finished one keeps its own in its status.
+  // Of those with the same key, the greatest wins.
   struct Claim {
-    std::shared_ptr<const PodFacts> facts;  // Null for a pod that is to be ignored.
+    std::string key;
     bool is_alive = false;
-    std::string started;
-
-    bool yields_to(const Claim& other) const {
-      if (is_alive != other.is_alive) return other.is_alive;
-      return started <=
-             other.started;  // RFC 3339 in UTC, so the order of the texts is that of time.
-    }
+    std::string started;  // RFC 3339 in UTC, so the order of the texts is that of time.
+    uint64_t serial = 0;
+    auto operator<=>(const Claim&) const = default;
   };
-  std::map<std::string, Claim> pods_;
+  struct ClaimOrder {
+    using is_transparent = void;
+    bool operator()(const Claim& left, const Claim& right) const { return left > right; }
+    bool operator()(const Claim& claim, std::string_view key) const { return claim.key > key; }
+  };
+  // The facts are null for a pod that is to be ignored.
+  using Claims = std::map<Claim, std::shared_ptr<const PodFacts>, ClaimOrder>;
+  struct KnownPod {
+    std::shared_ptr<const PodObject> pod;
+    std::vector<Claims::iterator> claims;
+    SteadyTime kept_until = SteadyTime::max();  // It is earlier once the pod is deleted.
+  };
+  using FactsById = std::map<std::string, std::shared_ptr<const Facts>, std::less<>>;
+
+  void apply_to_pod(const kubernetes::ObjectWatch::Change& change, SteadyTime now);
+  void apply_to_other(const kubernetes::ObjectWatch::Change& change);
+  void set_controller(const Workload& object, std::string_view kind);
+  void set_pod(KnownPod& known, std::shared_ptr<const PodObject> pod);
+  void renew_claims(KnownPod& known);
+
+  const std::shared_ptr<const Arguments> arguments_;
+  const Extraction extraction_;
+  Surroundings around_;
+  std::map<std::string, KnownPod> pods_;                   // By uid and name.
+  std::map<std::string, std::set<KnownPod*>> dependents_;  // By the uid of an owner.
+  std::deque<std::pair<SteadyTime, std::string>> deleted_;
+  // The uids of owners that are gone. They are remembered for as long as any of their pods is.
+  std::set<std::string> deleted_owners_;
+  uint64_t serial_ = 0;
+
+  mutable Mutex mutex_;
+  Claims claims_ GUARDED_BY(mutex_);
+  std::map<const kubernetes::ObjectType*, FactsById> others_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol::k8sattributes

@@ -18,28 +18,33 @@ PodObject pod_named(const std::string& name, const std::string& started) {
 // Names the pod that is found by the values of one association's sources.
 class PodFinder {
  public:
-  explicit PodFinder(std::vector<SourceArguments> sources) {
-    arguments_.associations = {{std::move(sources)}};
-    arguments_.extract.metadata = {"k8s.pod.name"};
+  explicit PodFinder(std::vector<SourceArguments> sources, ExtractBlock extract = {}) {
+    auto arguments = std::make_shared<Arguments>();
+    arguments->associations = {{std::move(sources)}};
+    arguments->extract = std::move(extract);
+    directory_.emplace(arguments, Extraction::create(*arguments).value());
   }
-  Arguments& arguments() { return arguments_; }
-  void add(const PodObject& pod, Presence presence = Presence::present) {
-    const auto patterns = Patterns::create(arguments_);
-    REQUIRE(patterns);
-    const FindWorkload nothing = [](const kubernetes::ObjectType&, const std::string&) {
-      return static_cast<const Workload*>(nullptr);
-    };
-    directory_.add(pod, presence,
-                   {.arguments = arguments_, .patterns = *patterns, .find = nothing});
+  PodDirectory& directory() { return *directory_; }
+  void add(const PodObject& pod) { change(pod_type, nullptr, std::make_shared<PodObject>(pod)); }
+  void remove(const PodObject& pod) { change(pod_type, std::make_shared<PodObject>(pod), nullptr); }
+  void change(const kubernetes::ObjectType& type, kubernetes::ClusterObjectPointer before,
+              kubernetes::ClusterObjectPointer after) {
+    const kubernetes::ObjectWatch::Change change{&type, std::move(before), std::move(after)};
+    directory_->apply({&change, 1}, SteadyTime());
+  }
+  std::shared_ptr<const PodFacts> facts(const std::vector<std::string>& values) const {
+    std::string key;
+    for (size_t i = 0; i < values.size(); ++i)
+      append_to_key(key, directory_->arguments().associations[0].sources[i], values[i]);
+    return directory_->find_pod(key);
   }
   std::string operator()(const std::vector<std::string>& values) const {
-    const PodFacts* found = directory_.find(0, values);
+    const auto found = facts(values);
     return found == nullptr ? "" : found->attributes.at("k8s.pod.name");
   }
 
  private:
-  Arguments arguments_;
-  PodDirectory directory_;
+  std::optional<PodDirectory> directory_;
 };
 
 const SourceArguments by_connection{.from = "connection", .name = ""};
@@ -70,7 +75,8 @@ TEST_CASE("a pod that has finished or is gone leaves its address to a running on
   find.add(finished);
   CHECK(find({"10.7.0.1"}) == "finished");  // For what it sent at its end.
   find.add(pod_named("running", "2024-05-06T07:08:09Z"));
-  find.add(pod_named("deleted", "2024-05-06T07:08:12Z"), Presence::deleted);
+  find.add(pod_named("deleted", "2024-05-06T07:08:12Z"));
+  find.remove(pod_named("deleted", "2024-05-06T07:08:12Z"));
   find.add(finished);
   CHECK(find({"10.7.0.1"}) == "running");
 }
@@ -99,8 +105,8 @@ TEST_CASE("a pod whose annotation says so is ignored, and no other has its addre
 TEST_CASE("a pod is found by the id of any of its containers") {
   PodObject pod = pod_named("web", "2024-05-06T07:08:09Z");
   pod.containers = {{.name = "app", .image = "a", .id = "c0"},
-                    {.name = "side", .image = "b", .id = "c1"}};
-  pod.init_container_ids = {"c2"};
+                    {.name = "side", .image = "b", .id = "c1"},
+                    {.name = "init", .image = "c", .id = "c2"}};
   PodFinder find({by_attribute("container.id")});
   find.add(pod);
   for (const char* id : {"c0", "c1", "c2"}) CHECK(find({id}) == "web");
@@ -112,13 +118,48 @@ TEST_CASE("a pod is found by labels and annotations that become attributes") {
   PodObject pod = pod_named("web", "2024-05-06T07:08:09Z");
   pod.meta.labels = {{"app", "shop"}};
   pod.meta.annotations = {{"team", "blue"}};
-  PodFinder find({by_attribute("app.name"), by_attribute("k8s.pod.annotations.team")});
-  find.add(pod);
-  CHECK(find({"shop", "blue"}).empty());
-  find.arguments().extract.labels = {{.tag_name = "app.name", .key = "app", .key_regex = ""}};
-  find.arguments().extract.annotations = {{.tag_name = "", .key = "team", .key_regex = ""}};
+  const std::vector sources = {by_attribute("app.name"), by_attribute("k8s.pod.annotations.team")};
+  PodFinder without_rules(sources);
+  without_rules.add(pod);
+  CHECK(without_rules({"shop", "blue"}).empty());
+  PodFinder find(sources, {.annotations = {{.key = "team"}},
+                           .labels = {{.tag_name = "app.name", .key = "app"}}});
   find.add(pod);
   CHECK(find({"shop", "blue"}) == "web");
+}
+
+TEST_CASE("a deleted pod is found for the grace period, unless it has come back") {
+  const PodObject pod = pod_named("web", "2024-05-06T07:08:09Z");
+  PodFinder find({by_connection});
+  find.add(pod);
+  find.remove(pod);
+  find.add(pod);
+  CHECK(find.directory().forget_deleted(SteadyTime() + 1h) == SteadyTime::max());
+  find.remove(pod);
+  CHECK(find.directory().forget_deleted(SteadyTime() + 1min) == SteadyTime() + 2min);
+  CHECK(find({"10.7.0.1"}) == "web");
+  CHECK(find.directory().forget_deleted(SteadyTime() + 2min) == SteadyTime::max());
+  CHECK(find({"10.7.0.1"}).empty());
+  CHECK(find.directory().size() == 0);
+}
+
+TEST_CASE("a change describes only the pods that it concerns") {
+  PodObject owned = pod_named("owned", "2024-05-06T07:08:09Z");
+  owned.owners = {{.kind = "ReplicaSet", .name = "set", .uid = "u-set"}};
+  PodFinder find({by_attribute("k8s.pod.uid")});
+  find.add(owned);
+  find.add(pod_named("other", "2024-05-06T07:08:09Z"));
+  const auto other = find.facts({"u-other"});
+  const auto set = std::make_shared<Workload>();
+  set->meta.uid = "u-set";
+  set->owners = {{.kind = "Deployment", .name = "web", .uid = "u-web", .is_controller = true}};
+  find.change(replica_set_type, nullptr, set);
+  CHECK(find.facts({"u-owned"})->attributes.at("k8s.deployment.name") == "web");
+  // Kubernetes deletes the owner first, and the pod's last telemetry comes after both.
+  find.change(replica_set_type, set, nullptr);
+  find.remove(owned);
+  CHECK(find.facts({"u-owned"})->attributes.at("k8s.deployment.name") == "web");
+  CHECK(find.facts({"u-other"}) == other);
 }
 
 }  // namespace alloy::otelcol::k8sattributes

@@ -1,63 +1,14 @@
 #include "components/otelcol/processor/k8sattributes/pod_facts.h"
 
-#include <algorithm>
-#include <array>
+#include <charconv>
 
-#include <fmt/format.h>
+#include "base/text.h"
+#include "components/otelcol/processor/k8sattributes/image_name.h"
+#include "components/shared/kubernetes/times.h"
+#include "text/go_strings.h"
 
 namespace alloy::otelcol::k8sattributes {
 namespace {
-
-using kubernetes::object_key;
-
-std::string text(JsonNode node) { return std::string(node.text()); }
-
-template <class T>
-T with_owner(JsonNode object) {
-  T result;
-  result.meta = kubernetes::decode_meta(object);
-  for (const JsonNode& owner : object["metadata"]["ownerReferences"].elements()) {
-    if (!owner["controller"].boolean()) continue;
-    result.owner = OwnerWithId{
-        .kind = text(owner["kind"]), .name = text(owner["name"]), .uid = text(owner["uid"])};
-    break;
-  }
-  return result;
-}
-
-Workload decode_workload(JsonNode object) { return with_owner<Workload>(object); }
-
-// "c0ffee" of "containerd://c0ffee".
-std::string container_id_of(JsonNode status) {
-  const std::string_view id = status["containerID"].text();
-  const size_t scheme = id.find("://");
-  return std::string(id.substr(scheme == std::string_view::npos ? 0 : scheme + 3));
-}
-
-PodObject decode_pod(JsonNode object) {
-  PodObject pod = with_owner<PodObject>(object);
-  const JsonNode spec = object["spec"];
-  const JsonNode status = object["status"];
-  pod.created = text(object["metadata"]["creationTimestamp"]);
-  pod.started = text(status["startTime"]);
-  pod.ip = text(status["podIP"]);
-  pod.node = text(spec["nodeName"]);
-  pod.hostname = text(spec["hostname"]);
-  pod.is_on_host_network = spec["hostNetwork"].boolean();
-  const std::string_view phase = status["phase"].text();
-  pod.is_finished = phase == "Succeeded" || phase == "Failed";
-  for (const JsonNode& container : spec["containers"].elements()) {
-    PodContainer& added = pod.containers.emplace_back(
-        PodContainer{.name = text(container["name"]), .image = text(container["image"]), .id = ""});
-    for (const JsonNode& known : status["containerStatuses"].elements()) {
-      if (known["name"].text() == added.name) added.id = container_id_of(known);
-    }
-  }
-  for (const JsonNode& known : status["initContainerStatuses"].elements()) {
-    pod.init_container_ids.push_back(container_id_of(known));
-  }
-  return pod;
-}
 
 // "web" of "web-6c45f8d6f6". Empty if no deployment has made the replica set: only those label
 // their pods with the hash at the end of its name.
@@ -67,128 +18,171 @@ std::string deployment_of(std::string_view replica_set, const PodObject& pod) {
   return std::string(replica_set.substr(0, replica_set.size() - hash->size() - 1));
 }
 
-void add_owners(Facts& facts, const PodObject& pod, const FindWorkload& find,
-                bool trims_replica_set) {
-  if (!pod.owner) return;
-  const OwnerWithId& owner = *pod.owner;
-  const std::string key = object_key(pod.meta.name_space, owner.name);
-  const auto add = [&facts](std::string_view kind, const std::string& name,
-                            const std::string& uid) {
-    facts.emplace(fmt::format("k8s.{}.name", kind), name);
-    if (!uid.empty()) facts.emplace(fmt::format("k8s.{}.uid", kind), uid);
-  };
-  if (owner.kind == "ReplicaSet") {
-    add("replicaset", owner.name, owner.uid);
-    const Workload* set = find(replica_set_type, key);
-    if (set != nullptr && set->owner && set->owner->kind == "Deployment") {
-      add("deployment", set->owner->name, set->owner->uid);
-    } else if (const std::string name = deployment_of(owner.name, pod);
-               trims_replica_set && !name.empty()) {
-      add("deployment", name, "");
-    }
-  } else if (owner.kind == "StatefulSet") {
-    add("statefulset", owner.name, owner.uid);
-  } else if (owner.kind == "DaemonSet") {
-    add("daemonset", owner.name, owner.uid);
-  } else if (owner.kind == "Job") {
-    add("job", owner.name, owner.uid);
-    const Workload* job = find(job_type, key);
-    if (job != nullptr && job->owner && job->owner->kind == "CronJob") {
-      add("cronjob", job->owner->name, job->owner->uid);
-    }
-  }
+// "nightly" of "nightly-29971089". A cron job appends the minutes since 1970; other numbers, such
+// as dates, aren't within a day of the pod's creation.
+std::string cron_job_of(std::string_view job, const PodObject& pod) {
+  constexpr size_t digits = 8;
+  const size_t dash = job.rfind('-');
+  const auto created = kubernetes::parse_time(pod.created);
+  if (dash == std::string_view::npos || job.size() - dash - 1 != digits || !created) return "";
+  int64_t minutes = 0;
+  const char* end = job.data() + job.size();
+  if (std::from_chars(end - digits, end, minutes).ptr != end) return "";
+  const auto distance =
+      std::chrono::floor<std::chrono::minutes>(Duration(*created)) - std::chrono::minutes(minutes);
+  return std::chrono::abs(distance) <= 24h ? std::string(job.substr(0, dash)) : "";
 }
 
-// Names the service as the semantic conventions require: by annotation, label, owner, or the pod
-// itself.
-void add_service(Facts& facts, const PodObject& pod) {
-  const auto label = [&pod](std::string_view key) -> std::string {
-    const std::string* found = pod.meta.label(key);
-    return found ? *found : "";
+// Each owner names the service, and the owner of an owner takes precedence.
+void add_owner(const OwnerWithId& owner, const PodObject& pod, const Surroundings& around,
+               PodFacts& result) {
+  const auto add = [&](std::string_view kind, const OwnerWithId& one) {
+    if (one.name.empty()) return;
+    result.attributes[fmt::format("k8s.{}.name", kind)] = one.name;
+    result.attributes["service.name"] = one.name;
+    if (!one.uid.empty()) result.attributes[fmt::format("k8s.{}.uid", kind)] = one.uid;
   };
-  std::string name = label("app.kubernetes.io/instance");
-  if (name.empty()) name = label("app.kubernetes.io/name");
-  for (const std::string_view owner :
-       {"k8s.deployment.name", "k8s.replicaset.name", "k8s.statefulset.name", "k8s.daemonset.name",
-        "k8s.cronjob.name", "k8s.job.name", "k8s.pod.name"}) {
-    const auto found = facts.find(owner);
-    if (name.empty() && found != facts.end()) name = found->second;
+  const auto known = around.controllers.find(owner.uid);
+  const bool is_known = known != around.controllers.end();
+  if (owner.kind == "ReplicaSet") {
+    add("replicaset", owner);
+    add("deployment",
+        is_known ? known->second : OwnerWithId{.name = deployment_of(owner.name, pod)});
+    if (is_known) result.deployment_uid = known->second.uid;
+  } else if (owner.kind == "StatefulSet") {
+    add("statefulset", owner);
+    result.stateful_set_uid = owner.uid;
+  } else if (owner.kind == "DaemonSet") {
+    add("daemonset", owner);
+    result.daemon_set_uid = owner.uid;
+  } else if (owner.kind == "Job") {
+    add("job", owner);
+    add("cronjob", is_known ? known->second : OwnerWithId{.name = cron_job_of(owner.name, pod)});
+    result.job_uid = owner.uid;
   }
-  facts.emplace("service.name", name);
-  facts.emplace("service.namespace", pod.meta.name_space);
-  const std::string version = label("app.kubernetes.io/version");
-  if (!version.empty()) facts.emplace("service.version", version);
 }
 
 }  // namespace
 
-constinit const kubernetes::ObjectType pod_type =
-    kubernetes::object_type<PodObject, decode_pod>("pod", "/api/v1", "pods");
-constinit const kubernetes::ObjectType namespace_type =
-    kubernetes::object_type<Workload, decode_workload>("namespace", "/api/v1", "namespaces", false);
-constinit const kubernetes::ObjectType node_type =
-    kubernetes::object_type<Workload, decode_workload>("node", "/api/v1", "nodes", false);
-constinit const kubernetes::ObjectType replica_set_type =
-    kubernetes::object_type<Workload, decode_workload>("replicaset", "/apis/apps/v1",
-                                                       "replicasets");
-constinit const kubernetes::ObjectType deployment_type =
-    kubernetes::object_type<Workload, decode_workload>("deployment", "/apis/apps/v1",
-                                                       "deployments");
-constinit const kubernetes::ObjectType stateful_set_type =
-    kubernetes::object_type<Workload, decode_workload>("statefulset", "/apis/apps/v1",
-                                                       "statefulsets");
-constinit const kubernetes::ObjectType daemon_set_type =
-    kubernetes::object_type<Workload, decode_workload>("daemonset", "/apis/apps/v1", "daemonsets");
-constinit const kubernetes::ObjectType job_type =
-    kubernetes::object_type<Workload, decode_workload>("job", "/apis/batch/v1", "jobs");
-
-ImageName parse_image(std::string_view image) {
-  ImageName parts;
-  const size_t at = image.find('@');
-  if (at != std::string_view::npos) parts.digest = image.substr(at + 1);
-  image = image.substr(0, at);
-  const size_t colon = image.rfind(':');
-  const size_t slash = image.rfind('/');
-  const bool has_tag =
-      colon != std::string_view::npos && (slash == std::string_view::npos || colon > slash);
-  parts.name = has_tag ? image.substr(0, colon) : image;
-  parts.tag = has_tag ? image.substr(colon + 1) : "latest";
-  return parts;
+Result<Extraction> Extraction::create(const Arguments& arguments) {
+  Extraction made;
+  made.extract_ = arguments.extract;
+  if (made.extract_.otel_annotations) {
+    made.extract_.annotations.push_back(
+        {.tag_name = "$1", .key = "", .key_regex = R"(resource\.opentelemetry\.io/(.+))"});
+  }
+  const auto compile = [](const std::vector<ExtractArguments>& given, std::vector<Rule>& rules) {
+    for (ExtractArguments rule : given) {
+      auto keys = SearchExpression::create("^(?:" + rule.key_regex + ")$");
+      if (!keys) return Result<>(std::unexpected(std::move(keys).error()));
+      if (rule.from.empty()) rule.from = "pod";
+      rules.push_back({std::move(rule), *std::move(keys)});
+    }
+    return Result<>();
+  };
+  TRY(compile(made.extract_.labels, made.labels_));
+  TRY(compile(made.extract_.annotations, made.annotations_));
+  for (const ExcludedPod& pod : arguments.exclude.pods) {
+    TRY(SearchExpression expression, SearchExpression::create(pod.name));
+    made.excluded_.push_back(std::move(expression));
+  }
+  return made;
 }
 
-PodFacts facts_of(const PodObject& pod, const FindWorkload& find, bool trims_replica_set) {
-  PodFacts result;
+bool Extraction::ignores(const PodObject& pod) const {
+  const auto annotation =
+      std::ranges::find(pod.meta.annotations, "opentelemetry.io/k8s-processor/ignore",
+                        &kubernetes::Texts::value_type::first);
+  if (annotation != pod.meta.annotations.end() && to_lower(trim(annotation->second)) == "true")
+    return true;
+  return std::ranges::any_of(excluded_,
+                             [&](const auto& each) { return each.matches(pod.meta.name); });
+}
+
+void Extraction::apply(const std::vector<Rule>& rules, std::string_view kind, std::string_view what,
+                       const kubernetes::Texts& texts, Facts& facts) {
+  // Workloads came after the semantic conventions had settled on the singular.
+  const bool is_plural = kind == "pod" || kind == "namespace" || kind == "node";
+  for (const auto& [rule, keys] : rules) {
+    if (rule.from != kind) continue;
+    for (const auto& [key, value] : texts) {
+      std::string name;
+      if (rule.key_regex.empty()) {
+        if (key != rule.key) continue;
+        name = rule.tag_name;
+      } else {
+        if (value.empty() || !keys.matches(key)) continue;
+        // One fixed name can't serve for several keys.
+        if (rule.tag_name.contains('$')) name = keys.replace_all(key, rule.tag_name);
+      }
+      if (name.empty()) name = fmt::format("k8s.{}.{}{}.{}", kind, what, is_plural ? "s" : "", key);
+      facts.insert_or_assign(std::move(name), value);
+    }
+  }
+}
+
+Facts Extraction::facts_of(const kubernetes::ObjectType& type, const Workload& object) const {
+  Facts facts;
+  apply(labels_, type.name, "label", object.meta.labels, facts);
+  apply(annotations_, type.name, "annotation", object.meta.annotations, facts);
+  if (&type == &node_type) facts.emplace("k8s.node.uid", object.meta.uid);
+  return facts;
+}
+
+PodFacts Extraction::facts_of(const PodObject& pod, const Surroundings& around,
+                              Facts& identifying) const {
+  PodFacts result{.name_space = pod.meta.name_space, .node = pod.node};
   Facts& facts = result.attributes;
-  const auto add = [&facts](std::string_view key, const std::string& value) {
-    if (!value.empty()) facts.emplace(key, value);
+  facts = {{"k8s.pod.name", pod.meta.name},
+           {"k8s.pod.uid", pod.meta.uid},
+           {"k8s.pod.ip", pod.ip},
+           {"k8s.pod.hostname", pod.hostname},
+           {"k8s.namespace.name", pod.meta.name_space},
+           {"k8s.node.name", pod.node},
+           {"service.name", pod.meta.name},
+           {"service.namespace", pod.meta.name_space}};
+  if (!pod.created.empty()) facts.emplace("k8s.pod.start_time", pod.created);
+  if (!around.cluster_uid.empty()) facts.emplace("k8s.cluster.uid", around.cluster_uid);
+  for (const OwnerWithId& owner : pod.owners) add_owner(owner, pod, around, result);
+  identifying = facts;
+  std::erase_if(facts, [&](const auto& fact) { return !extract_.wants(fact.first); });
+
+  // Later ones take precedence, as the semantic conventions require for the service.
+  apply(labels_, "pod", "label", pod.meta.labels, facts);
+  constexpr std::pair<const char*, const char*> usual_labels[] = {
+      {"app.kubernetes.io/name", "service.name"},
+      {"app.kubernetes.io/instance", "service.name"},
+      {"app.kubernetes.io/version", "service.version"}};
+  for (const auto& [label, name] : usual_labels) {
+    const std::string* value = pod.meta.label(label);
+    if (value != nullptr && !value->empty())
+      (extract_.wants(name) ? facts : identifying)[name] = *value;
+  }
+  apply(annotations_, "pod", "annotation", pod.meta.annotations, facts);
+  for (const auto& [name, value] : facts) identifying[name] = value;
+  for (const PodContainer& container : pod.containers)
+    result.containers.push_back(facts_of(pod, container));
+  return result;
+}
+
+ContainerFacts Extraction::facts_of(const PodObject& pod, const PodContainer& container) const {
+  ContainerFacts result{.name = container.name, .id = container.id, .restarts = container.restarts};
+  const auto add = [&](Facts& facts, std::string_view name, const std::string& value) {
+    if (!value.empty() && extract_.wants(name)) facts.emplace(name, value);
   };
-  add("k8s.pod.name", pod.meta.name);
-  add("k8s.pod.uid", pod.meta.uid);
-  add("k8s.pod.ip", pod.ip);
-  add("k8s.pod.hostname", pod.hostname.empty() ? pod.meta.name : pod.hostname);
-  add("k8s.pod.start_time", pod.created);
-  add("k8s.namespace.name", pod.meta.name_space);
-  add("k8s.node.name", pod.node);
-  if (const Workload* node = find(node_type, pod.node)) add("k8s.node.uid", node->meta.uid);
-  if (const Workload* system = find(namespace_type, "kube-system")) {
-    add("k8s.cluster.uid", system->meta.uid);
-  }
-  add_owners(facts, pod, find, trims_replica_set);
-  add_service(facts, pod);
-  for (const PodContainer& container : pod.containers) {
-    ContainerFacts& added = result.containers.emplace_back(
-        ContainerFacts{.name = container.name, .id = container.id, .attributes = {}});
-    const ImageName image = parse_image(container.image);
-    added.attributes = {
-        {"k8s.container.name", container.name},
-        {"container.image.name", image.name},
-        {"container.image.tag", image.tag},
-        {"service.instance.id",
-         fmt::format("{}.{}.{}", pod.meta.name_space, pod.meta.name, container.name)},
-        {"service.version",
-         image.digest.empty() ? image.tag : fmt::format("{}@{}", image.tag, image.digest)}};
-    if (!container.id.empty()) added.attributes.emplace("container.id", container.id);
-  }
+  const ImageName image = parse_image(container.image);
+  const std::string tag = image.tag.empty() && !image.name.empty() ? "latest" : image.tag;
+  const bool has_both = !image.tag.empty() && !image.digest.empty();
+  add(result.attributes, "container.image.name", image.name);
+  add(result.attributes, "container.image.tag", tag);
+  add(result.attributes, "container.image.tags", tag);
+  add(result.attributes, "service.version", image.tag + (has_both ? "@" : "") + image.digest);
+  if (!container.has_status) return result;
+  add(result.attributes, "k8s.container.name", container.name);
+  add(result.attributes, "service.instance.id",
+      fmt::format("{}.{}.{}", pod.meta.name_space, pod.meta.name, container.name));
+  add(result.of_run, "container.id", container.id);
+  add(result.of_run, "container.image.repo_digests", repository_digest(container.image_id));
   return result;
 }
 

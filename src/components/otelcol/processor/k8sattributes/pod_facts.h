@@ -1,83 +1,71 @@
-// The pods that otelcol.processor.k8sattributes knows, and their attributes.
+// Makes attributes of a pod, of its containers, and of the labels and annotations of any object.
 #pragma once
 
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "components/shared/kubernetes/objects.h"
+#include "components/otelcol/processor/k8sattributes/cluster_objects.h"
+#include "text/search_expression.h"
 
 namespace alloy::otelcol::k8sattributes {
 
 using Facts = std::map<std::string, std::string, std::less<>>;
 
-struct OwnerWithId {
-  std::string kind;
-  std::string name;
-  std::string uid;
-  bool operator==(const OwnerWithId&) const = default;
-};
-
-// Any object of which only its metadata counts: a namespace, a node, a deployment.
-struct Workload : kubernetes::ClusterObject {
-  std::optional<OwnerWithId> owner;
-  bool operator==(const Workload&) const = default;
-};
-
-struct PodContainer {
-  std::string name;
-  std::string image;
-  std::string id;  // Without "containerd://".
-  bool operator==(const PodContainer&) const = default;
-};
-
-struct PodObject final : Workload {
-  std::string created;
-  std::string started;
-  std::string ip;
-  std::string hostname;
-  std::string node;
-  bool is_on_host_network = false;
-  bool is_finished = false;
-  std::vector<PodContainer> containers;
-  std::vector<std::string> init_container_ids;
-  bool operator==(const PodObject&) const = default;
-};
-
-extern const kubernetes::ObjectType pod_type;
-extern const kubernetes::ObjectType namespace_type;
-extern const kubernetes::ObjectType node_type;
-extern const kubernetes::ObjectType replica_set_type;
-extern const kubernetes::ObjectType deployment_type;
-extern const kubernetes::ObjectType stateful_set_type;
-extern const kubernetes::ObjectType daemon_set_type;
-extern const kubernetes::ObjectType job_type;
-
-// An object of the cluster by its key; null if it isn't known.
-using FindWorkload =
-    std::function<const Workload*(const kubernetes::ObjectType& type, const std::string& key)>;
-
 struct ContainerFacts {
   std::string name;
   std::string id;
   Facts attributes;
+  // These hold only for the present run of the container, which began after so many restarts.
+  int64_t restarts = 0;
+  Facts of_run;
 };
+
 struct PodFacts {
   Facts attributes;
   std::vector<ContainerFacts> containers;
+  // The objects whose labels and annotations count, too.
+  std::string name_space;
+  std::string node;
+  std::string deployment_uid;
+  std::string stateful_set_uid;
+  std::string daemon_set_uid;
+  std::string job_uid;
 };
 
-// All attributes by their OpenTelemetry names. Unwanted ones are removed later.
-PodFacts facts_of(const PodObject& pod, const FindWorkload& find, bool trims_replica_set);
-
-// "reg/team/img", "1.2.3" and "sha256:..." of "reg/team/img:1.2.3@sha256:...".
-struct ImageName {
-  std::string name;
-  std::string tag;
-  std::string digest;
+// What is known of the cluster beside the pod.
+struct Surroundings {
+  // The deployment of each replica set and the cron job of each job, by the uid of the latter. The
+  // owner is empty if it has none.
+  std::map<std::string, OwnerWithId, std::less<>> controllers;
+  std::string cluster_uid;
 };
-ImageName parse_image(std::string_view image);
+
+// The `extract` and `exclude` blocks, ready for use.
+class Extraction {
+ public:
+  static Result<Extraction> create(const Arguments& arguments);
+
+  bool ignores(const PodObject& pod) const;
+  // `identifying` receives all attributes of the pod, including those that aren't wanted.
+  PodFacts facts_of(const PodObject& pod, const Surroundings& around, Facts& identifying) const;
+  // Returns the wanted labels and annotations of an object that isn't a pod.
+  Facts facts_of(const kubernetes::ObjectType& type, const Workload& object) const;
+
+ private:
+  struct Rule {
+    ExtractArguments arguments;
+    SearchExpression keys;
+  };
+  static void apply(const std::vector<Rule>& rules, std::string_view kind, std::string_view what,
+                    const kubernetes::Texts& texts, Facts& facts);
+  ContainerFacts facts_of(const PodObject& pod, const PodContainer& container) const;
+
+  ExtractBlock extract_;
+  std::vector<Rule> labels_;
+  std::vector<Rule> annotations_;
+  std::vector<SearchExpression> excluded_;
+};
 
 }  // namespace alloy::otelcol::k8sattributes
