@@ -1,15 +1,18 @@
 #include "components/shared/kafka/consumer.h"
 
 #include <array>
+#include <set>
 
 #include <fmt/format.h>
 
-#include "components/shared/kafka/library.h"
+#include "components/shared/kafka/configuration.h"
 
 namespace alloy::kafka {
 namespace {
 
 constexpr int metadata_timeout_ms = 10'000;
+constexpr int connection_look_ms = 500;
+constexpr int offsets_timeout_ms = 2'000;
 constexpr int wanted_events = RD_KAFKA_EVENT_FETCH | RD_KAFKA_EVENT_ERROR |
                               RD_KAFKA_EVENT_REBALANCE | RD_KAFKA_EVENT_OFFSET_COMMIT;
 
@@ -60,9 +63,10 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
 
   Result<> start();
   std::optional<ConsumerEvent> poll() override;
-  Result<std::vector<std::string>> topics() override;
+  Result<std::vector<std::string>> topics(std::stop_token stop) override;
   Result<> subscribe(const std::vector<std::string>& topics) override;
-  Result<> accept(const Partitions& partitions) override;
+  Result<Partitions> find_unread(const Partitions& partitions) override;
+  Result<> accept(const Partitions& partitions, const Partitions& from_end) override;
   Result<> give_back(const Partitions& partitions) override;
   void pause(const Partitions& partitions) override;
   void resume(const Partitions& partitions) override;
@@ -91,24 +95,13 @@ class LibraryConsumer final : public Consumer, private MessageDetails {
 };
 
 Result<> LibraryConsumer::start() {
-  rd_kafka_conf_t* conf = library_.conf_new();
-  std::array<char, 512> why{};
-  for (const auto& [name, value] : options_.settings) {
-    if (library_.conf_set(conf, name.c_str(), value.c_str(), why.data(), why.size()) ==
-        RD_KAFKA_CONF_OK)
-      continue;
-    library_.conf_destroy(conf);
-    return fail(why.data(), ErrorKind::invalid);
-  }
+  TRY(auto configuration, Configuration::create(options_.settings));
+  rd_kafka_conf_t* conf = configuration.get();
   library_.conf_set_events(
       conf, wanted_events | (options_.wants_tokens ? RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH : 0));
   library_.conf_set_opaque(conf, this);
   library_.conf_set_log_cb(conf, &on_log);
-  client_ = library_.make(RD_KAFKA_CONSUMER, conf, why.data(), why.size());
-  if (client_ == nullptr) {
-    library_.conf_destroy(conf);
-    return fail(why.data(), ErrorKind::invalid);
-  }
+  TRY(client_, configuration.make_client(RD_KAFKA_CONSUMER));
   library_.poll_set_consumer(client_);
   queue_ = library_.queue_get_consumer(client_);
   library_.queue_cb_event_enable(queue_, &on_wake, this);
@@ -125,7 +118,7 @@ LibraryConsumer::~LibraryConsumer() {
 }
 
 void LibraryConsumer::on_log(const rd_kafka_t* client, int level, const char*, const char* text) {
-  static_cast<LibraryConsumer*>(library().opaque(client))->options_.log(level, text);
+  static_cast<LibraryConsumer*>(library().opaque(client))->options_.log(level, explained(text));
 }
 
 void LibraryConsumer::on_wake(rd_kafka_t*, void* self) {
@@ -156,7 +149,7 @@ std::optional<ConsumerEvent> LibraryConsumer::read_event() {
     case RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH:
       return TokenWanted{};
     case RD_KAFKA_EVENT_ERROR:
-      return Failure{.message = library_.event_error_string(event_),
+      return Failure{.message = explained(library_.event_error_string(event_)),
                      .is_lasting = is_lasting(error)};
     default:
       return std::nullopt;
@@ -213,9 +206,17 @@ std::optional<ConsumerEvent> LibraryConsumer::read_message() {
                  .details = message->rkt == nullptr ? nullptr : this};
 }
 
-Result<std::vector<std::string>> LibraryConsumer::topics() {
+Result<std::vector<std::string>> LibraryConsumer::topics(std::stop_token stop) {
   const struct rd_kafka_metadata* metadata = nullptr;
-  TRY(check(library_.metadata(client_, 1, nullptr, &metadata, metadata_timeout_ms)));
+  // The call can't be interrupted, so it gets much time only once a broker is connected.
+  auto code = RD_KAFKA_RESP_ERR__TRANSPORT;
+  for (int waited = 0; code == RD_KAFKA_RESP_ERR__TRANSPORT && waited < metadata_timeout_ms &&
+                       !stop.stop_requested();
+       waited += connection_look_ms)
+    code = library_.metadata(client_, 1, nullptr, &metadata, connection_look_ms);
+  if (code == RD_KAFKA_RESP_ERR__TIMED_OUT && !stop.stop_requested())
+    code = library_.metadata(client_, 1, nullptr, &metadata, metadata_timeout_ms);
+  TRY(check(code));
   std::vector<std::string> names;
   for (int i = 0; i < metadata->topic_cnt; ++i) names.emplace_back(metadata->topics[i].topic);
   library_.metadata_destroy(metadata);
@@ -235,8 +236,22 @@ bool LibraryConsumer::is_cooperative() const {
   return protocol != nullptr && std::string_view(protocol) == "COOPERATIVE";
 }
 
-Result<> LibraryConsumer::accept(const Partitions& partitions) {
+Result<Partitions> LibraryConsumer::find_unread(const Partitions& partitions) {
   const List list = make_list(partitions);
+  TRY(check(library_.committed(client_, list.get(), offsets_timeout_ms)));
+  Partitions unread;
+  for (const auto& entry : std::span(list->elems, static_cast<size_t>(list->cnt))) {
+    TRY(check(entry.err));
+    if (entry.offset < 0) unread.push_back({.topic = entry.topic, .number = entry.partition});
+  }
+  return unread;
+}
+
+Result<> LibraryConsumer::accept(const Partitions& partitions, const Partitions& from_end) {
+  const List list = make_list(partitions);
+  const std::set<Partition> skipping(from_end.begin(), from_end.end());
+  for (size_t i = 0; i < partitions.size(); ++i)
+    if (skipping.contains(partitions[i])) list->elems[i].offset = RD_KAFKA_OFFSET_END;
   return is_cooperative() ? check(library_.incremental_assign(client_, list.get()))
                           : check(library_.assign(client_, list.get()));
 }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -87,11 +88,15 @@ class Consumer {
   virtual std::optional<ConsumerEvent> poll() = 0;
 
   // The names of all topics. Blocks.
-  virtual Result<std::vector<std::string>> topics() = 0;
+  virtual Result<std::vector<std::string>> topics(std::stop_token stop) = 0;
   // In place of those before; none: leaves the group.
   virtual Result<> subscribe(const std::vector<std::string>& topics) = 0;
 
-  virtual Result<> accept(const Partitions& partitions) = 0;
+  // Returns those for which the group has never committed an offset. Blocks.
+  virtual Result<Partitions> find_unread(const Partitions& partitions) = 0;
+  // Those in `from_end` begin with the next new message. The others begin at the committed offset,
+  // or with the oldest message.
+  virtual Result<> accept(const Partitions& partitions, const Partitions& from_end) = 0;
   virtual Result<> give_back(const Partitions& partitions) = 0;
   // Stops messages of these partitions. Messages that have arrived but weren't polled arrive again.
   virtual void pause(const Partitions& partitions) = 0;

@@ -47,6 +47,8 @@ struct GroupSettings {
   std::vector<std::string> topics;           // Names, and regular expressions that begin with "^".
   std::vector<std::string> excluded_topics;  // Regular expressions.
   std::string group_id;
+  // Tells whether partitions without a committed offset begin at their end instead of their start.
+  bool skips_history = false;
   Duration commit_interval = Duration::zero();  // 0: what is durable is committed at once.
   GetToken get_token;                           // For OAUTHBEARER; may be null.
   std::function<std::unique_ptr<Gatherer>()> gather;

@@ -13,8 +13,8 @@ DynamicLibrary& library_file() {
 Library::Library(const DynamicLibrary& file) {
   bind_group_functions(file);
   file.bind(assign, "rd_kafka_assign");
-  file.bind(commit_queue, "rd_kafka_commit_queue");
   file.bind(conf_destroy, "rd_kafka_conf_destroy");
+  file.bind(conf_get_default_topic_conf, "rd_kafka_conf_get_default_topic_conf");
   file.bind(conf_new, "rd_kafka_conf_new");
   file.bind(conf_set, "rd_kafka_conf_set");
   file.bind(conf_set_background_event_cb, "rd_kafka_conf_set_background_event_cb");
@@ -37,6 +37,7 @@ Library::Library(const DynamicLibrary& file) {
   file.bind(event_message_next, "rd_kafka_event_message_next");
   file.bind(event_topic_partition_list, "rd_kafka_event_topic_partition_list");
   file.bind(event_type, "rd_kafka_event_type");
+  file.bind(fatal_error, "rd_kafka_fatal_error");
   file.bind(get_watermark_offsets, "rd_kafka_get_watermark_offsets");
   file.bind(header_get_all, "rd_kafka_header_get_all");
   file.bind(incremental_assign, "rd_kafka_incremental_assign");
@@ -76,9 +77,12 @@ Library::Library(const DynamicLibrary& file) {
   file.bind(topic_partition_list_destroy, "rd_kafka_topic_partition_list_destroy");
   file.bind(topic_partition_list_new, "rd_kafka_topic_partition_list_new");
   file.bind(unsubscribe, "rd_kafka_unsubscribe");
+  file.bind(version, "rd_kafka_version");
 }
 
 void Library::bind_group_functions(const DynamicLibrary& file) {
+  file.bind(commit_queue, "rd_kafka_commit_queue");
+  file.bind(committed, "rd_kafka_committed");
   file.bind(event_group_offsets, "rd_kafka_event_ListConsumerGroupOffsets_result");
   file.bind(group_list_destroy, "rd_kafka_group_list_destroy");
   file.bind(group_result_error, "rd_kafka_group_result_error");

@@ -14,7 +14,9 @@ struct Library {
   // consumer groups have shorter names.
   decltype(&rd_kafka_assign) assign = nullptr;
   decltype(&rd_kafka_commit_queue) commit_queue = nullptr;
+  decltype(&rd_kafka_committed) committed = nullptr;
   decltype(&rd_kafka_conf_destroy) conf_destroy = nullptr;
+  decltype(&rd_kafka_conf_get_default_topic_conf) conf_get_default_topic_conf = nullptr;
   decltype(&rd_kafka_conf_new) conf_new = nullptr;
   decltype(&rd_kafka_conf_set) conf_set = nullptr;
   decltype(&rd_kafka_conf_set_background_event_cb) conf_set_background_event_cb = nullptr;
@@ -38,6 +40,7 @@ struct Library {
   decltype(&rd_kafka_event_message_next) event_message_next = nullptr;
   decltype(&rd_kafka_event_topic_partition_list) event_topic_partition_list = nullptr;
   decltype(&rd_kafka_event_type) event_type = nullptr;
+  decltype(&rd_kafka_fatal_error) fatal_error = nullptr;
   decltype(&rd_kafka_get_watermark_offsets) get_watermark_offsets = nullptr;
   decltype(&rd_kafka_group_list_destroy) group_list_destroy = nullptr;
   decltype(&rd_kafka_group_result_error) group_result_error = nullptr;
@@ -87,6 +90,7 @@ struct Library {
   decltype(&rd_kafka_topic_partition_list_destroy) topic_partition_list_destroy = nullptr;
   decltype(&rd_kafka_topic_partition_list_new) topic_partition_list_new = nullptr;
   decltype(&rd_kafka_unsubscribe) unsubscribe = nullptr;
+  decltype(&rd_kafka_version) version = nullptr;
 
  private:
   // Those that tell how far groups of consumers are.

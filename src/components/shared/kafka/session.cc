@@ -16,6 +16,7 @@ constexpr Duration poll_interval = 1s;
 constexpr Duration topics_interval = 30s;
 constexpr Duration topics_retry_interval = 5s;
 constexpr Duration close_patience = 5s;
+constexpr Duration close_patience_in_outage = 1s;
 
 std::string joined(const std::vector<std::string>& texts) {
   std::string text;
@@ -69,18 +70,25 @@ Task<Result<>> Session::run(StopToken stop) {
 Task<> Session::follow_topics(StopToken stop) {
   std::optional<std::vector<std::string>> current;
   while (!stop.stop_requested()) {
-    const auto topics = co_await run_blocking(
-        options_.executor.blocking(), [consumer = consumer_] { return consumer->topics(); });
+    const auto topics =
+        co_await run_blocking(options_.executor.blocking(),
+                              [consumer = consumer_, stop] { return consumer->topics(stop); });
     if (stop.stop_requested()) break;
+    // This also shows a broker that keeps its connections but doesn't answer.
+    if (topics && std::exchange(lacks_topics_, false)) note_success();
     if (!topics) {
       options_.logger.warn("failed to fetch topics", {{"err", topics.error()}});
+      lacks_topics_ = true;
+      if (!std::exchange(has_failed_, true))
+        report_(HealthState::unhealthy, "failed to fetch topics: " + topics.error().message());
     } else if (auto picked = filter_.pick(*topics); picked != current) {
       options_.logger.info("new topics received", {{"topics", joined(picked)}});
       const auto subscribed = consumer_->subscribe(picked);
       if (!subscribed) options_.logger.error("subscribing failed", {{"err", subscribed.error()}});
       if (subscribed) current = std::move(picked);
     }
-    co_await options_.clock.sleep(current ? topics_interval : topics_retry_interval, stop);
+    co_await options_.clock.sleep(current && topics ? topics_interval : topics_retry_interval,
+                                  stop);
   }
 }
 
@@ -170,7 +178,8 @@ void Session::commit() {
 // Leaves the group properly, so that the others need not wait until they miss us.
 Task<> Session::close() {
   consumer_->close();
-  const SteadyTime deadline = real_clock().steady() + close_patience;
+  const SteadyTime deadline =
+      real_clock().steady() + (has_failed_ ? close_patience_in_outage : close_patience);
   while (!consumer_->is_closed() && real_clock().steady() < deadline) {
     auto event = consumer_->poll();
     if (!event) {
@@ -179,7 +188,7 @@ Task<> Session::close() {
     }
     if (auto* revoked = std::get_if<Revoked>(&*event)) co_await take_back(revoked->partitions);
     if (auto* assigned = std::get_if<Assigned>(&*event))
-      (void)consumer_->accept(assigned->partitions);
+      (void)consumer_->accept(assigned->partitions, {});
     if (auto* committed = std::get_if<Committed>(&*event)) take(*committed);
   }
 }

@@ -34,7 +34,8 @@ class Session {
   void take(const Message& message);
   // The position in the message's partition, if the batch has messages of it.
   Reached* find_reached(const Message& message);
-  void take(const Assigned& assigned);
+  Task<> take_over(Partitions partitions, StopToken stop);
+  Task<Partitions> find_unread(Partitions partitions, StopToken stop);
   Task<> take_back(Partitions partitions);
   Task<> renew_token(StopToken stop);
   void take(const Failure& failure);
@@ -62,7 +63,8 @@ class Session {
   Event delivered_;  // A batch has gone on.
   bool is_delivering_ = false;
   bool is_paused_ = false;
-  bool has_failed_ = false;  // And that was reported.
+  bool has_failed_ = false;    // And that was reported.
+  bool lacks_topics_ = false;  // The last request for them has failed.
   bool is_committing_ = false;
   Offsets committable_;
   Offsets committing_;

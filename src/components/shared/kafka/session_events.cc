@@ -11,12 +11,14 @@ namespace {
 
 // A rebalance waits this long for the batch under way.
 constexpr Duration handover_patience = 5s;
+constexpr int offset_lookups_max = 10;
+constexpr Duration offset_lookup_pause = 200ms;
 
 }  // namespace
 
 Task<> Session::handle(ConsumerEvent event, StopToken stop) {
   if (const auto* assigned = std::get_if<Assigned>(&event)) {
-    take(*assigned);
+    co_await take_over(assigned->partitions, stop);
   } else if (const auto* revoked = std::get_if<Revoked>(&event)) {
     co_await take_back(revoked->partitions);
   } else if (const auto* committed = std::get_if<Committed>(&event)) {
@@ -28,15 +30,34 @@ Task<> Session::handle(ConsumerEvent event, StopToken stop) {
   }
 }
 
-void Session::take(const Assigned& assigned) {
+// The library's own setting for these partitions would also apply to those whose offset has
+// expired, and skip all that Kafka still has of them.
+Task<Partitions> Session::find_unread(Partitions partitions, StopToken stop) {
+  for (int i = 0; i < offset_lookups_max && !stop.stop_requested(); ++i) {
+    auto unread = co_await run_blocking(
+        options_.executor.blocking(),
+        [consumer = consumer_, partitions] { return consumer->find_unread(partitions); });
+    if (unread) co_return *std::move(unread);
+    options_.logger.warn(
+        "can't look up committed offsets; without them, a new partition is read from its start",
+        {{"err", unread.error()}});
+    co_await options_.clock.sleep(offset_lookup_pause, stop);
+  }
+  co_return Partitions();
+}
+
+Task<> Session::take_over(Partitions partitions, StopToken stop) {
+  Partitions from_end;
+  if (settings_->skips_history && !partitions.empty())
+    from_end = co_await find_unread(partitions, std::move(stop));
   ++assignments_;
-  for (const Partition& partition : assigned.partitions) {
+  for (const Partition& partition : partitions) {
     gatherer_->begin(partition, consumer_->member_id());
     owned_[partition] = assignments_;
   }
-  const auto accepted = consumer_->accept(assigned.partitions);
+  const auto accepted = consumer_->accept(partitions, from_end);
   if (!accepted) options_.logger.error("taking partitions failed", {{"err", accepted.error()}});
-  if (is_paused_) consumer_->pause(assigned.partitions);
+  if (is_paused_) consumer_->pause(partitions);
   has_failed_ = false;
   report_(HealthState::healthy, "consumer is running");
 }

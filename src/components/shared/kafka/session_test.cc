@@ -60,9 +60,21 @@ class ScriptedConsumer final : public Consumer {
     events_.pop_front();
     return event;
   }
-  Result<std::vector<std::string>> topics() override { return std::vector<std::string>{"t"}; }
+  Result<std::vector<std::string>> topics(StopToken) override {
+    return std::vector<std::string>{"t"};
+  }
   Result<> subscribe(const std::vector<std::string>&) override { return {}; }
-  Result<> accept(const Partitions&) override { return {}; }
+  // The group has an offset for the partition 0 only.
+  Result<Partitions> find_unread(const Partitions& partitions) override {
+    Partitions unread = partitions;
+    std::erase_if(unread, [](const Partition& partition) { return partition.number == 0; });
+    return unread;
+  }
+  Result<> accept(const Partitions&, const Partitions& from_end) override {
+    for (const Partition& partition : from_end)
+      deeds_->note(std::to_string(partition.number) + " from its end");
+    return {};
+  }
   Result<> give_back(const Partitions&) override {
     set_paused(false);  // Whoever gets them next begins anew.
     deeds_->note("given back");
@@ -135,7 +147,7 @@ struct SilentHost final : ComponentHost {
 class RunningGroup {
  public:
   RunningGroup() {
-    GroupSettings settings{.consumer = {}, .topics = {"t"}, .group_id = "g"};
+    GroupSettings settings{.consumer = {}, .topics = {"t"}, .group_id = "g", .skips_history = true};
     settings.gather = [deeds = deeds] { return std::make_unique<SlowGatherer>(deeds); };
     settings.open = [consumer = consumer](const ConsumerOptions& given) {
       consumer->set_wake(given.wake);
@@ -208,6 +220,12 @@ TEST_CASE("a member of a group is healthy again once it reads on after an outage
   REQUIRE(group.health->next() == "all brokers are down");
   group.consumer->put(Message{.topic = "t", .key = "", .value = "x"});
   CHECK(group.health->next() == "consumer is running");
+}
+
+TEST_CASE("only partitions without a committed offset begin at their end") {
+  const RunningGroup group;
+  group.consumer->put(Assigned{{{.topic = "t", .number = 0}, {.topic = "t", .number = 1}}});
+  CHECK(group.deeds->next() == "1 from its end");
 }
 
 }  // namespace alloy::kafka

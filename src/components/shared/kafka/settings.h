@@ -1,16 +1,19 @@
-// Converts the users' settings for brokers, groups and authentication to those of librdkafka.
+// Converts the users' settings for brokers, groups and authentication to those of librdkafka, for
+// all components that talk to Kafka.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/error.h"
-#include "components/shared/http_client_arguments.h"
+#include "net/http/client/http_client_options.h"
 
 namespace alloy::kafka {
 
-using ConsumerSettings = std::vector<std::pair<std::string, std::string>>;
+using Settings = std::vector<std::pair<std::string, std::string>>;
+using ConsumerSettings = Settings;
 
 // Returns the settings that apply to every consumer.
 ConsumerSettings common_settings();
@@ -20,15 +23,26 @@ ConsumerSettings common_settings();
 Result<ConsumerSettings> make_settings(const std::vector<std::string>& brokers,
                                        const std::string& assignor);
 
-// TLS towards the brokers. Fails for what the library can't do.
-Result<> add_tls(const TlsClientArguments& arguments, ConsumerSettings& settings);
+// The credentials are in a keytab.
+struct Kerberos {
+  std::string service_name;
+  std::string realm;
+  std::string keytab_file;
+  std::string config_file;
+};
 
 struct Sasl {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER.
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
   std::string user;
   std::string password;
-  bool use_tls = false;
+  std::optional<Kerberos> kerberos;  // For GSSAPI.
 };
-Result<> add_sasl(const Sasl& sasl, ConsumerSettings& settings);
+
+struct Security {
+  std::optional<net::TlsClientOptions> tls;
+  std::optional<Sasl> sasl;
+};
+// Fails for what the library can't do. Reads small files immediately.
+Result<> add_security(const Security& security, Settings& settings);
 
 }  // namespace alloy::kafka

@@ -26,7 +26,7 @@ EntryGatherer::EntryGatherer(const Options& options, std::shared_ptr<Forwarder> 
       dropped_(options.metrics.counter(
           "loki_source_kafka_dropped_messages_total",
           "Total number of messages dropped, by reason: of partitions without labels",
-          {{"reason", "no_labels"}})) {}
+          flow::lost(flow::logs), {{"reason", "no_labels"}})) {}
 
 LabelSet EntryGatherer::labels_of(const Partition& partition, const std::string& member_id) const {
   LabelBuilder labels;

@@ -136,7 +136,8 @@ class AzureEventHubs final : public ComponentWith<Arguments> {
       : ComponentWith(std::move(options)),
         refused_(this->options().metrics.counter(
             "loki_source_azure_event_hubs_refused_messages_total",
-            "Total number of messages that are not of Azure's schema")),
+            "Total number of messages that are not of Azure's schema",
+            flow::lost(flow::logs, "malformed"))),
         source_(this->options(), [this](HealthState state, std::string message) {
           if (state == HealthState::healthy) {
             report_healthy(std::move(message));
@@ -161,11 +162,10 @@ Result<> AzureEventHubs::authenticate(const Arguments& arguments, kafka::SourceS
       return fail(
           "connection string is required when authentication mechanism is connection_string",
           ErrorKind::invalid);
-    return kafka::add_sasl({.mechanism = "PLAIN",
-                            .user = "$ConnectionString",
-                            .password = authentication.connection_string.value,
-                            .use_tls = true},
-                           settings.consumer);
+    const kafka::Sasl sasl{.mechanism = "PLAIN",
+                           .user = "$ConnectionString",
+                           .password = authentication.connection_string.value};
+    return kafka::add_security({.tls = net::TlsClientOptions(), .sasl = sasl}, settings.consumer);
   }
   if (authentication.mechanism != "oauth")
     return fail(fmt::format("authentication mechanism {} is unsupported", authentication.mechanism),
@@ -181,8 +181,9 @@ Result<> AzureEventHubs::authenticate(const Arguments& arguments, kafka::SourceS
                   ErrorKind::invalid);
     scopes.push_back(fmt::format("https://{}/.default", address.substr(0, colon)));
   }
-  TRY(kafka::add_sasl({.mechanism = "OAUTHBEARER", .user = "", .password = "", .use_tls = true},
-                      settings.consumer));
+  const kafka::Security security{.tls = net::TlsClientOptions(),
+                                 .sasl = kafka::Sasl{.mechanism = "OAUTHBEARER"}};
+  TRY(kafka::add_security(security, settings.consumer));
   TRY(settings.get_token, cloud_tokens::azure_default_tokens(options(), scopes));
   return {};
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "components/loki/shared/kafka/source.h"
 #include "components/shared/cloud_tokens/azure.h"
+#include "components/shared/http_client_arguments.h"
 #include "components/shared/kafka/settings.h"
 
 namespace alloy::loki::source_kafka {
@@ -74,7 +75,8 @@ struct Arguments {
         optional<&T::group_id>("group_id", "Name of the consumer group."),
         optional<&T::assignor>("assignor",
                                "How to assign partitions to members: range, roundrobin or sticky."),
-        optional<&T::version>("version", "Has no effect: brokers report their version."),
+        optional<&T::version>("version", "Version of the brokers.")
+            .ignored("Brokers report the versions that they support."),
         block<&T::authentication>("authentication", "How to authenticate."),
         optional<&T::use_incoming_timestamp>(
             "use_incoming_timestamp",
@@ -124,20 +126,18 @@ Result<> Kafka::authenticate(const Authentication& authentication,
                              kafka::SourceSettings& settings) {
   const std::string& type = authentication.type;
   if (type.empty() || type == "none") return {};
+  kafka::Security security;
   if (type == "ssl") {
-    settings.consumer.emplace_back("security.protocol", "ssl");
-    return kafka::add_tls(authentication.tls.value_or(TlsClientArguments{}), settings.consumer);
+    security.tls = authentication.tls.value_or(TlsClientArguments{}).options();
+    return kafka::add_security(security, settings.consumer);
   }
   if (type != "sasl")
     return fail("error setting up kafka authentication: unsupported authentication type " + type,
                 ErrorKind::invalid);
   const SaslArguments sasl = authentication.sasl.value_or(SaslArguments{});
-  TRY(kafka::add_sasl({.mechanism = sasl.mechanism,
-                       .user = sasl.user,
-                       .password = sasl.password.value,
-                       .use_tls = sasl.use_tls},
-                      settings.consumer));
-  if (sasl.use_tls) TRY(kafka::add_tls(sasl.tls.value_or(TlsClientArguments{}), settings.consumer));
+  security.sasl = {.mechanism = sasl.mechanism, .user = sasl.user, .password = sasl.password.value};
+  if (sasl.use_tls) security.tls = sasl.tls.value_or(TlsClientArguments{}).options();
+  TRY(kafka::add_security(security, settings.consumer));
   if (sasl.mechanism != "OAUTHBEARER") return {};
   const OAuth oauth = sasl.oauth.value_or(OAuth{});
   if (oauth.token_provider != "azure")

@@ -137,7 +137,9 @@ struct Arguments {
                                        "Version of brokers that don't report it."),
         optional<&T::brokers>("brokers", "Addresses of some brokers, as host:port."),
         optional<&T::resolve_canonical_bootstrap_servers_only>(
-            "resolve_canonical_bootstrap_servers_only", "Has no effect."),
+            "resolve_canonical_bootstrap_servers_only",
+            "Whether to look up the canonical names of the brokers.")
+            .ignored("Grafana Alloy's client doesn't use it either."),
         optional<&T::client_id>("client_id", "Client id to send to the brokers."),
         optional<&T::topic>("topic", "Topic for all signals."),
         optional<&T::topic_from_attribute>("topic_from_attribute",

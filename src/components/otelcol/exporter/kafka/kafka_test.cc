@@ -272,7 +272,74 @@ TEST_CASE("otelcol.exporter.kafka refuses TLS that its library can't have") {
   tls.include_system_ca_certs_pool = true;
   CHECK(refusal().empty());
   tls.ca_pem = "x";
-  CHECK(refusal().contains("beside other CAs"));
+  CHECK(refusal().empty());
+}
+
+TEST_CASE("otelcol.exporter.kafka tells its library what Go's client does by itself") {
+  exporter_kafka::Arguments arguments{.protocol_version = "2.0.0"};
+  const auto has = [&](const char* name, const char* value) {
+    const auto library = exporter_kafka::producer_settings_of(arguments).value().library;
+    return std::ranges::count(library, std::pair<std::string, std::string>(name, value)) == 1;
+  };
+  CHECK_FALSE(has("enable.idempotence", "true"));
+  arguments.producer.emplace().required_acks = -1;
+  CHECK(has("enable.idempotence", "true"));
+  arguments.producer->compression = "zstd";
+  arguments.producer->compression_params.emplace().level = 19;
+  CHECK(has("compression.level", "12"));
+  arguments.tls.emplace().insecure = true;
+  CHECK(has("security.protocol", "plaintext"));
+  arguments.tls->settings.ca_pem = "x";
+  CHECK(has("security.protocol", "ssl"));
+}
+
+TEST_CASE("a message that is too large is halved, and only an item that is too large is lost") {
+  struct StrictProducer final : exporter_kafka::Producer {
+    Task<std::vector<exporter_kafka::MessageOutcome>> send(const KafkaMessages* messages,
+                                                           size_t first, StopToken) override {
+      const std::string& value = messages->messages[first].value;
+      const bool fits = value.size() < 3000;
+      if (fits) taken += value;
+      co_return std::vector<exporter_kafka::MessageOutcome>{
+          {.is_taken = fits, .is_permanent = !fits, .is_too_large = !fits}};
+    }
+    void set_token(const std::string&, WallTime) override {}
+    void refuse_token(const std::string&) override {}
+    std::string taken;
+  };
+  struct Run {
+    static Task<> send(exporter_kafka::KafkaSender* sender, ExportRequest request) {
+      const auto refusal = co_await sender->send(request, {});
+      CHECK_FALSE(refusal);
+    }
+  };
+  std::string records;
+  for (int i = 0; i < 9; ++i) {
+    records += fmt::format(R"({}{{"body":{{"stringValue":"line-{}{}"}}}})", i == 0 ? "" : ",", i,
+                           std::string(i == 4 ? 5000 : 1000, '.'));
+  }
+  const std::string encoded = wire::otlp_from_json(otlp::Signal::logs, logs_json(records)).value();
+  for (const auto encoding :
+       {exporter_kafka::Encoding::otlp_proto, exporter_kafka::Encoding::otlp_json}) {
+    const auto producer = std::make_shared<StrictProducer>();
+    exporter_kafka::KafkaSender::SettingsOfSignals settings;
+    settings.fill({.topic = "t", .topic_from_metadata_key = "X-Topic", .encoding = encoding});
+    exporter_kafka::KafkaSender sender(producer, settings);
+    CHECK(sender.client_keys().headers == std::set<std::string>{"x-topic"});
+    size_t parts_sent = 0;
+    LeftOut left_out;
+    Executor(1).run(Run::send(&sender, {.signal = otlp::Signal::logs,
+                                        .encoded = encoded,
+                                        .items = 9,
+                                        .parts_sent = &parts_sent,
+                                        .left_out = &left_out}));
+    CHECK(left_out.items == 1);
+    CHECK(left_out.taken_items == 8);
+    std::string order;
+    for (size_t at = 0; (at = producer->taken.find("line-", at)) != std::string::npos; ++at)
+      order += producer->taken[at + 5];
+    CHECK(order == "01235678");
+  }
 }
 
 }  // namespace otelcol

@@ -42,7 +42,11 @@ Task<std::optional<Refusal>> KafkaSender::send(ExportRequest request, StopToken 
     for (const MessageOutcome& outcome : outcomes) {
       const KafkaMessage& message = open.messages[sent];
       auto refusal = refusal_of(message, outcome);
-      if (request.is_done_with_part(message.items, refusal)) {
+      if (outcome.is_too_large) {
+        KafkaMessages one{.messages = {message}, .headers = open.headers};
+        refusal = co_await send_in_halves(request, std::move(one), stop);
+      }
+      if (outcome.is_too_large ? !refusal : request.is_done_with_part(message.items, refusal)) {
         done[places[sent]] = true;
       } else {
         problem = std::move(refusal);
@@ -52,6 +56,46 @@ Task<std::optional<Refusal>> KafkaSender::send(ExportRequest request, StopToken 
     if (problem) co_return problem;
   }
   co_return std::nullopt;
+}
+
+// Halves a message until its parts are taken, in their order. A single item is tried by itself,
+// because the brokers refuse a whole batch of the library. After a temporary failure, which is
+// returned, the whole message comes again; otherwise all parts are counted.
+Task<std::optional<Refusal>> KafkaSender::send_in_halves(ExportRequest request, KafkaMessages one,
+                                                         StopToken stop) {
+  const Encoding encoding = settings_[static_cast<size_t>(request.signal)].encoding;
+  std::vector<std::pair<size_t, std::optional<Refusal>>> settled;
+  std::vector<KafkaMessage> open;  // The next one is the last.
+  const auto halve = [&](const KafkaMessage& message) {
+    if (message.items <= 1) return false;
+    auto halves = halves_of(message, request.signal, encoding);
+    if (!halves || halves->size() < 2) return false;
+    std::move(halves->rbegin(), halves->rend(), std::back_inserter(open));
+    return true;
+  };
+  if (!halve(one.messages[0])) open.push_back(one.messages[0]);
+  while (!open.empty()) {
+    one.messages[0] = std::move(open.back());
+    open.pop_back();
+    const auto outcomes = co_await producer_->send(&one, 0, stop);
+    if (outcomes.empty()) co_return refusal_for("context canceled", false);
+    if (outcomes[0].is_too_large && halve(one.messages[0])) continue;
+    auto refusal = refusal_of(one.messages[0], outcomes[0]);
+    if (refusal && !refusal->is_permanent) co_return refusal;
+    settled.emplace_back(one.messages[0].items, std::move(refusal));
+  }
+  for (const auto& [items, refusal] : settled) request.is_done_with_part(items, refusal);
+  co_return std::nullopt;
+}
+
+otlp::ClientKeys KafkaSender::client_keys() const {
+  otlp::ClientKeys keys;
+  for (const MessageSettings& settings : settings_) {
+    keys.add_header(settings.topic_from_metadata_key);
+    keys.add_header(settings.key_from_metadata_key);
+    for (const std::string& name : settings.headers) keys.add_header(name);
+  }
+  return keys;
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

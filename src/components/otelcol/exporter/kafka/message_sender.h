@@ -19,10 +19,14 @@ class KafkaSender final : public RequestSender {
       : producer_(std::move(producer)), settings_(std::move(settings)) {}
 
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
+  otlp::ClientKeys client_keys() const override;
 
   Producer& producer() { return *producer_; }
 
  private:
+  Task<std::optional<Refusal>> send_in_halves(ExportRequest request, KafkaMessages one,
+                                              StopToken stop);
+
   const std::shared_ptr<Producer> producer_;
   const SettingsOfSignals settings_;
 };

@@ -122,7 +122,7 @@ Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place
   std::string value;
   switch (encoding) {
     case Encoding::otlp_proto:
-      value = std::move(encoded);
+      value = std::exchange(encoded, {});
       break;
     case Encoding::otlp_json:
       wire::append_otlp_json(signal, encoded, value);
@@ -145,7 +145,7 @@ Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place
       add_raw(place, encoded, messages);
       return {};
   }
-  messages.push_back({place.first, place.second, std::move(value), items});
+  messages.push_back({place.first, place.second, std::move(value), items, std::move(encoded)});
   return {};
 }
 
@@ -202,6 +202,16 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
     TRY(add_messages(request.signal, settings.encoding, place, std::move(encoded), made.messages));
   }
   return made;
+}
+
+Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
+                                            Encoding encoding) {
+  const std::string& encoded = encoding == Encoding::otlp_proto ? message.value : message.source;
+  std::vector<KafkaMessage> halves;
+  for (otlp::Part& part : otlp::split(signal, encoded, (message.items + 1) / 2))
+    TRY(add_messages(signal, encoding, {message.topic, message.key}, std::move(part.encoded),
+                     halves));
+  return halves;
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

@@ -46,6 +46,8 @@ struct KafkaMessage {
   std::string key;  // Empty: none.
   std::string value;
   size_t items = 0;
+  // The OTLP of several items, if the value has another encoding. Halves are made from it.
+  std::string source = {};
 };
 
 struct KafkaMessages {
@@ -53,5 +55,8 @@ struct KafkaMessages {
   std::vector<std::pair<std::string, std::string>> headers;  // Headers for each message.
 };
 Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings);
+// Returns two messages with the topic and key of one that has several items.
+Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
+                                            Encoding encoding);
 
 }  // namespace alloy::otelcol::exporter_kafka

@@ -8,8 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/mutex.h"
 #include "components/otelcol/exporter/kafka/partition_chooser.h"
-#include "components/shared/kafka/library.h"
+#include "components/shared/kafka/configuration.h"
 
 namespace alloy::otelcol::exporter_kafka {
 namespace {
@@ -32,10 +33,16 @@ void* to_opaque(uint32_t shipment, uint32_t place) {
   return reinterpret_cast<void*>(uint64_t{shipment} << 32 | place);
 }
 
+bool is_too_large(rd_kafka_resp_err_t code) {
+  return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+         code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
+}
+
 // Errors that the message itself or its topic causes, whose name may come from the telemetry.
 bool is_permanent(rd_kafka_resp_err_t code) {
   switch (code) {
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
+    case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_INVALID_MSG:
     case RD_KAFKA_RESP_ERR_INVALID_MSG_SIZE:
     case RD_KAFKA_RESP_ERR_INVALID_RECORD:
@@ -57,6 +64,10 @@ class LibraryProducer final : public Producer {
   ~LibraryProducer() override;
 
   Result<> start();
+  // Tells whether the library has given up for good.
+  bool is_broken() const {
+    return library_.fatal_error(client_, nullptr, 0) != RD_KAFKA_RESP_ERR_NO_ERROR;
+  }
   Task<std::vector<MessageOutcome>> send(const KafkaMessages* messages, size_t first,
                                          StopToken stop) override;
   void set_token(const std::string& token, WallTime expires) override;
@@ -69,6 +80,7 @@ class LibraryProducer final : public Producer {
   static void on_event(rd_kafka_t*, rd_kafka_event_t* event, void* self);
   static int32_t choose_partition(const rd_kafka_topic_t* topic, const void*, size_t,
                                   int32_t partitions, void* self, void*);
+  void note_error(rd_kafka_resp_err_t code, std::string_view text);
   void take_report(const rd_kafka_message_t& message);
   void note(const rd_kafka_message_t& message);
   // Nothing if it was handed over.
@@ -85,23 +97,21 @@ class LibraryProducer final : public Producer {
   std::map<uint32_t, std::shared_ptr<Shipment>> shipments_;
   uint32_t next_shipment_ = 0;
   std::set<std::string> known_topics_;
+  std::string connection_problem_;  // The last one since a message was taken.
 };
 
 Result<> LibraryProducer::start() {
-  rd_kafka_conf_t* conf = library_.conf_new();
+  TRY(auto configuration, kafka::Configuration::create(options_.settings));
+  rd_kafka_conf_t* conf = configuration.get();
   if (options_.partitioning != Partitioning::by_settings) {
-    rd_kafka_topic_conf_t* topic = library_.topic_conf_new();
+    // A new one would replace the settings for topics, such as `acks`.
+    rd_kafka_topic_conf_t* topic = library_.conf_get_default_topic_conf(conf);
+    if (topic == nullptr) {
+      topic = library_.topic_conf_new();
+      library_.conf_set_default_topic_conf(conf, topic);
+    }
     library_.topic_conf_set_opaque(topic, this);
     library_.topic_conf_set_partitioner_cb(topic, &choose_partition);
-    library_.conf_set_default_topic_conf(conf, topic);
-  }
-  std::array<char, 512> why{};
-  for (const auto& [name, value] : options_.settings) {
-    if (library_.conf_set(conf, name.c_str(), value.c_str(), why.data(), why.size()) ==
-        RD_KAFKA_CONF_OK)
-      continue;
-    library_.conf_destroy(conf);
-    return fail(why.data(), ErrorKind::invalid);
   }
   library_.conf_set_events(
       conf, RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR |
@@ -109,11 +119,7 @@ Result<> LibraryProducer::start() {
   library_.conf_set_opaque(conf, this);
   library_.conf_set_log_cb(conf, &on_log);
   library_.conf_set_background_event_cb(conf, &on_event);
-  client_ = library_.make(RD_KAFKA_PRODUCER, conf, why.data(), why.size());
-  if (client_ == nullptr) {
-    library_.conf_destroy(conf);
-    return fail(why.data(), ErrorKind::invalid);
-  }
+  TRY(client_, configuration.make_client(RD_KAFKA_PRODUCER));
   // Reports come on a thread of the library's.
   rd_kafka_queue_t* reports = library_.queue_get_main(client_);
   rd_kafka_queue_t* background = library_.queue_get_background(client_);
@@ -134,7 +140,7 @@ void LibraryProducer::on_log(const rd_kafka_t* client, int level, const char*, c
   const auto* self = static_cast<LibraryProducer*>(library().opaque(client));
   if (self == nullptr) return;
   if (level <= log_level_warning) {
-    self->options_.logger.warn(text);
+    self->options_.logger.warn(kafka::explained(text));
   } else {
     self->options_.logger.debug(text);
   }
@@ -156,7 +162,7 @@ void LibraryProducer::on_event(rd_kafka_t*, rd_kafka_event_t* event, void* opaqu
       }
       break;
     case RD_KAFKA_EVENT_ERROR:
-      self->options_.logger.warn("Kafka", {{"err", library.event_error_string(event)}});
+      self->note_error(library.event_error(event), library.event_error_string(event));
       break;
     case RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH:
       self->options_.on_token_wanted();
@@ -165,6 +171,14 @@ void LibraryProducer::on_event(rd_kafka_t*, rd_kafka_event_t* event, void* opaqu
       break;
   }
   library.event_destroy(event);
+}
+
+void LibraryProducer::note_error(rd_kafka_resp_err_t code, std::string_view text) {
+  std::string problem = kafka::explained(text);
+  options_.logger.warn("Kafka", {{"err", problem}});
+  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // It only sums up the others.
+  const std::lock_guard lock(mutex_);
+  connection_problem_ = std::move(problem);
 }
 
 void LibraryProducer::take_report(const rd_kafka_message_t& message) {
@@ -177,7 +191,11 @@ void LibraryProducer::take_report(const rd_kafka_message_t& message) {
   MessageOutcome& outcome = shipment.outcomes[static_cast<uint32_t>(opaque)];
   outcome.is_taken = message.err == RD_KAFKA_RESP_ERR_NO_ERROR;
   outcome.is_permanent = is_permanent(message.err);
+  outcome.is_too_large = is_too_large(message.err);
+  if (outcome.is_taken) connection_problem_.clear();
   if (!outcome.is_taken) outcome.problem = library_.err2str(message.err);
+  if (message.err == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !connection_problem_.empty())
+    outcome.problem += ": " + connection_problem_;
   if (--shipment.open == 0) shipment.done.notify();
 }
 
@@ -239,6 +257,7 @@ std::optional<MessageOutcome> LibraryProducer::hand_over(const KafkaMessages& me
   if (error == nullptr) return std::nullopt;
   MessageOutcome outcome{.is_taken = false,
                          .is_permanent = is_permanent(library_.error_code(error)),
+                         .is_too_large = is_too_large(library_.error_code(error)),
                          .problem = library_.error_string(error)};
   library_.error_destroy(error);
   return outcome;
@@ -329,13 +348,47 @@ void LibraryProducer::set_token(const std::string& token, WallTime expires) {
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) refuse_token(why.data());
 }
 
+// An idempotent producer gives up for good if it lacks the permission for that, or if the brokers
+// have lost track of it. Duplicates are better than nothing, so a plain one takes its place.
+class RenewedProducer final : public Producer {
+ public:
+  RenewedProducer(ProducerOptions options, std::shared_ptr<LibraryProducer> first)
+      : options_(std::move(options)), current_(std::move(first)) {}
+
+  Task<std::vector<MessageOutcome>> send(const KafkaMessages* messages, size_t first,
+                                         StopToken stop) override {
+    const auto producer = current();
+    co_return co_await producer->send(messages, first, std::move(stop));
+  }
+  void set_token(const std::string& token, WallTime expires) override {
+    current()->set_token(token, expires);
+  }
+  void refuse_token(const std::string& why) override { current()->refuse_token(why); }
+
+ private:
+  std::shared_ptr<LibraryProducer> current() {
+    const MutexLock lock(mutex_);
+    if (!current_->is_broken()) return current_;
+    options_.logger.warn("going on without idempotence, so retries can duplicate messages");
+    ProducerOptions plain = options_;
+    plain.settings.emplace_back("enable.idempotence", "false");
+    auto next = std::make_shared<LibraryProducer>(std::move(plain));
+    if (next->start()) current_ = std::move(next);
+    return current_;
+  }
+
+  const ProducerOptions options_;
+  Mutex mutex_;
+  std::shared_ptr<LibraryProducer> current_ GUARDED_BY(mutex_);
+};
+
 }  // namespace
 
 Result<std::shared_ptr<Producer>> Producer::open(ProducerOptions options) {
   TRY(kafka::load_library());
-  auto producer = std::make_shared<LibraryProducer>(std::move(options));
+  auto producer = std::make_shared<LibraryProducer>(options);
   TRY(producer->start());
-  return producer;
+  return std::make_shared<RenewedProducer>(std::move(options), std::move(producer));
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

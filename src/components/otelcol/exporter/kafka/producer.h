@@ -37,6 +37,7 @@ struct ProducerOptions {
 struct MessageOutcome {
   bool is_taken = false;
   bool is_permanent = false;  // It would be refused again.
+  bool is_too_large = false;  // For the library, or for the brokers.
   std::string problem;
 };
 

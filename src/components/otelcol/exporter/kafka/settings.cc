@@ -40,9 +40,13 @@ Result<> add_producer(const ProducerArguments& producer, Settings& settings) {
   }
   settings.emplace_back("compression.codec", compression);
   if (producer.compression_params && producer.compression_params->level) {
-    settings.emplace_back("compression.level", std::to_string(*producer.compression_params->level));
+    // zstd has levels up to 22, but the library takes only these; -1 is the codec's default.
+    const auto level = std::clamp<int64_t>(*producer.compression_params->level, -1, 12);
+    settings.emplace_back("compression.level", std::to_string(level));
   }
   settings.emplace_back("acks", std::to_string(producer.required_acks));
+  // Brokers can only recognise a repeated message if all replicas confirm each one.
+  if (producer.required_acks == -1) settings.emplace_back("enable.idempotence", "true");
   if (producer.max_message_bytes > 0) {
     settings.emplace_back("message.max.bytes", std::to_string(producer.max_message_bytes));
   }

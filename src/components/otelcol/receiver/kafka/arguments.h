@@ -140,13 +140,14 @@ struct Arguments {
     using T = Arguments;
     return fields(
         required<&T::brokers>("brokers", "Addresses of some brokers, as host:port."),
-        required<&T::protocol_version>("protocol_version",
-                                       "Has no effect: brokers report their version."),
+        required<&T::protocol_version>("protocol_version", "Version of the brokers.")
+            .ignored("Brokers report the versions that they support."),
         optional<&T::session_timeout>("session_timeout",
                                       "Time without a heartbeat after which the group gives the "
                                       "partitions to other members."),
         optional<&T::heartbeat_interval>("heartbeat_interval", "How often to send a heartbeat."),
-        optional<&T::encoding>("encoding", "Has no effect: each signal has its own encoding."),
+        optional<&T::encoding>("encoding", "Encoding for all signals.")
+            .ignored("Each signal has its own encoding."),
         optional<&T::group_id>("group_id", "Name of the consumer group."),
         optional<&T::client_id>("client_id", "Client id to send to the brokers."),
         optional<&T::initial_offset>("initial_offset",
@@ -155,7 +156,9 @@ struct Arguments {
         block<&T::metrics>("metrics", "Topics and encoding for metrics."),
         block<&T::traces>("traces", "Topics and encoding for traces."),
         optional<&T::resolve_canonical_bootstrap_servers_only>(
-            "resolve_canonical_bootstrap_servers_only", "Has no effect."),
+            "resolve_canonical_bootstrap_servers_only",
+            "Whether to look up the canonical names of the brokers.")
+            .ignored("Grafana Alloy's client doesn't use it either."),
         block<&T::authentication>("authentication", "Credentials."),
         block<&T::metadata>("metadata", "How to request information about topics."),
         block<&T::autocommit>("autocommit", "When to commit offsets."),
@@ -178,8 +181,8 @@ struct Arguments {
         optional<&T::group_instance_id>(
             "group_instance_id", "Id with which a member keeps its partitions across restarts."),
         optional<&T::rack_id>("rack_id", "Rack of this machine, so that a nearby replica is read."),
-        optional<&T::use_leader_epoch>(
-            "use_leader_epoch", "Has no effect: the brokers report whether they support epochs."),
+        optional<&T::use_leader_epoch>("use_leader_epoch", "Whether to use the epochs of leaders.")
+            .ignored("The brokers report whether they support epochs."),
         optional<&T::conn_idle_timeout>("conn_idle_timeout", "How long a connection may be idle."),
         block<&T::error_backoff>("error_backoff", "When to retry refused messages."),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),

@@ -139,12 +139,12 @@ Result<ReceiverSettings> receiver_settings_of(const Arguments& arguments, otlp::
   if (settings.group.topics.empty()) settings.group.topics = Arguments().of(signal).topics;
   settings.group.excluded_topics = own.exclude_topics;
   settings.group.group_id = arguments.group_id;
+  settings.group.skips_history = arguments.initial_offset == "latest";
   if (arguments.autocommit.enable) settings.group.commit_interval = arguments.autocommit.interval;
   kafka::ConsumerSettings& library = settings.group.consumer;
   library = kafka::common_settings();
   std::ranges::move(client.library, std::back_inserter(library));
   library.emplace_back("partition.assignment.strategy", strategies_of(arguments));
-  library.emplace_back("auto.offset.reset", arguments.initial_offset);
   library.emplace_back("session.timeout.ms", in_milliseconds(arguments.session_timeout));
   library.emplace_back("heartbeat.interval.ms", in_milliseconds(arguments.heartbeat_interval));
   library.emplace_back("fetch.min.bytes", std::to_string(arguments.min_fetch_size));
@@ -152,6 +152,9 @@ Result<ReceiverSettings> receiver_settings_of(const Arguments& arguments, otlp::
   library.emplace_back("max.partition.fetch.bytes",
                        std::to_string(arguments.max_partition_fetch_size));
   library.emplace_back("fetch.wait.max.ms", in_milliseconds(arguments.max_fetch_wait));
+  // A fetch that waits for messages must not count as unanswered.
+  library.emplace_back("socket.timeout.ms",
+                       in_milliseconds(std::min<Duration>(arguments.max_fetch_wait + 30s, 5min)));
   if (!arguments.group_instance_id.empty()) {
     library.emplace_back("group.instance.id", arguments.group_instance_id);
   }

@@ -45,8 +45,8 @@ struct KafkaSaslArguments {
         required<&T::password>("password", "Password."),
         required<&T::mechanism>("mechanism",
                                 "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or AWS_MSK_IAM_OAUTHBEARER."),
-        optional<&T::version>("version",
-                              "Has no effect: brokers report the versions that they support."),
+        optional<&T::version>("version", "Version of the SASL handshake.")
+            .ignored("Brokers report the versions that they support."),
         block<&T::aws_msk>("aws_msk", "Settings for AWS_MSK_IAM_OAUTHBEARER."));
   }
   bool operator==(const KafkaSaslArguments&) const = default;
@@ -69,11 +69,13 @@ struct KafkaKerberosArguments {
         optional<&T::realm>("realm", "Kerberos realm."),
         optional<&T::use_keytab>("use_keytab", "Whether the credentials are in a keytab."),
         required<&T::username>("username", "Principal without the realm."),
-        optional<&T::password>("password", "Not supported: use a keytab."),
+        optional<&T::password>("password", "Password of the principal.")
+            .refused("Kerberos needs a keytab: set use_keytab and keytab_file."),
         optional<&T::config_file>("config_file", "Path of the Kerberos configuration."),
         optional<&T::keytab_file>("keytab_file", "Path of the keytab."),
-        optional<&T::disable_fast_negotiation>(
-            "disable_fast_negotiation", "Has no effect: the configuration of Kerberos decides."));
+        optional<&T::disable_fast_negotiation>("disable_fast_negotiation",
+                                               "Whether to disable FAST in Kerberos.")
+            .ignored("The configuration of Kerberos decides."));
   }
   bool operator==(const KafkaKerberosArguments&) const = default;
 };
@@ -100,8 +102,8 @@ struct KafkaMetadataRetryArguments {
 
   static constexpr auto schema() {
     using T = KafkaMetadataRetryArguments;
-    return fields(optional<&T::max_retries>(
-                      "max_retries", "Has no effect: requests are retried until they succeed."),
+    return fields(optional<&T::max_retries>("max_retries", "Number of retries.")
+                      .ignored("Requests are retried until they succeed."),
                   optional<&T::backoff>("backoff", "Delay before a retry."));
   }
   bool operator==(const KafkaMetadataRetryArguments&) const = default;

@@ -7,13 +7,11 @@
 
 #include "base/text.h"
 #include "components/shared/aws/signed_client.h"
-#include "net/tls/tls_names.h"
+#include "components/shared/kafka/settings.h"
 #include "text/base64.h"
 
 namespace alloy::otelcol {
 namespace {
-
-using LibrarySettings = std::vector<std::pair<std::string, std::string>>;
 
 // "2.0.0"
 bool is_kafka_version(std::string_view text) {
@@ -24,100 +22,35 @@ bool is_kafka_version(std::string_view text) {
          });
 }
 
-Result<> add_tls(const TlsClientArguments& tls, LibrarySettings& settings) {
-  if (!tls.server_name.empty()) {
-    return fail("tls: server_name is not supported for Kafka", ErrorKind::invalid);
-  }
-  using net::TlsVersion;
-  TRY(const net::TlsClientOptions options, tls.options());
-  const bool has_newest =
-      options.max_version == TlsVersion::unspecified || options.max_version == TlsVersion::tls13;
-  if (options.min_version == TlsVersion::tls13 || !has_newest) {
-    return fail("tls: the library for Kafka chooses between TLS 1.2 and 1.3 by itself",
-                ErrorKind::invalid);
-  }
-  const bool has_ca = !tls.settings.ca_pem.empty() || !tls.settings.ca_file.empty();
-  if (tls.settings.include_system_ca_certs_pool && has_ca) {
-    return fail("tls: include_system_ca_certs_pool is not supported for Kafka beside other CAs",
-                ErrorKind::invalid);
-  }
-  TRY(const std::string ciphers, net::cipher_list(tls.settings.cipher_suites));
-  if (!ciphers.empty()) settings.emplace_back("ssl.cipher.suites", ciphers);
-  const std::array<std::pair<const char*, const std::string*>, 6> given = {
-      {{"ssl.ca.pem", &tls.settings.ca_pem},
-       {"ssl.ca.location", &tls.settings.ca_file},
-       {"ssl.certificate.pem", &tls.settings.cert_pem},
-       {"ssl.certificate.location", &tls.settings.cert_file},
-       {"ssl.key.pem", &tls.settings.key_pem.value},
-       {"ssl.key.location", &tls.settings.key_file}}};
-  for (const auto& [name, value] : given) {
-    if (!value->empty()) settings.emplace_back(name, *value);
-  }
-  if (tls.insecure_skip_verify) {
-    settings.emplace_back("enable.ssl.certificate.verification", "false");
-  }
-  return {};
-}
-
-Result<> add_kerberos(const KafkaKerberosArguments& kerberos, LibrarySettings& settings) {
-  if (!kerberos.use_keytab) {
-    return fail("kerberos: only credentials in a keytab are supported", ErrorKind::invalid);
-  }
-  settings.emplace_back("sasl.mechanisms", "GSSAPI");
-  if (!kerberos.service_name.empty()) {
-    settings.emplace_back("sasl.kerberos.service.name", kerberos.service_name);
-  }
-  settings.emplace_back("sasl.kerberos.principal",
-                        kerberos.realm.empty()
-                            ? kerberos.username
-                            : fmt::format("{}@{}", kerberos.username, kerberos.realm));
-  settings.emplace_back("sasl.kerberos.keytab", kerberos.keytab_file);
-  if (!kerberos.config_file.empty()) {
-    if (kerberos.config_file.find_first_of("'\\") != std::string::npos) {
-      return fail("kerberos: config_file has a character that no shell takes", ErrorKind::invalid);
-    }
-    settings.emplace_back("sasl.kerberos.kinit.cmd",
-                          fmt::format("KRB5_CONFIG='{}' kinit -t \"%{{sasl.kerberos.keytab}}\" -k "
-                                      "%{{sasl.kerberos.principal}}",
-                                      kerberos.config_file));
-  }
-  return {};
-}
-
-// Tells whether there are any credentials besides certificates.
-Result<bool> add_sasl(const KafkaAuthenticationArguments& authentication,
-                      KafkaClientSettings& settings) {
-  LibrarySettings& library = settings.library;
-  const auto add_password = [&](const std::string& mechanism, const std::string& name,
-                                const Secret& password) {
-    library.emplace_back("sasl.mechanisms", mechanism);
-    library.emplace_back("sasl.username", name);
-    library.emplace_back("sasl.password", password.value);
-  };
+// Returns nothing if there are no credentials besides certificates.
+Result<std::optional<kafka::Sasl>> sasl_of(const KafkaAuthenticationArguments& authentication) {
   if (const auto& sasl = authentication.sasl) {
     if (sasl->mechanism == "AWS_MSK_IAM_OAUTHBEARER") {
       if (!sasl->aws_msk) return fail("sasl: aws_msk is required", ErrorKind::invalid);
-      settings.token_region = sasl->aws_msk->region;
-      library.emplace_back("sasl.mechanisms", "OAUTHBEARER");
-      return true;
+      return kafka::Sasl{.mechanism = "OAUTHBEARER"};
     }
     constexpr std::array known = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
     if (std::ranges::find(known, sasl->mechanism) == known.end()) {
       return fail(fmt::format("sasl: mechanism {} is not supported", quote(sasl->mechanism)),
                   ErrorKind::invalid);
     }
-    add_password(sasl->mechanism, sasl->username, sasl->password);
-    return true;
+    return kafka::Sasl{
+        .mechanism = sasl->mechanism, .user = sasl->username, .password = sasl->password.value};
   }
   if (const auto& kerberos = authentication.kerberos) {
-    TRY(add_kerberos(*kerberos, library));
-    return true;
+    if (!kerberos->use_keytab)
+      return fail("kerberos: only credentials in a keytab are supported", ErrorKind::invalid);
+    return kafka::Sasl{.mechanism = "GSSAPI",
+                       .user = kerberos->username,
+                       .kerberos = kafka::Kerberos{.service_name = kerberos->service_name,
+                                                   .realm = kerberos->realm,
+                                                   .keytab_file = kerberos->keytab_file,
+                                                   .config_file = kerberos->config_file}};
   }
-  if (const auto& plaintext = authentication.plaintext) {
-    add_password("PLAIN", plaintext->username, plaintext->password);
-    return true;
-  }
-  return false;
+  if (const auto& plain = authentication.plaintext)
+    return kafka::Sasl{
+        .mechanism = "PLAIN", .user = plain->username, .password = plain->password.value};
+  return std::nullopt;
 }
 
 }  // namespace
@@ -154,12 +87,14 @@ Result<KafkaClientSettings> kafka_client_settings_of(const KafkaClientArguments&
   const KafkaAuthenticationArguments authentication =
       arguments.authentication.value_or(KafkaAuthenticationArguments());
   const auto& tls = arguments.tls ? arguments.tls : authentication.tls;
-  const bool has_tls = tls && !tls->insecure;
-  if (has_tls) TRY(add_tls(*tls, settings.library));
-  TRY(const bool has_sasl, add_sasl(authentication, settings));
-  settings.library.emplace_back("security.protocol", has_sasl
-                                                         ? (has_tls ? "sasl_ssl" : "sasl_plaintext")
-                                                         : (has_tls ? "ssl" : "plaintext"));
+  kafka::Security security;
+  if (tls && (!tls->insecure || !tls->settings.ca_pem.empty() || !tls->settings.ca_file.empty())) {
+    TRY(security.tls, tls->options());
+  }
+  TRY(security.sasl, sasl_of(authentication));
+  if (security.sasl && security.sasl->mechanism == "OAUTHBEARER")
+    settings.token_region = authentication.sasl->aws_msk->region;
+  TRY(kafka::add_security(security, settings.library));
   return settings;
 }
 

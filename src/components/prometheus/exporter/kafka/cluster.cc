@@ -5,7 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "components/shared/kafka/library.h"
+#include "base/mutex.h"
+#include "components/shared/kafka/configuration.h"
 #include "net/socket/dial.h"
 #include "net/tls/certificate_names.h"
 
@@ -24,30 +25,31 @@ int milliseconds_until(SteadyTime deadline) {
   return static_cast<int>(std::clamp<int64_t>(left.count(), 1, 600'000));
 }
 
-Result<Owned<rd_kafka_conf_t>> make_configuration(const Settings& settings) {
-  TRY(kafka::load_library());
-  const Library& kafka = library();
-  Owned<rd_kafka_conf_t> configuration(kafka.conf_new(), kafka.conf_destroy);
-  // The library's log messages are also returned as errors.
-  kafka.conf_set_log_cb(configuration.get(),
-                        [](const rd_kafka_t*, int, const char*, const char*) {});
-  for (const auto& [name, value] : settings) {
-    char problem[256] = {};
-    if (kafka.conf_set(configuration.get(), name.c_str(), value.c_str(), problem, sizeof problem) !=
-        RD_KAFKA_CONF_OK)
-      return fail(problem, ErrorKind::invalid);
-  }
-  return configuration;
+// What the library's threads get in callbacks.
+struct Listener {
+  std::string server_name;
+  Mutex mutex;
+  std::string last_failure GUARDED_BY(mutex);
+};
+
+// Requests only fail with "transport failure"; the log has the reason, such as a refused login.
+void note_failure(const rd_kafka_t* client, int level, const char*, const char* text) {
+  constexpr int level_of_errors = 3;
+  if (client == nullptr || level > level_of_errors || std::string_view(text).contains("are down"))
+    return;
+  auto* listener = static_cast<Listener*>(library().opaque(client));
+  const MutexLock lock(listener->mutex);
+  listener->last_failure = kafka::explained(text);
 }
 
 // Called for each certificate of a chain, the broker's own last, with what the library has found
 // wrong with it.
 int check_certificate(rd_kafka_t*, const char* broker, int32_t, int* problem, int depth,
                       const char* certificate, size_t size, char* message, size_t message_size,
-                      void* options) {
-  if (*problem != 0) return 0;
+                      void* listener) {
+  if (!kafka::accept_chain_result(problem)) return 0;
   if (depth > 0) return 1;
-  const std::string& name = static_cast<const ReadOptions*>(options)->server_name;
+  const std::string& name = static_cast<const Listener*>(listener)->server_name;
   const auto address = net::split_host_port(broker, 0);
   if (net::is_certificate_for({certificate, size}, name) ||
       (address && net::is_certificate_for({certificate, size}, address->host)))
@@ -57,7 +59,7 @@ int check_certificate(rd_kafka_t*, const char* broker, int32_t, int* problem, in
 }
 
 // The library only compares certificates with the address of the broker.
-Result<> accept_name(const ReadOptions& options, rd_kafka_conf_t* configuration) {
+Result<> accept_name(rd_kafka_conf_t* configuration) {
   const Library& kafka = library();
   char problem[256] = {};
   if (kafka.conf_set(configuration, "ssl.endpoint.identification.algorithm", "none", problem,
@@ -65,7 +67,6 @@ Result<> accept_name(const ReadOptions& options, rd_kafka_conf_t* configuration)
     return fail(problem);
   if (kafka.conf_set_ssl_cert_verify_cb(configuration, check_certificate) != RD_KAFKA_CONF_OK)
     return fail("librdkafka can't check the names of certificates");
-  kafka.conf_set_opaque(configuration, const_cast<ReadOptions*>(&options));
   return {};
 }
 
@@ -247,22 +248,25 @@ std::set<PartitionKey> read_assignment(std::string_view bytes) {
 }
 
 Result<> check_settings(const Settings& settings) {
-  TRY(make_configuration(settings));
+  TRY(kafka::Configuration::create(settings));
   return {};
 }
 
 Result<ClusterState> read_cluster(const ReadOptions& options) {
-  TRY(auto configuration, make_configuration(options.settings));
-  if (!options.server_name.empty()) TRY(accept_name(options, configuration.get()));
-  const Library& kafka = library();
-  char text[256] = {};
-  Owned<rd_kafka_t> client(kafka.make(RD_KAFKA_PRODUCER, configuration.get(), text, sizeof text),
-                           kafka.destroy);
-  if (!client) return fail(text);
-  (void)configuration.release();  // It is the client's now.
-  Reader reader(std::move(client), options);
+  TRY(auto configuration, kafka::Configuration::create(options.settings));
+  Listener listener;
+  listener.server_name = options.server_name;
+  library().conf_set_opaque(configuration.get(), &listener);
+  library().conf_set_log_cb(configuration.get(), note_failure);
+  if (!options.server_name.empty()) TRY(accept_name(configuration.get()));
+  TRY(rd_kafka_t* const client, configuration.make_client(RD_KAFKA_PRODUCER));
+  Reader reader(Owned<rd_kafka_t>(client, library().destroy), options);
   ClusterState state;
-  TRY(reader.read_topics(state));
+  if (auto read = reader.read_topics(state); !read) {
+    const MutexLock lock(listener.mutex);
+    if (listener.last_failure.empty()) return std::unexpected(std::move(read).error());
+    return fail(fmt::format("{}: {}", read.error().message(), listener.last_failure));
+  }
   TRY(reader.read_offsets(-1, &PartitionState::newest, state));
   TRY(reader.read_offsets(-2, &PartitionState::oldest, state));
   // Who may not see all groups still sees the topics.

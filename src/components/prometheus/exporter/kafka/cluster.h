@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "components/shared/kafka/settings.h"
 
 namespace alloy::prometheus::exporter_kafka {
 
@@ -40,8 +41,7 @@ struct ClusterState {
   Result<> groups_read;  // An error if some of the groups, or of their offsets, are missing.
 };
 
-// Settings of librdkafka.
-using Settings = std::vector<std::pair<std::string, std::string>>;
+using kafka::Settings;
 
 // Checks whether the client library exists and accepts the settings.
 Result<> check_settings(const Settings& settings);

@@ -16,6 +16,8 @@ namespace alloy::prometheus::exporter_kafka {
 namespace {
 
 constexpr uint16_t port_usual = 9092;
+constexpr const char* no_kerberos_passwords =
+    "gssapi_kerberos_auth_type \"userAuth\" is not supported: use a keytab";
 
 struct Arguments {
   std::string instance;
@@ -54,6 +56,11 @@ struct Arguments {
   std::string groups_exclude_regex = "^$";
 
   static constexpr auto schema();
+  std::vector<FieldMistake> check_strictly() const {
+    if (!use_sasl || sasl_mechanism != "gssapi" || gssapi_kerberos_auth_type != "userAuth")
+      return {};
+    return {{"gssapi_kerberos_auth_type", no_kerberos_passwords}};
+  }
   Result<> validate() const {
     if (!instance.empty() || kafka_uris.size() <= 1) return {};
     return fail(fmt::format(
@@ -71,13 +78,15 @@ constexpr auto Arguments::schema() {
       optional<&T::kafka_uris>("kafka_uris", "Addresses of the brokers, as host:port."),
       optional<&T::use_sasl>("use_sasl", "Whether to authenticate with SASL."),
       optional<&T::use_sasl_handshake>("use_sasl_handshake",
-                                       "Has no effect: all brokers require a handshake."),
+                                       "Whether to begin SASL with a handshake.")
+          .ignored("All brokers require a handshake."),
       optional<&T::sasl_username>("sasl_username", "User name."),
       optional<&T::sasl_password>("sasl_password", "Password."),
       optional<&T::sasl_mechanism>("sasl_mechanism",
                                    "plain, scram-sha256, scram-sha512 or gssapi."),
       optional<&T::sasl_disable_pafx_fast>("sasl_disable_pafx_fast",
-                                           "Has no effect: the configuration of Kerberos decides."),
+                                           "Whether to disable FAST in Kerberos.")
+          .ignored("The configuration of Kerberos decides."),
       optional<&T::use_tls>("use_tls", "Whether to use TLS."),
       optional<&T::tls_server_name>(
           "tls_server_name",
@@ -87,30 +96,36 @@ constexpr auto Arguments::schema() {
       optional<&T::key_file>("key_file", "Path of the private key."),
       optional<&T::insecure_skip_verify>("insecure_skip_verify",
                                          "Whether to accept any certificate of the brokers."),
-      optional<&T::kafka_version>("kafka_version",
-                                  "Has no effect: brokers report the versions that they support."),
-      optional<&T::use_zookeeper_lag>("use_zookeeper_lag", "Not supported: offsets in ZooKeeper."),
-      optional<&T::zookeeper_uris>("zookeeper_uris", "Not supported."),
+      optional<&T::kafka_version>("kafka_version", "Version of the brokers.")
+          .ignored("Brokers report the versions that they support."),
+      optional<&T::use_zookeeper_lag>("use_zookeeper_lag",
+                                      "Whether to read offsets from ZooKeeper.")
+          .ignored("Offsets are read only from Kafka."),
+      optional<&T::zookeeper_uris>("zookeeper_uris", "Addresses of ZooKeeper.")
+          .ignored("Offsets are read only from Kafka."),
       optional<&T::kafka_cluster_name>("kafka_cluster_name",
                                        "Labels to add to all metrics: name=value,name=value."),
       optional<&T::metadata_refresh_interval>("metadata_refresh_interval",
-                                              "Has no effect: each scrape requests the topics."),
+                                              "How often to request the topics.")
+          .ignored("Each scrape requests the topics."),
       optional<&T::gssapi_service_name>("gssapi_service_name",
                                         "Kerberos service name of the brokers."),
       optional<&T::gssapi_kerberos_config_path>(
-          "gssapi_kerberos_config_path", "Has no effect: set KRB5_CONFIG in the environment."),
+          "gssapi_kerberos_config_path",
+          "Path of the Kerberos configuration for getting the first ticket."),
       optional<&T::gssapi_realm>("gssapi_realm", "Kerberos realm."),
       optional<&T::gssapi_key_tab_path>("gssapi_key_tab_path", "Path of the keytab."),
       optional<&T::gssapi_kerberos_auth_type>("gssapi_kerberos_auth_type",
                                               "keytabAuth; userAuth (with a password) is refused."),
       optional<&T::offset_show_all>("offset_show_all",
                                     "Whether to include partitions without a consumer."),
-      optional<&T::topic_workers>("topic_workers",
-                                  "Has no effect: all topics are requested together."),
-      optional<&T::allow_concurrency>("allow_concurrency",
-                                      "Has no effect: scrapes can always run in parallel."),
+      optional<&T::topic_workers>("topic_workers", "Number of topics to request side by side.")
+          .ignored("All topics are requested together."),
+      optional<&T::allow_concurrency>("allow_concurrency", "Whether scrapes may run in parallel.")
+          .ignored("Scrapes can always run in parallel."),
       optional<&T::allow_auto_topic_creation>("allow_auto_topic_creation",
-                                              "Has no effect: requesting all topics creates none."),
+                                              "Whether requests may create topics.")
+          .ignored("Requesting all topics creates none."),
       optional<&T::max_offsets>("max_offsets",
                                 "Number of offsets to remember for estimating the lag in seconds."),
       optional<&T::prune_interval_seconds>(
@@ -328,56 +343,47 @@ Task<Result<>> Kafka::collect(Scrape scrape, Metrics* out) {
   co_return Result<>();
 }
 
-Result<> add_login(const Arguments& arguments, Settings& settings) {
+Result<kafka::Sasl> sasl_of(const Arguments& arguments) {
   const std::string& mechanism = arguments.sasl_mechanism;
+  kafka::Sasl sasl{.mechanism = "PLAIN",
+                   .user = arguments.sasl_username,
+                   .password = arguments.sasl_password.value};
   if (mechanism == "gssapi") {
-    if (arguments.gssapi_kerberos_auth_type == "userAuth")
-      return fail("gssapi_kerberos_auth_type \"userAuth\" is not supported: use a keytab");
-    settings.emplace_back("sasl.mechanisms", "GSSAPI");
-    const auto add = [&](const char* name, const std::string& value) {
-      if (!value.empty()) settings.emplace_back(name, value);
-    };
-    add("sasl.kerberos.service.name", arguments.gssapi_service_name);
-    add("sasl.kerberos.keytab", arguments.gssapi_key_tab_path);
-    if (!arguments.sasl_username.empty())
-      add("sasl.kerberos.principal", arguments.gssapi_realm.empty()
-                                         ? arguments.sasl_username
-                                         : arguments.sasl_username + "@" + arguments.gssapi_realm);
-    return {};
+    if (arguments.gssapi_kerberos_auth_type == "userAuth") return fail(no_kerberos_passwords);
+    sasl.mechanism = "GSSAPI";
+    sasl.kerberos = {.service_name = arguments.gssapi_service_name,
+                     .realm = arguments.gssapi_realm,
+                     .keytab_file = arguments.gssapi_key_tab_path,
+                     .config_file = arguments.gssapi_kerberos_config_path};
+    return sasl;
   }
-  if (arguments.sasl_username.empty() || arguments.sasl_password.empty())
+  if (sasl.user.empty() || sasl.password.empty())
     return fail("SASL is enabled but username or password was not provided");
-  std::string name = "PLAIN";
-  if (mechanism == "scram-sha256") name = "SCRAM-SHA-256";
-  if (mechanism == "scram-sha512") name = "SCRAM-SHA-512";
-  if (name == "PLAIN" && !mechanism.empty() && mechanism != "plain")
+  if (mechanism == "scram-sha256") sasl.mechanism = "SCRAM-SHA-256";
+  if (mechanism == "scram-sha512") sasl.mechanism = "SCRAM-SHA-512";
+  if (sasl.mechanism == "PLAIN" && !mechanism.empty() && mechanism != "plain")
     return fail("invalid sasl mechanism \"" + mechanism +
                 "\": can only be \"scram-sha256\", "
                 "\"scram-sha512\", \"gssapi\" or \"plain\"");
-  settings.emplace_back("sasl.mechanisms", name);
-  settings.emplace_back("sasl.username", arguments.sasl_username);
-  settings.emplace_back("sasl.password", arguments.sasl_password.value);
-  return {};
+  return sasl;
 }
 
 Result<Settings> make_settings(const Arguments& arguments) {
   std::string servers;
   for (const std::string& address : arguments.kafka_uris)
     servers += (servers.empty() ? "" : ",") + address;
-  const std::string_view security = arguments.use_sasl
-                                        ? (arguments.use_tls ? "sasl_ssl" : "sasl_plaintext")
-                                        : (arguments.use_tls ? "ssl" : "plaintext");
-  Settings settings = {{"bootstrap.servers", servers},
-                       {"client.id", "kafka_exporter"},
-                       {"security.protocol", std::string(security)}};
-  if (arguments.use_sasl) TRY(add_login(arguments, settings));
-  if (!arguments.use_tls) return settings;
-  if (!arguments.ca_file.empty()) settings.emplace_back("ssl.ca.location", arguments.ca_file);
-  if (!arguments.cert_file.empty())
-    settings.emplace_back("ssl.certificate.location", arguments.cert_file);
-  if (!arguments.key_file.empty()) settings.emplace_back("ssl.key.location", arguments.key_file);
-  if (arguments.insecure_skip_verify)
-    settings.emplace_back("enable.ssl.certificate.verification", "false");
+  Settings settings = {{"bootstrap.servers", servers}, {"client.id", "kafka_exporter"}};
+  kafka::Security security;
+  if (arguments.use_sasl) {
+    TRY(security.sasl, sasl_of(arguments));
+  }
+  if (arguments.use_tls) {
+    security.tls = {.ca_file = arguments.ca_file,
+                    .cert_file = arguments.cert_file,
+                    .key_file = arguments.key_file,
+                    .insecure_skip_verify = arguments.insecure_skip_verify};
+  }
+  TRY(kafka::add_security(security, settings));
   return settings;
 }
 

@@ -1,0 +1,40 @@
+// The configuration of one client of librdkafka. It makes up for the library's defaults where they
+// differ from those of Go's clients. Only for what wraps the library.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "components/shared/file_in_memory.h"
+#include "components/shared/kafka/library.h"
+#include "components/shared/kafka/settings.h"
+
+namespace alloy::kafka {
+
+class Configuration {
+ public:
+  // Loads the library. Fails for settings that it refuses.
+  static Result<Configuration> create(const Settings& settings);
+
+  // For callbacks and the like.
+  rd_kafka_conf_t* get() { return configuration_.get(); }
+  // Uses the configuration up. The caller owns the client.
+  Result<rd_kafka_t*> make_client(rd_kafka_type_t type);
+
+ private:
+  Configuration() = default;
+  Result<> set(const std::string& name, const std::string& value);
+
+  std::unique_ptr<rd_kafka_conf_t, void (*)(rd_kafka_conf_t*)> configuration_{nullptr, nullptr};
+  std::unique_ptr<FileInMemory> certificates_;
+};
+
+// For callbacks that verify certificates: tells whether a chain is still acceptable with this
+// result of OpenSSL, and then clears it.
+bool accept_chain_result(int* problem);
+
+// Adds the real cause to a message of the library where this version of it is known to be at fault.
+std::string explained(std::string_view message, int version = library().version());
+
+}  // namespace alloy::kafka
