@@ -39,7 +39,7 @@ Result<> Arguments::validate() const {
         "bucket or endpoint is required");
   check(is_in(storage_classes, uploader.storage_class), "invalid StorageClass");
   check(is_in(canned_acls, uploader.acl), "invalid ACL");
-  check(is_in(compressions, uploader.compression), "unknown compression type");
+  check(is_in(compressions, uploader.compression.text), "unknown compression type");
   check(is_in(retry_modes, uploader.retry_mode),
         "invalid retry mode, must be either 'standard', 'adaptive' or 'nop'");
   check(is_in(unique_keys, uploader.unique_key_func_name), "invalid UniqueKeyFuncName");

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 
@@ -21,7 +22,7 @@ struct UploaderArguments {
   std::string endpoint;
   bool s3_force_path_style = false;
   bool disable_ssl = false;
-  std::string compression = "none";
+  CompressionName compression{"none"};
   std::string acl;
   std::string storage_class = "STANDARD";
   std::string unique_key_func_name;

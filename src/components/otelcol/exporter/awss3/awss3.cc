@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "base/text.h"
 #include "components/otelcol/exporter/awss3/arguments.h"
 #include "components/otelcol/exporter/awss3/marshaler.h"
 #include "components/otelcol/exporter/awss3/object_name.h"
@@ -13,6 +14,10 @@
 #include "components/shared/aws/signed_client.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
+#include "text/base64.h"
+#include "text/digest.h"
+#include "text/hex.h"
+#include "text/path_part.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 namespace {
@@ -45,6 +50,16 @@ std::map<Place, std::string> places_of(std::string_view encoded, const Place& us
   return places;
 }
 
+// The senders of telemetry choose these values, so they must not lead to other places.
+Result<> check_place(const Place& place, const Place& usual) {
+  const bool is_name = place.bucket.find_first_of("/\\?#% \t\r\n") == std::string::npos;
+  if (place.bucket != usual.bucket && (!is_name || !is_harmless_in_path(place.bucket)))
+    return fail(fmt::format("{} can't be the name of a bucket", quote(place.bucket)));
+  if (place.prefix != usual.prefix && !is_harmless_in_path(place.prefix))
+    return fail(fmt::format("the prefix {} would lead out of its folder", quote(place.prefix)));
+  return {};
+}
+
 struct Upload {
   Place place;
   Marshaler marshaler = Marshaler::otlp_json;
@@ -68,6 +83,8 @@ class BucketSender final : public RequestSender {
       if (number++ < *request.parts_sent) continue;
       std::optional<Refusal> refusal;
       auto body = marshal(upload_.marshaler, request.signal, encoded);
+      if (auto checked = check_place(place, upload_.place); !checked)
+        body = std::unexpected(std::move(checked).error());
       if (body && !upload_.compression.empty()) {
         body = net::pack_body(upload_.compression, *body, 0);
       }
@@ -104,6 +121,9 @@ class BucketSender final : public RequestSender {
     if (!upload_.compression.empty() && upload_.marshaler != Marshaler::sumo_ic) {
       request.headers.add("Content-Encoding", upload_.compression);
     }
+    // A bucket with Object Lock takes nothing without a checksum.
+    request.headers.add("Content-MD5", encode_base64(from_hex(md5_hex(*body)).value_or(""),
+                                                     Base64Alphabet::standard));
     if (!uploader.acl.empty()) request.headers.add("X-Amz-Acl", uploader.acl);
     if (!uploader.storage_class.empty()) {
       request.headers.add("X-Amz-Storage-Class", uploader.storage_class);
@@ -124,7 +144,8 @@ class BucketSender final : public RequestSender {
 Result<Upload> upload_of(const Arguments& arguments) {
   const UploaderArguments& uploader = arguments.s3_uploader;
   TRY(const Marshaler marshaler, parse_marshaler(arguments.marshaler.type));
-  const std::string compression = uploader.compression == "none" ? "" : uploader.compression;
+  const std::string compression =
+      uploader.compression.text == "none" ? "" : uploader.compression.text;
   const std::string_view ending = compression == "gzip" ? ".gz" : compression.empty() ? "" : ".zst";
   TimeZonePointer zone = TimeZone::local();
   if (!uploader.s3_partition_timezone.empty()) {

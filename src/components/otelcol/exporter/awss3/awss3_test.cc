@@ -8,6 +8,9 @@
 #include "components/otelcol/shared/exporting/partition_name.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 #include "components/otelcol/shared/testing/test_vendor.h"
+#include "text/base64.h"
+#include "text/digest.h"
+#include "text/hex.h"
 
 namespace alloy {
 
@@ -75,6 +78,11 @@ TEST_CASE("settings that no bucket can have are refused") {
   arguments.s3_uploader.acl = "everybody";
   arguments.s3_uploader.storage_class = "CELLAR";
   CHECK(arguments.validate().error().message() == "invalid StorageClass; invalid ACL");
+  TestExporter exporter(otelcol_exporter_awss3);
+  const auto updated = exporter.harness().update(
+      "s3_uploader {\n s3_bucket = \"b\"\n s3_prefix = \"p\"\n compression = \"bz2\"\n }");
+  REQUIRE_FALSE(updated);
+  CHECK(updated.error().message().contains("\"bz2\""));
 }
 
 TEST_CASE("resource attributes part a batch, and what is uploaded is not uploaded again") {
@@ -93,6 +101,27 @@ TEST_CASE("resource attributes part a batch, and what is uploaded is not uploade
   CHECK(taken[1].target.starts_with("/b/c/"));
   CHECK(taken[2].target.starts_with("/b/c/"));
   CHECK(taken[2].body.contains("two"));
+}
+
+TEST_CASE("objects have a checksum, and attributes can't choose a place outside of the prefix") {
+  const AwsKeys keys;
+  for (const char* chosen :
+       {"s3_prefix = \"tenant\"", "s3_prefix = \"x\"\ns3_bucket = \"tenant\""}) {
+    TestExporter exporter(otelcol_exporter_awss3);
+    TestVendor store(exporter.executor());
+    exporter.start(to_bucket(store, "", fmt::format("resource_attrs_to_s3 {{\n{}\n}}\n", chosen)));
+    REQUIRE(exporter.send(otlp::Signal::logs,
+                          fmt::format(R"({{"resourceLogs":[{},{}]}})", log_of("a/../../x", "one"),
+                                      log_of("c", "two"))));
+    REQUIRE(exporter.wait_until([&] {
+      return exporter.harness().metric("otelcol_exporter_send_failed_log_records_total") == 1;
+    }));
+    REQUIRE(store.count() == 1);
+    const auto request = store.taken().front();
+    CHECK(request.body.contains("two"));
+    CHECK(to_hex(decode_base64(request.headers.get("Content-MD5"), Base64Alphabet::standard)
+                     .value()) == md5_hex(request.body));
+  }
 }
 
 TEST_CASE("objects hold what the marshaler makes of telemetry") {

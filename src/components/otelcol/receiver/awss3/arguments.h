@@ -32,7 +32,8 @@ struct DownloaderArguments {
         optional<&T::file_prefix>("file_prefix", "Prefix of the objects' names."),
         optional<&T::endpoint>("endpoint", "URL of another store than AWS."),
         optional<&T::endpoint_partition_id>("endpoint_partition_id",
-                                            "Has no effect: the endpoint is sufficient."),
+                                            "AWS partition of the endpoint.")
+            .ignored("The endpoint is sufficient."),
         optional<&T::s3_force_path_style>(
             "s3_force_path_style",
             "Whether the bucket is part of the URL's path instead of the host name."));

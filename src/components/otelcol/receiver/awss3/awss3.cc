@@ -45,6 +45,13 @@ bool may_hold(std::string_view name, otlp::Signal signal) {
   return is_of(signal) || std::ranges::none_of(all_signals, is_of);
 }
 
+// The name of an object doesn't tell: some stores unpack it for the download. Neither JSON nor
+// OTLP can begin with these bytes.
+std::string_view packing_of(std::string_view object) {
+  if (object.starts_with("\x1f\x8b")) return "gzip";
+  return object.starts_with("\x28\xb5\x2f\xfd") ? "zstd" : "";
+}
+
 class AwsS3Receiver final : public FetchingReceiver<Arguments> {
  public:
   explicit AwsS3Receiver(Options options) : FetchingReceiver(std::move(options), "awss3") {}
@@ -170,13 +177,10 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       co_return false;
     }
     std::string_view kind = name;
-    if (kind.ends_with(".gz")) {
-      kind.remove_suffix(3);
-      data = net::unpack_body("gzip", *data, object_bytes_max);
-    } else if (kind.ends_with(".zst")) {
-      kind.remove_suffix(4);
-      data = net::unpack_body("zstd", *data, object_bytes_max);
-    }
+    if (kind.ends_with(".gz")) kind.remove_suffix(3);
+    if (kind.ends_with(".zst")) kind.remove_suffix(4);
+    if (const std::string_view packing = packing_of(*data); !packing.empty())
+      data = net::unpack_body(packing, *data, object_bytes_max);
     const bool is_json = kind.ends_with(".json");
     if (!is_json && !kind.ends_with(".binpb")) {
       drop(name, "unknown_format", "its name ends neither with .json nor with .binpb");

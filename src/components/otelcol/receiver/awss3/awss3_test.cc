@@ -5,6 +5,7 @@
 #include "components/otelcol/receiver/awss3/notices.h"
 #include "components/otelcol/shared/testing/test_fetcher.h"
 #include "components/otelcol/shared/testing/test_vendor.h"
+#include "net/http/body_codec.h"
 
 namespace alloy {
 
@@ -45,8 +46,32 @@ TEST_CASE("otelcol.receiver.awss3 reads what was put into a bucket at a time") {
       "logs");
   CHECK(receiver.take().contains(R"("stringValue":"hi")"));
   CHECK(store.taken().front().target ==
-        "/b/?list-type=2&prefix=p%2Fyear%3D2026%2Fmonth%3D01%2Fday%3D02%2Fhour%3D03%2Fminute%3D00"
+        "/b?list-type=2&prefix=p%2Fyear%3D2026%2Fmonth%3D01%2Fday%3D02%2Fhour%3D03%2Fminute%3D00"
         "%2F");
+}
+
+TEST_CASE("otelcol.receiver.awss3 unpacks an object once, whatever its name and headers say") {
+  const BucketKeys keys;
+  for (const auto& [name, encoding] :
+       {std::pair("1.json.gz", "gzip"), std::pair("1.json", "gzip"),
+        std::pair("1.json.zst", "zstd"), std::pair("1.json.gz", "")}) {
+    TestFetcher receiver(otelcol_receiver_awss3);
+    TestVendor store(receiver.executor());
+    store.answer_next({.status = 200,
+                       .body = fmt::format("<ListBucketResult><Contents><Key>p/{}</Key></Contents>"
+                                           "</ListBucketResult>",
+                                           name)});
+    net::ServerResponse object{.status = 200, .body = log_object};
+    if (*encoding != '\0') {
+      object.body = net::pack_body(encoding, log_object, 0).value();
+      object.headers.set("Content-Encoding", encoding);
+    }
+    store.answer_next(std::move(object));
+    receiver.start(
+        "start_time = \"2026-01-02 03:00\"\nend_time = \"2026-01-02 03:01\"\n" + of_bucket(store),
+        "logs");
+    CHECK(receiver.take().contains(R"("stringValue":"hi")"));
+  }
 }
 
 TEST_CASE("otelcol.receiver.awss3 skips an object that S3 always refuses") {

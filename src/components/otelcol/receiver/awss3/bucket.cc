@@ -30,9 +30,12 @@ Task<Result<std::string>> Bucket::fetch(std::string path_and_query, StopToken st
   CO_TRY(std::string service, co_await client_->url(stop));
   const auto style =
       arguments_.s3_force_path_style ? aws::BucketStyle::path : aws::BucketStyle::host_name;
+  std::string url = aws::bucket_url(std::move(service), arguments_.s3_bucket, style);
+  const bool has_path = url.find('/', url.find("://") + 3) != std::string::npos;
+  if (!has_path && !path_and_query.starts_with('/')) url += '/';
+  // S3 names the encoding that an object was stored with, whatever the request accepts.
   net::Request request{
-      .url = aws::bucket_url(std::move(service), arguments_.s3_bucket, style) + path_and_query,
-      .timeout = 1min};
+      .url = url + path_and_query, .timeout = 1min, .decoding = net::Decoding::none};
   CO_TRY(auto answer, co_await client_->send(std::move(request), std::move(stop)));
   if (auto checked = aws::check_answer(answer); !checked) {
     if (!is_refusal(answer.status)) co_return std::unexpected(std::move(checked).error());
@@ -42,7 +45,7 @@ Task<Result<std::string>> Bucket::fetch(std::string path_and_query, StopToken st
 }
 
 Task<Result<Bucket::Page>> Bucket::list(std::string prefix, std::string token, StopToken stop) {
-  std::string query = fmt::format("/?list-type=2&prefix={}", aws::escape(prefix, ""));
+  std::string query = fmt::format("?list-type=2&prefix={}", aws::escape(prefix, ""));
   if (!token.empty()) query += "&continuation-token=" + aws::escape(token, "");
   CO_TRY(const std::string xml, co_await fetch(std::move(query), std::move(stop)));
   co_return parse_listing(xml);
