@@ -19,7 +19,8 @@ struct ImpersonateArguments {
     using T = ImpersonateArguments;
     return fields(
         optional<&T::target_principal>("target_principal", "Service account to impersonate."),
-        optional<&T::subject>("subject", "Not supported: impersonation of a user."),
+        optional<&T::subject>("subject", "User to impersonate.")
+            .refused("Only service accounts can be impersonated."),
         optional<&T::delegates>("delegates", "Intermediate service accounts."));
   }
   bool operator==(const ImpersonateArguments&) const = default;
@@ -44,9 +45,10 @@ struct WalArguments {
   static constexpr auto schema() {
     using T = WalArguments;
     return fields(
-        optional<&T::directory>("directory", "Has no effect: the queue has its own folder."),
-        optional<&T::max_backoff>(
-            "max_backoff", "Has no effect: metrics wait for as long as Google can't be reached."));
+        optional<&T::directory>("directory", "Folder of the write-ahead log.")
+            .ignored("The exporter's queue has its own folder."),
+        optional<&T::max_backoff>("max_backoff", "Longest pause before metrics are given up.")
+            .ignored("Metrics wait for as long as Google can't be reached."));
   }
   bool operator==(const WalArguments&) const = default;
 };
@@ -75,7 +77,8 @@ struct MetricArguments {
         optional<&T::prefix>("prefix", "Domain for metrics that have none."),
         optional<&T::endpoint>("endpoint", "Address to send metrics to."),
         optional<&T::compression>("compression", "gzip, or empty for none."),
-        optional<&T::grpc_pool_size>("grpc_pool_size", "Has no effect: one connection is enough."),
+        optional<&T::grpc_pool_size>("grpc_pool_size", "Number of connections.")
+            .ignored("One connection is enough."),
         optional<&T::use_insecure>("use_insecure",
                                    "Whether to connect without TLS and credentials."),
         optional<&T::known_domains>("known_domains", "Domains whose metrics get no prefix."),
@@ -86,8 +89,9 @@ struct MetricArguments {
             "Whether the name and version of the scope become labels."),
         optional<&T::create_service_timeseries>("create_service_timeseries",
                                                 "For metrics of Google's own services."),
-        optional<&T::create_metric_descriptor_buffer_size>(
-            "create_metric_descriptor_buffer_size", "Has no effect: descriptors are sent first."),
+        optional<&T::create_metric_descriptor_buffer_size>("create_metric_descriptor_buffer_size",
+                                                           "Number of descriptors that may wait.")
+            .ignored("Descriptors are sent before their metrics."),
         optional<&T::service_resource_labels>(
             "service_resource_labels",
             "Whether service.name and similar attributes become labels."),
@@ -98,8 +102,8 @@ struct MetricArguments {
             "Whether counters without a start time start at their first point."),
         optional<&T::sum_of_squared_deviation>("sum_of_squared_deviation",
                                                "Whether to estimate the deviation for histograms."),
-        block<&T::experimental_wal>(
-            "experimental_wal", "Has no effect: telemetry waits in the exporter's queue on disk."));
+        block<&T::experimental_wal>("experimental_wal", "Write-ahead log for metrics.")
+            .ignored("Telemetry waits in the exporter's queue on disk."));
   }
   bool operator==(const MetricArguments&) const = default;
 };
@@ -124,14 +128,14 @@ struct TraceArguments {
 
   static constexpr auto schema() {
     using T = TraceArguments;
-    return fields(
-        optional<&T::endpoint>("endpoint", "Address to send spans to."),
-        optional<&T::grpc_pool_size>("grpc_pool_size", "Has no effect: one connection is enough."),
-        optional<&T::use_insecure>("use_insecure",
-                                   "Whether to connect without TLS and credentials."),
-        optional<&T::attribute_mappings>(
-            "attribute_mappings",
-            "Names of attributes in Cloud Trace; replaces the default names."));
+    return fields(optional<&T::endpoint>("endpoint", "Address to send spans to."),
+                  optional<&T::grpc_pool_size>("grpc_pool_size", "Number of connections.")
+                      .ignored("One connection is enough."),
+                  optional<&T::use_insecure>("use_insecure",
+                                             "Whether to connect without TLS and credentials."),
+                  optional<&T::attribute_mappings>(
+                      "attribute_mappings",
+                      "Names of attributes in Cloud Trace; replaces the default names."));
   }
   bool operator==(const TraceArguments&) const = default;
 };
@@ -151,7 +155,8 @@ struct LogArguments {
     return fields(
         optional<&T::endpoint>("endpoint", "Address to send log entries to."),
         optional<&T::compression>("compression", "gzip, or empty for none."),
-        optional<&T::grpc_pool_size>("grpc_pool_size", "Has no effect: one connection is enough."),
+        optional<&T::grpc_pool_size>("grpc_pool_size", "Number of connections.")
+            .ignored("One connection is enough."),
         optional<&T::use_insecure>("use_insecure",
                                    "Whether to connect without TLS and credentials."),
         optional<&T::default_log_name>(

@@ -161,11 +161,28 @@ TEST_CASE("counters that don't tell their start begin with their first point") {
   // The same request may be made again after a failure.
   CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}));
   // It has begun anew since.
-  const auto reset = starts.settle("s", {.start = 0, .time = 30, .numbers = {1}});
+  const auto reset = starts.settle("s", {.start = 0, .time = 5'000'000, .numbers = {1}});
   REQUIRE(reset);
-  CHECK(reset->start == 20);
+  CHECK(reset->start == 4'000'000);
   CHECK(reset->numbers.front() == 1);
   CHECK(starts.settle("t", {.start = 3, .time = 4, .numbers = {1}})->start == 3);
+}
+
+TEST_CASE("an exponential histogram that gains buckets hasn't been reset") {
+  using Point = exporter_googlecloud::CumulativePoint;
+  ManualClock clock;
+  exporter_googlecloud::StartTimes starts(clock);
+  const auto settle = [&](uint64_t time, std::vector<double> numbers, Point::Buckets buckets) {
+    return starts.settle("s",
+                         {.time = time, .numbers = std::move(numbers), .exponential = buckets});
+  };
+  CHECK_FALSE(settle(10, {1000, 0, 0, 600, 400}, {.offset = 5}));
+  const auto wider = settle(20, {1002, 0, 0, 1, 600, 400, 1}, {.offset = 4});
+  REQUIRE(wider);
+  CHECK(wider->start == 10);
+  CHECK(wider->numbers == std::vector<double>{2, 0, 0, 1, 0, 0, 1});
+  CHECK_FALSE(settle(30, {1003, 0, 0, 1003}, {.scale = -1}));
+  CHECK(settle(40, {1004, 0, 0, 1004}, {.scale = -1}).value().numbers.front() == 1);
 }
 
 TEST_CASE("a sender whose clock is years ahead doesn't end the counters of others") {

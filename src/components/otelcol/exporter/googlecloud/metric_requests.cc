@@ -221,10 +221,12 @@ class MetricConverter {
     const otlp::ExponentialBuckets& positive = point.positive.read();
     uint64_t below = point.zero_count;
     for (const uint64_t count : point.negative.read().bucket_counts) below += count;
-    CumulativePoint whole{.start = point.start_time_unix_nano,
-                          .time = point.time_unix_nano,
-                          .numbers = {static_cast<double>(point.count), point.sum.value_or(0),
-                                      static_cast<double>(below)}};
+    CumulativePoint whole{
+        .start = point.start_time_unix_nano,
+        .time = point.time_unix_nano,
+        .numbers = {static_cast<double>(point.count), point.sum.value_or(0),
+                    static_cast<double>(below)},
+        .exponential = CumulativePoint::Buckets{.scale = point.scale, .offset = positive.offset}};
     for (const uint64_t count : positive.bucket_counts) {
       whole.numbers.push_back(static_cast<double>(count));
     }

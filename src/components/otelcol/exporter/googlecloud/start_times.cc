@@ -1,8 +1,31 @@
 #include "components/otelcol/exporter/googlecloud/start_times.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace alloy::otelcol::exporter_googlecloud {
+namespace {
+
+constexpr uint64_t millisecond = 1'000'000;
+constexpr size_t first_exponential_bucket = 3;
+
+bool have_same_layout(const CumulativePoint& left, const CumulativePoint& right) {
+  if (left.exponential && right.exponential)
+    return left.exponential->scale == right.exponential->scale;
+  return !left.exponential && !right.exponential && left.numbers.size() == right.numbers.size();
+}
+
+// Returns the number of the base that belongs to this one of the point.
+double base_number(const CumulativePoint& base, const CumulativePoint& point, size_t index) {
+  if (!point.exponential || index < first_exponential_bucket) return base.numbers[index];
+  const int64_t place =
+      static_cast<int64_t>(index) + point.exponential->offset - base.exponential->offset;
+  const bool is_there = std::cmp_greater_equal(place, first_exponential_bucket) &&
+                        std::cmp_less(place, base.numbers.size());
+  return is_there ? base.numbers[static_cast<size_t>(place)] : 0;
+}
+
+}  // namespace
 
 std::optional<CumulativePoint> StartTimes::settle(const std::string& series,
                                                   CumulativePoint point) {
@@ -15,17 +38,22 @@ std::optional<CumulativePoint> StartTimes::settle(const std::string& series,
   known.seen = now;
   if (is_new) known.base = known.last = point;
   if (point.time <= known.base.time) return std::nullopt;
-  const bool was_reset =
-      point.numbers.size() != known.last.numbers.size() || point.numbers.empty() ||
-      (point.time > known.last.time && point.numbers.front() < known.last.numbers.front());
-  if (was_reset) {
-    // The counter was reset at some time since the last point.
-    known.base = {.start = 0, .time = known.last.time, .numbers = {}};
-    known.base.numbers.resize(point.numbers.size());
+  if (!have_same_layout(point, known.base)) {
+    // Its buckets can't be compared with the former ones, so it becomes the new first point.
+    if (point.time > known.last.time) known.base = known.last = point;
+    return std::nullopt;
+  }
+  if (point.time > known.last.time && point.numbers.front() < known.last.numbers.front()) {
+    // The counter was reset at some time since the last point. Google demands that the new
+    // interval begins at least a millisecond after the end of the former one.
+    known.base = point;
+    known.base.time = point.time - std::min(millisecond, point.time - known.last.time);
+    std::ranges::fill(known.base.numbers, 0);
   }
   if (point.time > known.last.time) known.last = point;
   point.start = known.base.time;
-  for (size_t i = 0; i < point.numbers.size(); ++i) point.numbers[i] -= known.base.numbers[i];
+  for (size_t i = 0; i < point.numbers.size(); ++i)
+    point.numbers[i] -= base_number(known.base, point, i);
   return point;
 }
 

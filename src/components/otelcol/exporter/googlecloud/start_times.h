@@ -18,6 +18,12 @@ struct CumulativePoint {
   uint64_t start = 0;  // Unix nanoseconds; 0: it doesn't tell.
   uint64_t time = 0;
   std::vector<double> numbers;
+  // An exponential histogram gains buckets at both ends. They are the numbers from the fourth on.
+  struct Buckets {
+    int32_t scale = 0;
+    int32_t offset = 0;  // The index of the first one.
+  };
+  std::optional<Buckets> exponential = std::nullopt;
 };
 
 // From any thread.

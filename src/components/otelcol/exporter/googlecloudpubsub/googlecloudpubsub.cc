@@ -75,7 +75,8 @@ struct Arguments {
     return fields(
         block<&T::sending_queue>("sending_queue", "Queue of unsent telemetry."),
         block<&T::retry_on_failure>("retry_on_failure", "Retries of failed requests."),
-        optional<&T::project>("project", "Project whose quota is used."),
+        optional<&T::project>("project", "Project of the topic.")
+            .ignored("The name of the topic contains its project."),
         optional<&T::user_agent>(
             "user_agent",
             "Value of the header User-Agent; {{version}} is replaced by the version."),
@@ -151,13 +152,11 @@ class PubSubSender final : public RequestSender {
  private:
   // Nothing if Pub/Sub took it.
   Task<std::optional<Refusal>> publish(const std::string* message, StopToken stop) {
-    const auto response = co_await client_->call("/google.pubsub.v1.Publisher/Publish", *message,
-                                                 arguments_.timeout, std::move(stop));
+    constexpr const char* method = "/google.pubsub.v1.Publisher/Publish";
+    const auto response =
+        co_await client_->call(method, *message, arguments_.timeout, std::move(stop));
     if (response.status.is_ok()) co_return std::nullopt;
-    Refusal refusal = refusal_of(response.status);
-    // Pub/Sub reports this when a quota is exhausted, but quotas recover.
-    if (response.status.code == net::grpc::Code::resource_exhausted) refusal.is_permanent = false;
-    co_return refusal;
+    co_return google_refusal_of(method, response.status);
   }
 
   WallTime time_of(otlp::Signal signal, std::string_view encoded) const {
@@ -248,8 +247,7 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
             {.endpoint = is_own ? arguments.endpoint : fmt::format("pubsub.{}:443", domain),
              .is_plain = is_own && arguments.insecure,
              .user_agent = arguments.user_agent,
-             .scope = "https://www.googleapis.com/auth/pubsub",
-             .quota_project = arguments.project},
+             .scope = "https://www.googleapis.com/auth/pubsub"},
             options()));
     return std::make_shared<PubSubSender>(std::move(client), arguments, options());
   }

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/exporting/google_client.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 #include "components/otelcol/shared/testing/test_grpc_service.h"
 
@@ -43,6 +44,25 @@ TEST_CASE("otelcol.exporter.googlecloudpubsub publishes cloud events") {
   CHECK(field_of(message, 1).contains("hi"));
   CHECK(message.contains("org.opentelemetry.otlp.logs.v1"));
   CHECK(message.contains("2025-06-15T15:06:40Z"));
+}
+
+TEST_CASE(
+    "otelcol.exporter.googlecloudpubsub tries again after the errors that Google's client does") {
+  for (const auto code : {net::grpc::Code::internal, net::grpc::Code::unknown}) {
+    TestExporter exporter(otelcol_exporter_googlecloudpubsub);
+    TestGrpcService google(exporter.executor(), {publish_method});
+    google.answer({.code = code, .message = "oops"});
+    exporter.start(to_topic(google));
+    REQUIRE(exporter.send(otlp::Signal::logs, logs_json(R"({"body":{"stringValue":"hi"}})")));
+    REQUIRE(exporter.wait_until([&] { return google.calls() >= 1; }));
+    google.answer({});
+    CHECK(exporter.wait_until([&] { return google.has("hi"); }));
+  }
+  const net::grpc::Status internal{.code = net::grpc::Code::internal};
+  CHECK_FALSE(google_refusal_of("/google.logging.v2.LoggingServiceV2/WriteLogEntries", internal)
+                  .is_permanent);
+  CHECK(google_refusal_of("/google.monitoring.v3.MetricService/CreateTimeSeries", internal)
+            .is_permanent);
 }
 
 TEST_CASE("ordering keys part a batch") {

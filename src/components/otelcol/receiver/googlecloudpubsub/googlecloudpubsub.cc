@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "components/otelcol/shared/exporting/google_client.h"
@@ -27,9 +28,9 @@ struct FlowControlArguments {
   static constexpr auto schema() {
     using T = FlowControlArguments;
     return fields(
-        optional<&T::trigger_ack_batch_duration>(
-            "trigger_ack_batch_duration",
-            "Has no effect: messages are acknowledged as soon as they are durable."),
+        optional<&T::trigger_ack_batch_duration>("trigger_ack_batch_duration",
+                                                 "Longest time to gather acknowledgements.")
+            .ignored("Messages are acknowledged as soon as they are durable."),
         optional<&T::stream_ack_deadline>(
             "stream_ack_deadline", "Time after which Pub/Sub sends unacknowledged messages again."),
         optional<&T::max_outstanding_messages>(
@@ -60,7 +61,8 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(
-        optional<&T::project>("project", "Project whose quota is used."),
+        optional<&T::project>("project", "Project of the subscription.")
+            .ignored("The name of the subscription contains its project."),
         optional<&T::user_agent>(
             "user_agent",
             "Value of the header User-Agent; {{version}} is replaced by the version."),
@@ -82,7 +84,8 @@ struct Arguments {
         optional<&T::client_id>(
             "client_id",
             "Client id that lets Pub/Sub keep the order of messages across connections."),
-        optional<&T::timeout>("timeout", "Has no effect: the connection stays open."),
+        optional<&T::timeout>("timeout", "Timeout for requests.")
+            .ignored("The connection stays open."),
         block<&T::flow_control>("flow_control", "Limits for unacknowledged messages."),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
@@ -182,17 +185,18 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
       co_return;
     }
     constexpr Duration pause_max = 1min;
-    for (Duration pause = 1s; !stop.stop_requested(); pause = std::min(pause * 2, pause_max)) {
+    Backoff backoff(1s, pause_max);
+    while (!stop.stop_requested()) {
       bool has_received = false;
       const SteadyTime begun = clock().steady();
       const std::string problem = co_await pull(*client, arguments, &has_received, stop);
       if (stop.stop_requested()) co_return;
       // Pub/Sub ends connections every now and then, also those of subscriptions without messages.
       const bool was_open = has_received || clock().steady() - begun >= pause_max;
-      if (was_open) pause = 1s;
+      if (was_open) backoff.reset();
       logger().debug("the connection to Pub/Sub has ended", {{"err", problem}});
       if (!was_open) report_unhealthy(problem);
-      co_await clock().sleep(pause, stop);
+      co_await clock().sleep(backoff.next(), stop);
     }
   }
 
@@ -210,8 +214,9 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
          .is_plain = is_own && arguments.insecure,
          .user_agent = arguments.user_agent,
          .scope = "https://www.googleapis.com/auth/pubsub",
-         .quota_project = arguments.project,
-         .message_bytes_max = answer_bytes_max},
+         .message_bytes_max = answer_bytes_max,
+         // Without pings, a server that has vanished looks like a subscription without messages.
+         .keepalive = {.ping_wait = 30s, .ping_response_timeout = 15s}},
         options());
   }
 

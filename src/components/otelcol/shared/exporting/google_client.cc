@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "services/identity.h"
 #include "text/json_document.h"
 
@@ -53,6 +54,7 @@ Result<std::shared_ptr<GoogleClient>> GoogleClient::create(GoogleClientOptions o
   grpc.target = options.endpoint;
   if (!options.is_plain) grpc.tls.emplace();
   grpc.user_agent = with_version(options.user_agent, component.services.get<Identity>().version);
+  grpc.keepalive = options.keepalive;
   grpc.compression = options.compression;
   grpc.message_bytes_max = options.message_bytes_max;
   TRY(client->client_,
@@ -86,6 +88,16 @@ Task<net::grpc::Response> GoogleClient::call(std::string method, std::string_vie
   co_return co_await client_->call(std::move(method), message,
                                    {.metadata = *std::move(headers), .timeout = timeout},
                                    std::move(stop));
+}
+
+Refusal google_refusal_of(std::string_view method, const net::grpc::Status& status) {
+  using net::grpc::Code;
+  const bool is_publishing = method.ends_with("/Publish");
+  const bool is_temporary =
+      status.code == Code::resource_exhausted || (status.code == Code::unknown && is_publishing) ||
+      (status.code == Code::internal && (is_publishing || method.ends_with("/WriteLogEntries")));
+  if (!is_temporary) return refusal_of(status);
+  return {.code = status.code, .message = status.to_string(), .retry_after = status.retry_delay};
 }
 
 Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::Surroundings> surroundings,

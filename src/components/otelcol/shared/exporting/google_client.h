@@ -8,6 +8,7 @@
 #include "component/component.h"
 #include "components/shared/cloud_tokens/google.h"
 #include "net/grpc/client.h"
+#include "signals/delivery.h"
 
 namespace alloy::otelcol {
 
@@ -22,6 +23,7 @@ struct GoogleClientOptions {
   std::string quota_project = {};  // Whose quota is used; empty: that of the credentials.
   net::grpc::Compression compression = net::grpc::Compression::none;
   size_t message_bytes_max = 4 << 20;  // The limit for responses.
+  net::grpc::ClientKeepalive keepalive = {};
 };
 
 class GoogleClient {
@@ -41,6 +43,10 @@ class GoogleClient {
   std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null: none are needed.
   std::string quota_project_;
 };
+
+// Tells whether a failed call is to be repeated. Google's clients repeat some methods after errors
+// that OTLP calls permanent, and a quota that is used up fills again.
+Refusal google_refusal_of(std::string_view method, const net::grpc::Status& status);
 
 // The project of the credentials: as GOOGLE_CLOUD_PROJECT says, the file that
 // GOOGLE_APPLICATION_CREDENTIALS names, or the machine if it is Google's.
