@@ -48,8 +48,6 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
         report_healthy("reading");
         continue;
       }
-      // Sessions end; the next reading begins with a new one.
-      is_logged_in = false;
       logger().error("Error scraping metrics", {{"err", done.error().message()}});
       report_unhealthy(done.error().message());
     }
@@ -83,50 +81,64 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
                       StopToken stop) {
     if (!*is_logged_in) CO_TRY(co_await server->log_in(stop));
     *is_logged_in = true;
-    CO_TRY(auto objects, co_await server->objects(&Inventory::wanted(), stop));
-    const Inventory inventory(std::move(objects));
-    CO_TRY(const Measured measured, co_await measure(server, &inventory, stop));
+    auto objects = co_await server->objects(&Inventory::wanted(), stop);
+    if (!objects) {
+      // The session may have ended, so the next reading begins with a new one. If it hasn't, it
+      // would count against the server's limit.
+      if (!stop.stop_requested()) {
+        *is_logged_in = false;
+        co_await log_out(server);
+      }
+      co_return std::unexpected(std::move(objects).error());
+    }
+    const Inventory inventory(*std::move(objects));
+    Result<> problem;  // Everything else is sent all the same.
+    const Measured measured = co_await measure(server, &inventory, &problem, stop);
     Recorder recorder(*arguments, static_cast<uint64_t>(clock().wall().time_since_epoch() / 1ns));
     record(inventory, measured, *arguments, recorder);
     const otlp::Part part = recorder.build();
-    if (part.items == 0) co_return Result<>();
+    if (part.items == 0) co_return problem;
     // Metrics that are refused aren't kept, because newer ones follow soon.
     const auto refusal = co_await intake().take(otlp::Signal::metrics, part.encoded, part.items,
                                                 nullptr, "", std::move(stop));
     if (refusal) co_return fail(refusal->message);
-    co_return Result<>();
+    co_return problem;
   }
 
-  static Task<Result<Samples>> measure_all(Vsphere* server, const Inventory* inventory,
-                                           std::string type,
-                                           const std::vector<std::string>* counters,
-                                           StopToken stop) {
+  static Task<Samples> measure_all(Vsphere* server, const Inventory* inventory, std::string type,
+                                   const std::vector<std::string>* counters, Result<>* problem,
+                                   StopToken stop) {
     std::vector<Reference> running;
     for (const ManagedObject* each : inventory->all({type})) {
       if (each->text("runtime.powerState") == "poweredOn") running.push_back(each->reference);
     }
-    co_return co_await server->samples(&running, counters, std::move(stop));
+    co_return co_await server->samples(&running, counters, problem, std::move(stop));
   }
 
-  Task<Result<Measured>> measure(Vsphere* server, const Inventory* inventory, StopToken stop) {
+  Task<Measured> measure(Vsphere* server, const Inventory* inventory, Result<>* problem,
+                         StopToken stop) {
     Measured measured;
-    CO_TRY(measured.hosts,
-           co_await measure_all(server, inventory, "HostSystem", &host_counters(), stop));
-    CO_TRY(measured.machines,
-           co_await measure_all(server, inventory, "VirtualMachine", &machine_counters(), stop));
+    measured.hosts =
+        co_await measure_all(server, inventory, "HostSystem", &host_counters(), problem, stop);
+    measured.machines = co_await measure_all(server, inventory, "VirtualMachine",
+                                             &machine_counters(), problem, stop);
     for (const ManagedObject* cluster : inventory->all({"ClusterComputeResource"})) {
       const std::string& id = cluster->reference.id;
       for (const auto& [kind, into] :
            {std::pair<const char*, Samples*>("cluster-domclient", &measured.vsan_clusters),
             std::pair<const char*, Samples*>("host-domclient", &measured.vsan_hosts),
             std::pair<const char*, Samples*>("virtual-machine", &measured.vsan_machines)}) {
-        CO_TRY(Samples found,
-               co_await server->vsan_samples(id, kind, &vsan_labels(kind), clock().wall(), stop));
+        auto found =
+            co_await server->vsan_samples(id, kind, &vsan_labels(kind), clock().wall(), stop);
+        if (!found) {
+          *problem = std::unexpected(found.error());
+          continue;
+        }
         // The UUID of a cluster stands nowhere else: whose it is goes with the samples.
-        for (auto& [uuid, samples] : found) {
+        for (auto& [uuid, samples] : *found) {
           for (Sample& sample : samples) sample.instance = id;
         }
-        into->merge(std::move(found));
+        into->merge(*std::move(found));
       }
     }
     co_return measured;

@@ -167,6 +167,21 @@ TEST_CASE("otelcol.receiver.vcenter logs in again where its session has ended") 
   CHECK(receiver.take().contains("esx1"));
 }
 
+TEST_CASE("otelcol.receiver.vcenter sends the rest when one request for samples fails") {
+  TestFetcher receiver(otelcol_receiver_vcenter);
+  TestVendor vcenter(receiver.executor());
+  vcenter.answer("vm-31</entity>", "this is no XML");
+  answer_as_vcenter(vcenter);
+  receiver.start(vcenter_arguments(vcenter.url()), "metrics");
+  CHECK(receiver.take().contains("vcenter.host.network.packet.rate"));
+  CHECK(receiver.wait_until(
+      [&] { return receiver.harness().health().state == HealthState::unhealthy; }));
+  CHECK(receiver.take().contains("esx1"));
+  CHECK(std::ranges::count_if(vcenter.taken(), [](const TestVendor::Taken& asked) {
+          return asked.body.contains("<Login");
+        }) == 1);
+}
+
 TEST_CASE("otelcol.receiver.vcenter ends although the server doesn't answer any more") {
   TestFetcher receiver(otelcol_receiver_vcenter);
   TestVendor vcenter(receiver.executor());

@@ -219,8 +219,9 @@ Task<Result<>> Vsphere::read_counters(StopToken stop) {
   co_return Result<>();
 }
 
-Task<Result<Samples>> Vsphere::samples(const std::vector<Reference>* objects,
-                                       const std::vector<std::string>* counters, StopToken stop) {
+Task<Samples> Vsphere::samples(const std::vector<Reference>* objects,
+                               const std::vector<std::string>* counters, Result<>* problem,
+                               StopToken stop) {
   std::string wanted;
   int64_t count = 0;
   for (const std::string& counter : *counters) {
@@ -239,11 +240,16 @@ Task<Result<Samples>> Vsphere::samples(const std::vector<Reference>* objects,
           "querySpec", reference_tag("entity", (*objects)[i]) + with_tag("maxSample", "1") +
                            wanted + with_tag("intervalId", std::to_string(sample_interval)));
     }
-    CO_TRY(const XmlElement answer, co_await vim(R"(<QueryPerf xmlns="urn:vim25">)" +
-                                                     self("PerformanceManager", "perfManager") +
-                                                     specifications + "</QueryPerf>",
-                                                 stop));
-    for (const XmlElement& entity : answer.children) {
+    const auto answer = co_await vim(R"(<QueryPerf xmlns="urn:vim25">)" +
+                                         self("PerformanceManager", "perfManager") +
+                                         specifications + "</QueryPerf>",
+                                     stop);
+    if (!answer) {
+      *problem = std::unexpected(answer.error());
+      if (stop.stop_requested()) break;
+      continue;
+    }
+    for (const XmlElement& entity : answer->children) {
       const uint64_t time = nanoseconds_of(entity["sampleInfo"]["timestamp"].text,
                                            "2006-01-02T15:04:05.999999999Z07:00", *TimeZone::utc());
       for (const XmlElement& series : entity.children) {

@@ -51,9 +51,11 @@ class Vsphere {
   // All objects of these types, with these properties.
   using Wanted = std::vector<std::pair<std::string, std::vector<std::string>>>;
   Task<Result<std::vector<ManagedObject>>> objects(const Wanted* wanted, StopToken stop);
-  // The latest samples of objects.
-  Task<Result<Samples>> samples(const std::vector<Reference>* objects,
-                                const std::vector<std::string>* counters, StopToken stop);
+  // The latest samples of objects. Those of a request that fails are left out, and `problem` says
+  // why.
+  Task<Samples> samples(const std::vector<Reference>* objects,
+                        const std::vector<std::string>* counters, Result<>* problem,
+                        StopToken stop);
   // The same for vSAN, of all entities of a kind ("host-domclient") in a cluster, by their UUIDs.
   // Empty where there is no vSAN.
   Task<Result<Samples>> vsan_samples(std::string cluster, std::string kind,
