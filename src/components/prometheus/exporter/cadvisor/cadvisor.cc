@@ -51,13 +51,15 @@ struct Arguments {
             "raw_cgroup_prefix_allowlist",
             "Prefixes of control groups to report in addition to containers."),
         optional<&T::perf_events_config>("perf_events_config",
-                                         "Has no effect: such events aren't measured."),
-        optional<&T::resctrl_interval>("resctrl_interval", "Has no effect."),
+                                         "Path of a file with perf events to measure.")
+            .ignored("Perf events aren't measured."),
+        optional<&T::resctrl_interval>("resctrl_interval", "How often to read resctrl.")
+            .ignored("The metrics of resctrl aren't exported."),
         optional<&T::disabled_metrics>("disabled_metrics", "Groups of metrics to disable."),
         optional<&T::enabled_metrics>("enabled_metrics",
                                       "Groups of metrics to enable; all others are disabled."),
-        optional<&T::storage_duration>("storage_duration",
-                                       "Has no effect: each scrape reads the current values."),
+        optional<&T::storage_duration>("storage_duration", "How long to keep values in memory.")
+            .ignored("Each scrape reads the current values."),
         optional<&T::containerd_host>("containerd_host", "Path of containerd's socket."),
         optional<&T::containerd_namespace>("containerd_namespace",
                                            "Namespace of the containers in containerd."),
@@ -76,7 +78,8 @@ struct Arguments {
   EngineOptions engines() const {
     EngineOptions options{.docker_host = docker_host,
                           .containerd_socket = containerd_host,
-                          .containerd_namespace = containerd_namespace};
+                          .containerd_namespace = containerd_namespace,
+                          .crio_socket = "/var/run/crio/crio.sock"};
     if (use_docker_tls)
       options.docker_tls = TlsClientArguments{
           .ca_file = docker_tls_ca, .cert_file = docker_tls_cert, .key_file = docker_tls_key};

@@ -7,11 +7,11 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "components/prometheus/exporter/cadvisor/engines.h"
 #include "components/prometheus/exporter/cadvisor/metric_set.h"
 #include "components/prometheus/exporter/cadvisor/readers.h"
 #include "components/shared/testing/fake_service.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::prometheus::exporter_cadvisor {
 namespace {
@@ -77,7 +77,7 @@ TEST_CASE("disks are found by any of their names") {
 }
 
 TEST_CASE("containerd tells a container's name, image, labels and variables") {
-  using wire::protobuf::append_bytes_field;
+  using protobuf::append_bytes_field;
   std::string label;
   append_bytes_field(label, 1, "io.cri-containerd.kind");
   append_bytes_field(label, 2, "container");
@@ -96,6 +96,22 @@ TEST_CASE("containerd tells a container's name, image, labels and variables") {
   CHECK(read->environment.at("B") == "x=y");
   CHECK_FALSE(read->has_network);  // It is its sandbox's.
   CHECK(read_containerd_answer("").error().kind() == ErrorKind::not_found);
+}
+
+TEST_CASE("CRI-O's answer names a container, and its monitor is none") {
+  const auto read = read_crio_answer(
+      R"({"name":"k8s_web_p_d_u_2","pid":0,"image":"r/web:1","created_time":1750000000123456789,)"
+      R"("labels":{"io.kubernetes.container.name":"web"},)"
+      R"("annotations":{"io.kubernetes.container.restartCount":"2"}})");
+  REQUIRE(read);
+  CHECK(read->name == "k8s_web_p_d_u_2");
+  CHECK(read->image == "r/web:1");
+  CHECK(read->started == 1750000000);
+  CHECK(read->labels.at("restartcount") == "2");
+  CHECK_FALSE(read->has_network);
+  const std::string id(64, 'a');
+  CHECK(container_id("/kubepods.slice/x/crio-" + id + ".scope") == id);
+  CHECK(container_id("/kubepods.slice/x/crio-conmon-" + id + ".scope").empty());
 }
 
 Task<> find_into(Engines* engines, std::map<std::string, Container>* into) {

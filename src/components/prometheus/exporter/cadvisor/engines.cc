@@ -4,10 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "base/time_layout.h"
 #include "components/prometheus/exporter/cadvisor/groups.h"
-#include "wire/protobuf_reader.h"
-#include "wire/protobuf_writer.h"
 
 namespace alloy::prometheus::exporter_cadvisor {
 namespace {
@@ -59,7 +58,7 @@ Container read_docker_answer(JsonNode node) {
 // A map's entry: 1 is the key, 2 the value.
 std::pair<std::string, std::string> read_entry(std::string_view message) {
   std::pair<std::string, std::string> entry;
-  wire::ProtobufReader reader(message);
+  ProtobufReader reader(message);
   while (reader.next()) {
     if (reader.field() == 1) entry.first = reader.bytes();
     if (reader.field() == 2) entry.second = reader.bytes();
@@ -69,7 +68,7 @@ std::pair<std::string, std::string> read_entry(std::string_view message) {
 
 // The specification of the Open Container Initiative, as JSON inside of an Any.
 void read_specification(std::string_view message, Container& out) {
-  wire::ProtobufReader reader(message);
+  ProtobufReader reader(message);
   while (reader.next()) {
     if (reader.field() != 2) continue;
     const auto document = JsonDocument::parse(reader.bytes());
@@ -84,7 +83,8 @@ void read_specification(std::string_view message, Container& out) {
 std::string container_id(std::string_view group) {
   std::string_view name = group.substr(group.rfind('/') + 1);
   if (name.ends_with(".scope")) name.remove_suffix(std::string_view(".scope").size());
-  if (name.size() < id_size) return "";
+  // CRI-O's monitor of a container has a group with the same id.
+  if (name.size() < id_size || name.starts_with("crio-conmon-")) return "";
   const std::string_view id = name.substr(name.size() - id_size);
   if (id.find_first_not_of("0123456789abcdef") != id.npos) return "";
   const bool is_whole = name.size() == id_size || name[name.size() - id_size - 1] == '-';
@@ -94,18 +94,18 @@ std::string container_id(std::string_view group) {
 Result<Container> read_containerd_answer(std::string_view message) {
   if (message.size() < frame_size) return fail("containerd doesn't know it", ErrorKind::not_found);
   message.remove_prefix(frame_size);
-  wire::ProtobufReader answer(message);
+  ProtobufReader answer(message);
   Container container;
   while (answer.next()) {
     if (answer.field() != 1) continue;
-    wire::ProtobufReader fields(answer.bytes());
+    ProtobufReader fields(answer.bytes());
     while (fields.next()) {
       if (fields.field() == 1) container.name = fields.bytes();
       if (fields.field() == 2) container.labels.insert(read_entry(fields.bytes()));
       if (fields.field() == 3) container.image = fields.bytes();
       if (fields.field() == 5) read_specification(fields.bytes(), container);
       if (fields.field() == 8) {
-        wire::ProtobufReader time(fields.bytes());
+        ProtobufReader time(fields.bytes());
         while (time.next())
           if (time.field() == 1) container.started = static_cast<double>(time.number());
       }
@@ -117,6 +117,35 @@ Result<Container> read_containerd_answer(std::string_view message) {
   const auto kind = container.labels.find("io.cri-containerd.kind");
   container.has_network = kind == container.labels.end() || kind->second == "sandbox";
   return container;
+}
+
+Result<Container> read_crio_answer(std::string_view json) {
+  TRY(const auto document, JsonDocument::parse(json));
+  const JsonNode node = document.root();
+  constexpr int64_t nanoseconds_per_second = 1'000'000'000;
+  const int64_t started = node["created_time"].integer() / nanoseconds_per_second;
+  Container container{.name = std::string(node["name"].text()),
+                      .image = std::string(node["image"].text()),
+                      .started = static_cast<double>(started),
+                      .process = node["pid"].scalar_text()};
+  if (!is_running(container.process)) container.process.clear();
+  for (const auto& [name, value] : node["labels"].members())
+    container.labels.emplace(name, value.text());
+  const auto restarts = node["annotations"]["io.kubernetes.container.restartCount"].text();
+  if (!restarts.empty() && restarts != "0") container.labels.emplace("restartcount", restarts);
+  container.has_network = node["labels"]["io.kubernetes.container.name"].text() == "POD";
+  TRY(document.check());
+  return container;
+}
+
+Task<Result<Container>> Engines::ask_crio(std::string id, Duration timeout, StopToken stop) {
+  CO_TRY(const auto client,
+         net::HttpClient::create(executor_, {.unix_socket = options_.crio_socket}));
+  net::Request request{.url = "http://crio/containers/" + id, .timeout = timeout};
+  CO_TRY(const auto response, co_await client->fetch(std::move(request), std::move(stop)));
+  if (response.is_success()) co_return read_crio_answer(response.body);
+  co_return fail("CRI-O answered " + response.status_line,
+                 response.status == 404 ? ErrorKind::not_found : ErrorKind::failed);
 }
 
 Task<Result<Container>> Engines::ask_docker(std::string id, Duration timeout, StopToken stop) {
@@ -135,7 +164,7 @@ Task<Result<Container>> Engines::ask_containerd(std::string id, Duration timeout
                                              .http2_prior_knowledge = true,
                                              .unix_socket = options_.containerd_socket}));
   std::string message;
-  wire::protobuf::append_bytes_field(message, 1, id);
+  protobuf::append_bytes_field(message, 1, id);
   const std::string body = std::string(4, '\0') + static_cast<char>(message.size()) + message;
   net::Request request;
   request.method = "POST";
@@ -164,6 +193,12 @@ Task<std::optional<Container>> Engines::ask(std::string id, Duration timeout, St
     if (found) co_return *std::move(found);
     const bool is_unknown = found.error().kind() == ErrorKind::not_found;
     problems_.note("containerd", is_unknown ? Result<>() : std::unexpected(found.error()));
+  }
+  if (is_there(options_.crio_socket)) {
+    auto found = co_await ask_crio(id, timeout, stop);
+    if (found) co_return *std::move(found);
+    const bool is_unknown = found.error().kind() == ErrorKind::not_found;
+    problems_.note("CRI-O", is_unknown ? Result<>() : std::unexpected(found.error()));
   }
   co_return std::nullopt;
 }

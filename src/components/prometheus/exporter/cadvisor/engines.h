@@ -1,5 +1,5 @@
-// Requests the names, images and labels of containers from Docker and containerd, because control
-// groups don't have them.
+// Requests the names, images and labels of containers from Docker, containerd and CRI-O, because
+// control groups don't have them.
 #pragma once
 
 #include <map>
@@ -33,6 +33,7 @@ struct EngineOptions {
   std::optional<TlsClientArguments> docker_tls;
   std::string containerd_socket;
   std::string containerd_namespace;
+  std::string crio_socket;
 };
 
 // Returns the id "a41b…" for a control group such as "/system.slice/docker-a41b….scope", or an
@@ -40,6 +41,8 @@ struct EngineOptions {
 std::string container_id(std::string_view group);
 // The answer of containerd to a question for one container.
 Result<Container> read_containerd_answer(std::string_view message);
+// The same of CRI-O.
+Result<Container> read_crio_answer(std::string_view json);
 
 class Engines {
  public:
@@ -56,6 +59,7 @@ class Engines {
   Task<std::optional<Container>> ask(std::string id, Duration timeout, StopToken stop);
   Task<Result<Container>> ask_docker(std::string id, Duration timeout, StopToken stop);
   Task<Result<Container>> ask_containerd(std::string id, Duration timeout, StopToken stop);
+  Task<Result<Container>> ask_crio(std::string id, Duration timeout, StopToken stop);
 
   const EngineOptions options_;
   const AnyExecutor executor_;
