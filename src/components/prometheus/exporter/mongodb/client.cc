@@ -7,6 +7,7 @@
 
 #include "base/dynamic_library.h"
 #include "base/text.h"
+#include "components/prometheus/exporter/mongodb/driver_uri.h"
 
 namespace alloy::prometheus::exporter_mongodb {
 namespace {
@@ -152,8 +153,9 @@ Document read_document(const uint8_t* data, size_t size, Document::Kind kind) {
 
 class LibraryClient final : public Client {
  public:
-  LibraryClient(mongoc_client_t* client, ClientOptions options)
+  LibraryClient(mongoc_client_t* client, DriverUri uri, ClientOptions options)
       : client_(client),
+        uri_(std::move(uri)),
         options_(std::move(options)),
         patience_(options_.deadline - real_clock().steady()) {}
   ~LibraryClient() override { library().client_destroy(client_); }
@@ -169,6 +171,7 @@ class LibraryClient final : public Client {
 
  private:
   mongoc_client_t* const client_;
+  const DriverUri uri_;
   ClientOptions options_;
   const Duration patience_;
 };
@@ -210,7 +213,8 @@ Result<std::unique_ptr<Client>> connect(ClientOptions options) {
   TRY(check_library());
   const Library& lib = library();
   bson_error_t error = {};
-  mongoc_uri_t* uri = lib.uri_new(options.uri.c_str(), &error);
+  TRY(DriverUri rewritten, make_driver_uri(options.uri));
+  mongoc_uri_t* uri = lib.uri_new(rewritten.text.c_str(), &error);
   // The library's message quotes the text, password and all.
   if (uri == nullptr) return fail("mongodb_uri can't be read", ErrorKind::invalid);
   const auto left =
@@ -224,7 +228,7 @@ Result<std::unique_ptr<Client>> connect(ClientOptions options) {
   lib.uri_destroy(uri);
   if (client == nullptr) return fail("mongodb_uri can't be used", ErrorKind::invalid);
   lib.set_error_api(client, MONGOC_ERROR_API_VERSION_2);
-  return std::make_unique<LibraryClient>(client, std::move(options));
+  return std::make_unique<LibraryClient>(client, std::move(rewritten), std::move(options));
 }
 
 Result<std::vector<Document>> Client::list(const std::string& database,

@@ -41,8 +41,9 @@ struct Arguments {
         optional<&T::collect_all>("collect_all", "Whether to enable all collectors."),
         optional<&T::direct_connect>(
             "direct_connect", "Whether to connect only to this server instead of its replica set."),
-        optional<&T::discovering_mode>(
-            "discovering_mode", "Has no effect: databases and collections are always discovered."),
+        optional<&T::discovering_mode>("discovering_mode",
+                                       "Whether to discover databases and collections.")
+            .ignored("They are always discovered."),
         optional<&T::currentop_slow_time>("currentop_slow_time",
                                           "Minimum duration of the operations to export."),
         optional<&T::enable_db_stats>("enable_db_stats",
@@ -63,7 +64,9 @@ struct Arguments {
                                          "Whether to export the usage of indexes."),
         optional<&T::enable_coll_stats>(
             "enable_coll_stats", "Whether to export the sizes and latencies of collections."),
-        optional<&T::enable_profile>("enable_profile", "Has no effect."),
+        optional<&T::enable_profile>("enable_profile",
+                                     "Whether to export slow queries from the profiler.")
+            .ignored("Grafana Alloy never runs this collector either."),
         optional<&T::enable_shards>("enable_shards",
                                     "Whether to export the number of chunks per shard."),
         optional<&T::enable_fcv>("enable_fcv",

@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
+#include "base/file.h"
 #include "components/prometheus/exporter/mongodb/collectors.h"
+#include "components/prometheus/exporter/mongodb/driver_uri.h"
 #include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {
@@ -13,6 +15,21 @@ TEST_CASE("prometheus.exporter.mongodb exports a target that names what it watch
   ExporterHarness exporter(prometheus_exporter_mongodb);
   CHECK(exporter.target_of(R"(mongodb_uri = "mongodb://user:secret@mongo.example.com:27017/")") ==
         "integrations/mongodb mongo.example.com:27017");
+}
+
+TEST_CASE("the options of Go's driver for MongoDB become those of the library") {
+  using prometheus::exporter_mongodb::make_driver_uri;
+  CHECK(make_driver_uri("mongodb://a/").value().text == "mongodb://a/");
+  CHECK(make_driver_uri("mongodb://a/?ssl=true&sslInsecure=true").value().text ==
+        "mongodb://a/?ssl=true&tlsInsecure=true");
+  const auto certificate = FileInMemory::create("certificate").value();
+  const auto key = FileInMemory::create("key").value();
+  const std::string half = "mongodb://a/?tlsCertificateFile=" + certificate->path();
+  CHECK_FALSE(make_driver_uri(half));
+  const auto made = make_driver_uri(half + "&tlsPrivateKeyFile=" + key->path());
+  REQUIRE(made);
+  CHECK(made->text.starts_with("mongodb://a/?tlsCertificateKeyFile=%2Fproc%2Fself%2Ffd%2F"));
+  CHECK(read_file(made->identity->path()).value() == "certificate\nkey");
 }
 
 // A server that refuses to say anything about the database "a".
