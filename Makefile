@@ -2,13 +2,14 @@
 # itself is CMake's (CMakePresets.json).
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help deps demo build release test unit e2e asan tsan check format lint lint-scripts bench conformance docs install deb image clean
+.PHONY: help deps demo build release test unit e2e interop asan tsan check format lint lint-scripts bench conformance docs install deb image clean
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
 DESTDIR ?=
 COMPONENTS ?=
 BASE ?=
+SERVER ?=
 QUOTING_CASES ?= ../shared/conformance/cases
 BUILD := build/dev
 RELEASE := build/release
@@ -54,6 +55,10 @@ unit: deps ## Build and run only the quick tests (no peers)
 
 e2e: build ## Run only the end-to-end tests, against real peers
 	@ctest --test-dir $(BUILD) -L e2e
+
+interop: build ## Run against a real Kubernetes API server and Kafka broker; needs micromamba, Maven and Java (SERVER=kubernetes or kafka)
+	@cmake --build $(BUILD) --target kafka_mock_cluster -j $(JOBS)
+	@tests/interop/servers/run $(BUILD) $(SERVER)
 
 asan: deps ## Run the unit tests under the address and undefined-behaviour sanitizers
 	@cmake --preset asan

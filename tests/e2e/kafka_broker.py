@@ -31,13 +31,16 @@ group.initial.rebalance.delay.ms=0
 
 class KafkaBroker(Process):
 
-    def __init__(self, folder, jars=JARS):
+    def __init__(self, folder, jars=JARS, properties="", format_flags=()):
+        """`properties` take precedence over the usual ones."""
+        self.format_flags = format_flags
         self.folder = pathlib.Path(folder)
         self.folder.mkdir(exist_ok=True)
         self.port = free_port()
         self.address = f"127.0.0.1:{self.port}"
         self.properties = self.folder / "server.properties"
-        self.properties.write_text(PROPERTIES.format(port=self.port, controller=free_port(), folder=self.folder))
+        self.properties.write_text(
+            (PROPERTIES + properties).format(port=self.port, controller=free_port(), folder=self.folder))
         self.java = ["java", f"-Xmx{HEAP}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                      "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", f"{jars}/*"]
         super().__init__([*self.java, "kafka.Kafka", self.properties], folder, "kafka")
@@ -45,7 +48,7 @@ class KafkaBroker(Process):
     def start(self):
         if not (self.folder / "data").exists():
             subprocess.run([*self.java, "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ",
-                            "-c", self.properties], check=True, capture_output=True)
+                            "-c", self.properties, *self.format_flags], check=True, capture_output=True)
         super().start()
         try:
             eventually(self._listens, 30, "the broker to listen")

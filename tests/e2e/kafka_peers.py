@@ -20,15 +20,15 @@ UNSUPPORTED_VERSION, SASL_FAILED = 35, 58
 class KafkaCluster:
     """Commands of tests/e2e/kafka_mock_cluster.cc."""
 
-    def __init__(self, jars=kafka_broker.JARS):
+    def __init__(self, jars=kafka_broker.JARS, broker=None):
         self.jars = jars
-        self.broker = None  # The real one.
+        self.broker = broker  # The real one.
 
     def __enter__(self):
         arguments = []
         if self.jars:
             self.folder = tempfile.mkdtemp(prefix="alloy-kafka-")
-            self.broker = kafka_broker.KafkaBroker(self.folder, self.jars).start()
+            self.broker = (self.broker or kafka_broker.KafkaBroker(self.folder, self.jars)).start()
             arguments = [self.broker.address]
         self.child = subprocess.Popen([PROGRAM, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                       stderr=subprocess.DEVNULL, text=True)
