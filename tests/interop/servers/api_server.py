@@ -5,7 +5,6 @@ and nodes, and a /run of its own for the credentials of "our pod". The script `r
 import json
 import os
 import pathlib
-import socket
 import ssl
 import subprocess
 import threading
@@ -195,53 +194,3 @@ class Node:
             spec={"nodeName": "n1", "containers": [{**container, "ports": [{"name": "web", "containerPort": port}]}]},
             status={"phase": "Running", "podIP": address, "podIPs": [{"ip": address}], "containerStatuses": [
                 {**container, "imageID": "", "ready": True, "restartCount": 0, "state": {"running": {}}}]})
-
-
-class Relay:
-    """Carries TCP to a port. After stall(), the connections that exist swallow their bytes, as behind a
-    load balancer that has lost its backend; so do new ones, until go_on()."""
-
-    def __init__(self, target):
-        self.target = target
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.port = self.listener.getsockname()[1]
-        self.sockets = []
-        self.stalled = set()
-        self.is_stalling = False
-
-    def __enter__(self):
-        threading.Thread(target=self._accept, daemon=True).start()
-        return self
-
-    def __exit__(self, *_):
-        for each in [self.listener, *self.sockets]:
-            each.close()
-
-    def stall(self):
-        self.is_stalling = True
-        self.stalled.update(self.sockets)
-
-    def go_on(self):
-        self.is_stalling = False
-
-    def _accept(self):
-        while True:
-            try:
-                pair = [self.listener.accept()[0], socket.create_connection(("127.0.0.1", self.target))]
-            except OSError:
-                return
-            self.sockets += pair
-            if self.is_stalling:
-                self.stalled.update(pair)
-            for source, sink in (pair, reversed(pair)):
-                threading.Thread(target=self._carry, args=(source, sink), daemon=True).start()
-
-    def _carry(self, source, sink):
-        try:
-            while data := source.recv(65536):
-                if source not in self.stalled:
-                    sink.sendall(data)
-            if source not in self.stalled:
-                sink.shutdown(socket.SHUT_WR)
-        except OSError:
-            pass

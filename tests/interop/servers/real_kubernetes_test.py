@@ -15,9 +15,10 @@ import urllib.request
 
 import yaml
 
-from api_server import NODE_ADDRESS, ApiServer, Node, Relay, path_of
+from api_server import NODE_ADDRESS, ApiServer, Node, path_of
 from http_targets import Listener, Quiet
 from peers import ALLOY, Alloy, Story, eventually, free_port, http
+from proxies import Relay
 
 TOP = pathlib.Path(__file__).parents[3]
 POD_ADDRESS = "10.9.1.1"
@@ -341,10 +342,10 @@ class Faults(KubernetesStory):
         alloy = self.start_watchers()
         eventually(lambda: alloy.log().count("line of web") == 2 and "pulled the image" in alloy.log() and
                    backend.has("/by-pod") and self.shows(alloy, "discovery.kubernetes.it", POD_ADDRESS))
-        relay.stall()
+        relay.go_silent()
         node.add_pod("late", "10.9.3.1")
         self.wait_for_health(alloy, "unhealthy")
-        relay.go_on()
+        relay.take_new()
         self.wait_for_health(alloy, "healthy")
         eventually(lambda: self.shows(alloy, "discovery.kubernetes.it", "10.9.3.1"), what="the new pod")
         eventually(lambda: self.send_log(self.port, "10.9.3.1") and backend.has('"late"'), what="its attributes")

@@ -96,7 +96,7 @@ void Library::bind_group_functions(const DynamicLibrary& file) {
   file.bind(result_groups, "rd_kafka_ListConsumerGroupOffsets_result_groups");
 }
 
-Result<> load_library() { return library_file().load(); }
+Result<> load_library() { return library_file().load(library); }
 
 const Library& library() {
   static const Library bound(library_file());

@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "net/tls/authorities.h"
 #include "net/tls/tls_names.h"
 
 namespace alloy::kafka {

@@ -88,7 +88,7 @@ Result<KafkaClientSettings> kafka_client_settings_of(const KafkaClientArguments&
       arguments.authentication.value_or(KafkaAuthenticationArguments());
   const auto& tls = arguments.tls ? arguments.tls : authentication.tls;
   kafka::Security security;
-  if (tls && (!tls->insecure || !tls->settings.ca_pem.empty() || !tls->settings.ca_file.empty())) {
+  if (tls && tls->uses_tls()) {
     TRY(security.tls, tls->options());
   }
   TRY(security.sasl, sasl_of(authentication));

@@ -7,8 +7,10 @@
 #include "base/executor.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/kafka/lag.h"
+#include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
+#include "components/shared/kafka/library.h"
 #include "net/socket/dial.h"
 #include "text/search_expression.h"
 
@@ -414,7 +416,9 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
     options.logger.warn("offsets that consumers keep in ZooKeeper are not shown",
                         {{"argument", "use_zookeeper_lag"}});
   TRY(Settings settings, make_settings(arguments));
-  TRY(check_settings(settings));
+  const Result<> loaded = kafka::load_library();
+  report_client_library(loaded, options);
+  if (loaded) TRY(check_settings(settings));
   TRY(Filters filters, make_filters(arguments));
   OwnedLabels labels;
   for (const std::string_view label : split(arguments.kafka_cluster_name, ',')) {

@@ -14,9 +14,21 @@ namespace {
 
 constexpr size_t documents_max = 1'000'000;
 
+const DynamicLibrary& bson_file() {
+  static const DynamicLibrary file("libbson-1.0.so.0");
+  return file;
+}
+
+const DynamicLibrary& mongoc_file() {
+  static const DynamicLibrary file("libmongoc-1.0.so.0");
+  return file;
+}
+
+// Only once both files are loaded.
 struct Library {
   Library() {
-    if (!bson.load() || !file.load()) return;
+    const DynamicLibrary& bson = bson_file();
+    const DynamicLibrary& file = mongoc_file();
     bson.bind(destroy, "bson_destroy");
     bson.bind(from_json, "bson_new_from_json");
     bson.bind(get_array, "bson_iter_array");
@@ -45,12 +57,11 @@ struct Library {
     file.bind(get_number, "mongoc_uri_get_option_as_int32");
     file.bind(uri_destroy, "mongoc_uri_destroy");
     file.bind(uri_new, "mongoc_uri_new_with_error");
+    if (!file.load()) return;  // A function is missing.
     initialize();
     log_handler(nullptr, nullptr);  // The library's log messages are also returned as errors.
   }
 
-  DynamicLibrary bson{"libbson-1.0.so.0"};
-  DynamicLibrary file{"libmongoc-1.0.so.0"};
   decltype(&bson_destroy) destroy = nullptr;
   decltype(&bson_new_from_json) from_json = nullptr;
   decltype(&bson_iter_array) get_array = nullptr;
@@ -205,8 +216,9 @@ Result<Document> LibraryClient::run(const std::string& database, const std::stri
 }  // namespace
 
 Result<> check_library() {
-  TRY(library().bson.load());
-  return library().file.load();
+  TRY(bson_file().load());
+  TRY(mongoc_file().load(library));
+  return bson_file().load();
 }
 
 Result<std::unique_ptr<Client>> connect(ClientOptions options) {

@@ -3,6 +3,7 @@
 
 #include "base/executor.h"
 #include "components/prometheus/exporter/mongodb/collectors.h"
+#include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/idle.h"
 #include "components/shared/exporter/problems.h"
@@ -177,7 +178,7 @@ void MongoDb::read(const Scrape& scrape, Metrics& out) {
 }
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
-  TRY(check_library());
+  report_client_library(check_library(), options);
   const std::string instance = hosts_of(arguments.mongodb_uri.value);
   return Exporter{.instance = instance,
                   .source = std::make_shared<MongoDb>(std::move(arguments), options.logger)};
