@@ -5,6 +5,7 @@
 #include "app/windows_certificate_filter.h"
 #include "base/text.h"
 #include "net/tls/tls_context.h"
+#include "schema/guards.h"
 #include "values/secret.h"
 
 namespace alloy::app {
@@ -17,7 +18,8 @@ struct BasicArguments {
   static constexpr auto schema() {
     return fields(
         required<&BasicArguments::username>("username", "The user name that clients must send."),
-        required<&BasicArguments::password>("password", "The password that clients must send."));
+        required<&BasicArguments::password>("password", "The password that clients must send.")
+            .guard());
   }
 };
 
@@ -254,6 +256,8 @@ class HttpBlock final : public runtime::ConfiguredService {
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
+    if (const auto guarded = check_guards(schema_of<HttpArguments>, &arguments); !guarded)
+      logger_.warn(guarded.error().message());
     const bool knows_nodes = arguments.tls && arguments.tls->client_auth_type.policy ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     if (arguments.auth && http_.is_clustered() && !knows_nodes) {

@@ -15,7 +15,7 @@ bool equal_in_constant_time(std::string_view given, std::string_view wanted);
 
 struct HttpAuth {
   std::string username;
-  std::string password;
+  std::string password;  // If it is empty, nobody is let in.
   // The paths that need credentials: those that begin with one of `paths`, or all others.
   std::vector<std::string> paths;
   bool authenticate_matching_paths = false;

@@ -30,20 +30,15 @@ bool is_name_of_loopback(std::string_view host) {
          (before.empty() || before.ends_with('.'));
 }
 
-// Links must not have an effect, because a click doesn't mean that the user wants it.
-bool has_effect(std::string_view path) {
-  return path == "/-/reload" || path == "/-/support" || path.starts_with("/debug/");
-}
-
 // Fetch Metadata (W3C): what the browser itself says about a request. No page can change it.
-bool is_foreign(const ServerRequest& request) {
+bool is_foreign(const ServerRequest& request, Links links) {
   const std::string_view site = request.headers.get("Sec-Fetch-Site");
   if (!site.empty()) {
     if (site == "same-origin" || site == "none") return false;
     const bool is_link = request.method == "GET" &&
                          request.headers.get("Sec-Fetch-Mode") == "navigate" &&
-                         !has_effect(request.path);
-    return !is_link;
+                         request.headers.get("Sec-Fetch-Dest") == "document";
+    return !is_link || links == Links::refused;
   }
   const std::string_view origin = request.headers.get("Origin");
   if (origin.empty()) return false;
@@ -66,9 +61,9 @@ bool is_loopback_address(std::string_view listen_address) {
          host == "::1";
 }
 
-Result<> check_browser(const ServerRequest& request, Reach reach) {
+Result<> check_browser(const ServerRequest& request, Reach reach, Links links) {
   if (!is_browser(request.headers)) return {};
-  if (is_foreign(request)) return fail("this request comes from a page of another site");
+  if (is_foreign(request, links)) return fail("this request comes from a page of another site");
   // Other sites could use a name of their own that leads to this address. IP addresses can't be
   // misused in this way.
   const std::string host = host_name(request.host);

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "net/http/http_message.h"
+#include "services/http/http_router.h"
 
 namespace alloy {
 
@@ -18,6 +18,6 @@ enum class Reach : unsigned char { network, loopback };
 
 // An error says why the request is refused. Programs pass that are no browsers, and browsers that
 // show our own pages or follow a link to one.
-Result<> check_browser(const net::ServerRequest& request, Reach reach);
+Result<> check_browser(const net::ServerRequest& request, Reach reach, Links links);
 
 }  // namespace alloy

@@ -7,11 +7,12 @@ namespace {
 
 bool passes(std::string path, net::Headers headers, Reach reach = Reach::loopback,
             std::string host = "localhost:12345", std::string method = "GET") {
+  const Links links = path == "/" || path == "/component/a" ? Links::welcome : Links::refused;
   return check_browser({.method = std::move(method),
                         .path = std::move(path),
                         .host = std::move(host),
                         .headers = std::move(headers)},
-                       reach)
+                       reach, links)
       .has_value();
 }
 
@@ -22,7 +23,12 @@ TEST_CASE("programs may call the server what they like and ask for everything") 
 
 TEST_CASE("a page of another site can't make requests, but link to ours") {
   const net::Headers image = {{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Mode", "no-cors"}};
-  const net::Headers link = {{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Mode", "navigate"}};
+  const net::Headers link = {{"Sec-Fetch-Site", "cross-site"},
+                             {"Sec-Fetch-Mode", "navigate"},
+                             {"Sec-Fetch-Dest", "document"}};
+  const net::Headers frame = {{"Sec-Fetch-Site", "cross-site"},
+                              {"Sec-Fetch-Mode", "navigate"},
+                              {"Sec-Fetch-Dest", "iframe"}};
   for (const Reach reach : {Reach::loopback, Reach::network}) {
     CHECK_FALSE(passes("/-/reload", image, reach));
     CHECK_FALSE(passes("/metrics", image, reach));
@@ -30,6 +36,7 @@ TEST_CASE("a page of another site can't make requests, but link to ours") {
     CHECK_FALSE(passes("/-/support", link, reach));
     CHECK_FALSE(passes("/", link, reach, "localhost:12345", "POST"));
     CHECK(passes("/component/a", link, reach));
+    CHECK_FALSE(passes("/component/a", frame, reach));
     CHECK(passes("/-/reload", {{"Sec-Fetch-Site", "same-origin"}, {"Origin", "http://proxy"}}));
     CHECK(passes("/-/reload", {{"Sec-Fetch-Site", "none"}}));
   }

@@ -26,11 +26,11 @@ bool HttpRouter::Route::allows(std::string_view method) const {
 }
 
 void HttpRouter::add(std::string path, net::Handler handler, std::vector<std::string> methods) {
-  routes_.push_back({std::move(path), false, std::move(methods), std::move(handler)});
+  routes_.push_back({std::move(path), false, std::move(methods), std::move(handler), links_});
 }
 
 void HttpRouter::add_prefix(std::string prefix, net::Handler handler) {
-  routes_.push_back({std::move(prefix), true, {}, std::move(handler)});
+  routes_.push_back({std::move(prefix), true, {}, std::move(handler), links_});
 }
 
 Task<net::ServerResponse> HttpRouter::handle(net::ServerRequest request) const {
@@ -44,10 +44,20 @@ Task<net::ServerResponse> HttpRouter::handle(net::ServerRequest request) const {
   return ready(page_not_found());
 }
 
-std::string_view HttpRouter::route_of(const net::ServerRequest& request) const {
+const HttpRouter::Route* HttpRouter::find(const net::ServerRequest& request) const {
   for (const Route& route : routes_)
-    if (route.matches(request.path) && route.allows(request.method)) return route.path;
-  return "/";
+    if (route.matches(request.path) && route.allows(request.method)) return &route;
+  return nullptr;
+}
+
+std::string_view HttpRouter::route_of(const net::ServerRequest& request) const {
+  const Route* route = find(request);
+  return route != nullptr ? std::string_view(route->path) : "/";
+}
+
+Links HttpRouter::links_to(const net::ServerRequest& request) const {
+  const Route* route = find(request);
+  return route != nullptr ? route->links : Links::refused;
 }
 
 std::string clean_path(std::string_view path) {

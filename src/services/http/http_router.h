@@ -10,6 +10,9 @@
 
 namespace alloy {
 
+// Says whether pages of other sites may link to a route.
+enum class Links : unsigned char { refused, welcome };
+
 class HttpRouter {
  public:
   // Answers exactly this path; with methods, only those.
@@ -21,6 +24,11 @@ class HttpRouter {
   // (and finally answer 404), or answer 405.
   enum class WrongMethod : unsigned char { falls_through, refused };
   void set_wrong_method(WrongMethod answer) { wrong_method_ = answer; }
+
+  // Says whether other sites may link to the routes that are added from now on. They must only show
+  // something, because following a link doesn't mean that the user wants any effect.
+  void set_links(Links links) { links_ = links; }
+  Links links_to(const net::ServerRequest& request) const;
 
   // Returns the path or prefix of the route that answers a request, or "/" if there is none.
   std::string_view route_of(const net::ServerRequest& request) const;
@@ -35,11 +43,15 @@ class HttpRouter {
     bool is_prefix;
     std::vector<std::string> methods;  // Empty: any.
     net::Handler handler;
+    Links links;
 
     bool matches(std::string_view path) const;
     bool allows(std::string_view method) const;
   };
+  const Route* find(const net::ServerRequest& request) const;
+
   std::vector<Route> routes_;
+  Links links_ = Links::refused;
   WrongMethod wrong_method_ = WrongMethod::falls_through;
 };
 

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <charconv>
 #include <mutex>
 
 #include <fmt/ranges.h>
 
 #include "cluster/http_transport.h"
 #include "net/http/server/http_server.h"
+#include "net/url.h"
 #include "services/http/browser_guard.h"
 #include "services/http/component_routes.h"
 #include "services/http/http_router.h"
@@ -78,6 +80,7 @@ struct HttpService::State {
 
   void add_routes();
   void add_ui_routes(const std::string& base);
+  void add_way_to_pages(const std::string& base);
   void add_pages_api(const std::string& api);
   void add_graphql(const std::string& base);
   Task<ServerResponse> reload();
@@ -95,6 +98,14 @@ Task<ServerResponse> HttpService::State::reload() {
   co_return plain_text(200, "config reloaded\n");
 }
 
+std::optional<int> port_in(const std::string& address) {
+  const auto url = net::parse_url("http://" + address);
+  const std::string text = url ? url->port() : std::string();
+  int port = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), port).ec != std::errc()) return {};
+  return port;
+}
+
 // A span lasts until the answer begins.
 Task<ServerResponse> traced(const HttpRouter* router, Span span, ServerRequest request) {
   const std::string route(router->route_of(request));
@@ -102,9 +113,13 @@ Task<ServerResponse> traced(const HttpRouter* router, Span span, ServerRequest r
   span.set("http.scheme", "http");
   span.set("http.route", route);
   span.set("net.host.name", "alloy");
-  span.set("net.sock.peer.addr", request.remote_address);
+  if (const auto port = port_in(request.host)) span.set("net.host.port", *port);
+  span.set("http.flavor", request.http_major == 2 ? "2.0" : "1.1");
+  if (const auto peer = net::parse_url("http://" + request.remote_address))
+    span.set("net.sock.peer.addr", peer->host_name());
+  if (const auto port = port_in(request.remote_address)) span.set("net.sock.peer.port", *port);
   if (const std::string_view agent = request.headers.get("User-Agent"); !agent.empty())
-    span.set("user_agent.original", std::string(agent));
+    span.set("http.user_agent", std::string(agent));
   ServerResponse response = co_await router->handle(std::move(request));
   span.set("http.status_code", response.status);
   if (response.status >= 500) span.set_status(SpanStatus::error);
@@ -163,8 +178,13 @@ void HttpService::State::add_ui_routes(const std::string& base) {
       .add_routes(router, base + "/api/v0/web/");
   add_pages_api(base + "/api/v1/");
   if (options.graphql.is_enabled) add_graphql(base);
+  router.set_links(Links::welcome);
   pages::add_page_routes(router, base, options.page_files);
-  if (base.empty()) return;
+  if (!base.empty()) add_way_to_pages(base);
+  router.set_links(Links::refused);
+}
+
+void HttpService::State::add_way_to_pages(const std::string& base) {
   router.add(base, [base](ServerRequest) {
     ServerResponse response{.status = 302};
     response.headers.set("Location", base + "/");
@@ -289,7 +309,8 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   }
   // A server with a password can have any name: pages of other sites don't know the password.
   const bool is_open_to_all = !auth && is_loopback_address(state_->options.listen_address);
-  const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network);
+  const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network,
+                                    state_->router.links_to(request));
   if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
   return state_->serve(std::move(request));
 }

@@ -382,4 +382,28 @@ TEST_CASE("a large exposition is sent piece by piece, and compressed as a whole"
   CHECK(size == expected.size());
 }
 
+TEST_CASE("a password that is empty lets nobody in") {
+  Fixture f;
+  f.service.set_auth(HttpAuth{.username = "admin"});
+  CHECK(f.send({.path = "/metrics", .headers = {{"Authorization", "Basic YWRtaW46"}}}).status ==
+        401);
+}
+
+TEST_CASE("other sites can link to the pages, but not to what components serve") {
+  Fixture f("/ui");
+  const auto status = [&](std::string path) {
+    return f
+        .send({.path = std::move(path),
+               .host = "localhost",
+               .headers = {{"Sec-Fetch-Site", "cross-site"},
+                           {"Sec-Fetch-Mode", "navigate"},
+                           {"Sec-Fetch-Dest", "document"}}})
+        .status;
+  };
+  CHECK(status("/ui") == 302);
+  CHECK(status("/ui/") == 200);
+  CHECK(status("/api/v0/component/local.file.a/metrics") == 403);
+  CHECK(status("/ui/api/v0/web/components") == 403);
+}
+
 }  // namespace alloy
