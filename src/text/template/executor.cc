@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "text/template/growth.h"
 #include "text/template/text_template.h"
 
 namespace alloy::go_template {
@@ -81,7 +82,28 @@ size_t work_of(std::span<const Value> values) {
 
 }  // namespace
 
+bool Executor::refuse(std::string why) {
+  if (allowance_->refusal.empty()) allowance_->refusal = why;
+  return fail(std::move(why));
+}
+
+bool Executor::spend_on(std::span<const Value> values) {
+  if (allowance_ == nullptr) return spend(work_of(values));
+  return spend(1 + bytes_within(values, allowance_->steps * bytes_of_a_step) / bytes_of_a_step);
+}
+
+bool Executor::allows(const Function& function, std::span<const Value> values) {
+  if (allowance_ == nullptr) return true;
+  if (!is_self_contained(function))
+    return refuse("the function " + quote(function.name) + " can't be used here");
+  return spend(growth_of(function, values, allowance_->steps * bytes_of_a_step) / bytes_of_a_step);
+}
+
 bool Executor::spend(size_t work) {
+  if (allowance_ != nullptr) {
+    if (work > allowance_->steps) return refuse("the template does too much");
+    allowance_->steps -= work;
+  }
   work_ += work;
   return work_ <= work_max || fail("the template takes too long");
 }
@@ -99,7 +121,7 @@ bool Executor::node(const Node& node, const Value& dot) {
   switch (node.kind) {
     case Node::Kind::text:
       out_ += node.text;
-      return true;
+      return allowance_ == nullptr || spend(node.text.size() / bytes_of_a_step);
     case Node::Kind::action: {
       Value value;
       if (!pipeline(node.pipeline, dot, value)) return false;
@@ -234,6 +256,7 @@ bool Executor::pipeline(const Pipeline& pipeline, const Value& dot, Value& out) 
     if (!command(pipeline.commands[i], dot, i > 0 ? &out : nullptr, next)) return false;
     out = std::move(next);
   }
+  if (allowance_ != nullptr && !spend_on({&out, 1})) return false;
   for (const std::string& name : pipeline.variables) {
     if (!pipeline.is_assignment) {
       variables_.push_back({name, out});
@@ -330,7 +353,7 @@ bool Executor::fields(Value receiver, const std::vector<std::string>& names, siz
       std::vector<Value> values;
       std::vector<const Operand*> operands;
       if (i + 1 == names.size() && !arguments(rest, dot, final, values, operands)) return false;
-      return call_method(receiver, name, values, out, failure_) &&
+      return spend_on(values) && call_method(receiver, name, values, out, failure_) &&
              (i + 1 == names.size() || fields(out, names, i + 1, rest, dot, final, out));
     }
   }
@@ -338,7 +361,7 @@ bool Executor::fields(Value receiver, const std::vector<std::string>& names, siz
     return fail(names.back() + " is not a method but has arguments");
   }
   out = std::move(receiver);
-  return spend(work_of({&out, 1}));
+  return spend_on({&out, 1});
 }
 
 bool Executor::arguments(Operands rest, const Value& dot, const Value* final,
@@ -346,6 +369,7 @@ bool Executor::arguments(Operands rest, const Value& dot, const Value* final,
   for (const Operand& next : rest) {
     Value value;
     if (!operand(next, dot, value)) return false;
+    if (allowance_ != nullptr && !spend_on({&value, 1})) return false;
     values.push_back(std::move(value));
     operands.push_back(&next);
   }
@@ -387,8 +411,8 @@ bool Executor::function(const Function& function, Operands rest, const Value& do
     std::vector<Value> values;
     std::vector<const Operand*> operands;
     is_fine = arguments(rest, dot, final, values, operands) &&
-              convert(function, values, operands) && spend(work_of(values)) &&
-              function.call(values, out, failure_) && spend(work_of({&out, 1}));
+              convert(function, values, operands) && spend_on(values) && allows(function, values) &&
+              function.call(values, out, failure_) && spend_on({&out, 1});
   }
   --depth_;
   return is_fine;
@@ -420,9 +444,10 @@ Result<TextTemplate> TextTemplate::parse(std::string_view text) {
   return made;
 }
 
-Result<> TextTemplate::execute(const go_template::Data& data, std::string& out) const {
+Result<> TextTemplate::execute(const go_template::Data& data, std::string& out,
+                               go_template::Allowance* allowance) const {
   if (program_ == nullptr) return {};
-  go_template::Executor executor(*program_, out);
+  go_template::Executor executor(*program_, out, allowance);
   if (!executor.run(go_template::Value::data(data))) return fail(executor.error());
   return {};
 }

@@ -6,13 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "text/template/allowance.h"
 #include "text/template/node.h"
 
 namespace alloy::go_template {
 
 class Executor {
  public:
-  Executor(const Program& program, std::string& out) : program_(program), out_(out) {}
+  Executor(const Program& program, std::string& out, Allowance* allowance = nullptr)
+      : program_(program), out_(out), allowance_(allowance) {}
 
   // False when it failed; what was written so far stays.
   bool run(const std::vector<Node>& nodes, const Value& dot);
@@ -56,9 +58,14 @@ class Executor {
   bool fail(std::string message) { return failure_(std::move(message)); }
   // Counts what has been done so far; false when that is more than one line is worth.
   bool spend(size_t work);
+  bool spend_on(std::span<const Value> values);
+  // Pays for the largest result that a stranger's call can have, before it is made.
+  bool allows(const Function& function, std::span<const Value> values);
+  bool refuse(std::string why);
 
   const Program& program_;
   std::string& out_;
+  Allowance* const allowance_;  // Null for the templates of the configuration.
   std::vector<Variable> variables_;
   Flow flow_ = Flow::normal;
   Failure failure_;

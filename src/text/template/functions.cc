@@ -8,19 +8,41 @@
 
 namespace alloy::go_template {
 
-const Function* find_function(std::string_view name) {
+namespace {
+
+using FunctionsByName = std::map<std::string_view, const Function*>;
+
+void add_family(FunctionsByName& all, const Function* table) {
+  for (; !table->name.empty(); ++table) all[table->name] = table;
+}
+
+const FunctionsByName& self_contained_functions() {
   static const auto all = [] {
-    std::map<std::string_view, const Function*> found;
+    FunctionsByName found;
     for (const Function* table :
          {built_in_functions, text_functions, case_functions, number_functions, list_functions,
           map_functions, type_functions, time_functions, expression_functions, encoding_functions,
-          path_functions, version_functions, random_functions}) {
-      for (; !table->name.empty(); ++table) found[table->name] = table;
-    }
+          path_functions, version_functions, random_functions})
+      add_family(found, table);
+    return found;
+  }();
+  return all;
+}
+
+}  // namespace
+
+const Function* find_function(std::string_view name) {
+  static const auto all = [] {
+    FunctionsByName found = self_contained_functions();
+    add_family(found, environment_functions);
     return found;
   }();
   const auto found = all.find(name);
   return found == all.end() ? nullptr : found->second;
+}
+
+bool is_self_contained(const Function& function) {
+  return self_contained_functions().contains(function.name);
 }
 
 bool is_lazy(std::string_view name) { return name == "and" || name == "or"; }

@@ -39,6 +39,9 @@ struct Function {
 // Returns null if there is none.
 const Function* find_function(std::string_view name);
 
+// Tells whether a function sees nothing of the program and its machine but the time.
+bool is_self_contained(const Function& function);
+
 // Tables of the families, each ended by a function without a name.
 extern const Function built_in_functions[];
 extern const Function text_functions[];
@@ -53,6 +56,7 @@ extern const Function encoding_functions[];
 extern const Function path_functions[];
 extern const Function version_functions[];
 extern const Function random_functions[];
+extern const Function environment_functions[];
 
 // `and` and `or` evaluate no more than they need.
 bool is_lazy(std::string_view name);

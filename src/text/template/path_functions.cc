@@ -199,8 +199,6 @@ const Function path_functions[] = {
     {"base", "s", base},
     {"clean", "s", clean},
     {"dir", "s", dir},
-    {"env", "s", environment},
-    {"expandenv", "s", expand_environment},
     {"ext", "s", ext},
     {"isAbs", "s", is_absolute},
     {"osBase", "s", base},
@@ -210,6 +208,12 @@ const Function path_functions[] = {
     {"osIsAbs", "s", is_absolute},
     {"urlJoin", "m", url_join},
     {"urlParse", "s", url_parse},
+    {},
+};
+
+const Function environment_functions[] = {
+    {"env", "s", environment},
+    {"expandenv", "s", expand_environment},
     {},
 };
 

@@ -13,6 +13,7 @@ namespace alloy {
 
 namespace go_template {
 class Data;
+struct Allowance;
 struct Program;
 }  // namespace go_template
 
@@ -24,7 +25,8 @@ class TextTemplate {
 
   const std::string& text() const { return text_; }
   // Appends what the template makes of the data.
-  Result<> execute(const go_template::Data& data, std::string& out) const;
+  Result<> execute(const go_template::Data& data, std::string& out,
+                   go_template::Allowance* allowance = nullptr) const;
 
   friend bool operator==(const TextTemplate& left, const TextTemplate& right) {
     return left.text_ == right.text_;

@@ -12,6 +12,7 @@ Result<StageChain> StageChain::create(std::span<const StageArguments> arguments,
     auto made = make_stage(stage, context);
     if (!made) return fail("invalid stage config " + made.error().message());
     chain.stages_.push_back(*std::move(made));
+    if (context.make_check) chain.stages_.push_back(context.make_check());
   }
   return chain;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,10 +12,12 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "components/loki/process/run.h"
+#include "text/template/allowance.h"
 
 namespace alloy::loki::process {
 
 class CustomMetrics;
+class Stage;
 
 // Everything that a stage can use when it is created.
 struct StageContext {
@@ -24,6 +27,9 @@ struct StageContext {
   Logger logger;
   SeriesStore& store;
   Clock& clock;
+  // A trial limits its templates, and puts a check behind each stage, also within `match`.
+  go_template::Allowance* allowance = nullptr;
+  std::function<std::unique_ptr<Stage>()> make_check = nullptr;
 };
 
 // Says it where an expression subtracts what is meant as one name.

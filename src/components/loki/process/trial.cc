@@ -10,6 +10,9 @@ namespace {
 // Anyone who can open the pages may try any stages, so there must be limits.
 constexpr size_t stages_max = 100;
 constexpr size_t bytes_max = 16 << 20;
+constexpr size_t line_bytes_max = 256 << 10;  // With its labels and extracted values.
+constexpr size_t json_copies_max = 500;
+constexpr size_t template_steps_per_line = 20'000;
 constexpr Duration time_max = 2s;
 
 size_t count_stages(std::span<const StageArguments> stages) {
@@ -17,6 +20,24 @@ size_t count_stages(std::span<const StageArguments> stages) {
   for (const StageArguments& stage : stages)
     if (stage.match) count += count_stages(stage.match->stages);
   return count;
+}
+
+// Returns a bound for how many copies of a line the JMESPath expressions can make. Each comma may
+// double the result, and some functions multiply two of their arguments.
+size_t json_copies(std::span<const StageArguments> stages) {
+  size_t copies = 0;
+  for (const StageArguments& stage : stages) {
+    if (stage.match) copies += json_copies(stage.match->stages);
+    if (!stage.json) continue;
+    for (const auto& [name, text] : stage.json->expressions) {
+      const bool multiplies =
+          text.contains('(') &&
+          (text.contains("replace") || text.contains("join") || text.contains("pad_"));
+      const ptrdiff_t doublings = std::min<ptrdiff_t>(std::ranges::count(text, ','), 20);
+      copies += multiplies ? json_copies_max + 1 : size_t{1} << doublings;
+    }
+  }
+  return copies;
 }
 
 // The results for the current line, and the remaining space for all lines.
@@ -27,25 +48,41 @@ struct TrialRecord {
   bool is_over = false;  // There was too much to do or to show.
 
   bool may_go_on(const Line& line, SteadyTime now) {
-    bytes += line.text.size();
-    for (const Label& label : line.metadata) bytes += label.value.size();
-    line.extracted.for_each([&](std::string_view, const ExtractedValue& value) {
-      if (value.is_text()) bytes += value.raw_text().size();
+    size_t size = line.text.size();
+    for (const Label& label : line.metadata) size += label.name.size() + label.value.size();
+    for (const Label& label : line.labels.get()) size += label.name.size() + label.value.size();
+    line.extracted.for_each([&](std::string_view name, const ExtractedValue& value) {
+      size += name.size() + (value.is_text() ? value.raw_text().size() : 0);
     });
-    is_over = is_over || bytes > bytes_max || now > end;
+    bytes += size;
+    is_over = is_over || size > line_bytes_max || bytes > bytes_max || now > end;
     return !is_over;
   }
+};
+
+// Ends the trial before the next stage can make even more of a line that has become too large.
+class TrialCheck final : public Stage {
+ public:
+  TrialCheck(TrialRecord& record, Clock& clock) : Stage("check"), record_(record), clock_(clock) {}
+
+ protected:
+  void process(Line& line, Run& run) override {
+    if (record_.may_go_on(line, clock_.steady())) pass(line, run);
+  }
+
+ private:
+  TrialRecord& record_;
+  Clock& clock_;
 };
 
 // Stands behind a stage, writes down what comes out of it, and passes it on.
 class TrialProbe final : public Stage {
  public:
-  TrialProbe(size_t stage, TrialRecord& record, Clock& clock)
-      : Stage("probe"), stage_(stage), record_(record), clock_(clock) {}
+  TrialProbe(size_t stage, const StageChain& chain, TrialRecord& record)
+      : Stage("probe"), stage_(stage), chain_(chain), record_(record) {}
 
  protected:
   void process(Line& line, Run& run) override {
-    if (!record_.may_go_on(line, clock_.steady())) return;
     TrialStep step{
         .stage = stage_, .line = std::string(line.text), .timestamp_ns = line.timestamp_ns};
     for (const Label& label : line.labels.get()) step.labels.emplace(label.name, label.value);
@@ -53,14 +90,19 @@ class TrialProbe final : public Stage {
     line.extracted.for_each([&](std::string_view name, const ExtractedValue& value) {
       if (!value.is_absent()) step.extracted.emplace(name, value.as_text(run.scratch).value_or(""));
     });
+    std::vector<StageCounts> counts;
+    chain_.append_counts("", counts);
+    step.is_unmatched =
+        std::exchange(unmatched_, counts.front().unmatched) < counts.front().unmatched;
     record_.steps->push_back(std::move(step));
     pass(line, run);
   }
 
  private:
   const size_t stage_;
+  const StageChain& chain_;
   TrialRecord& record_;
-  Clock& clock_;
+  uint64_t unmatched_ = 0;
 };
 
 class TrialEnd final : public Stage {
@@ -94,16 +136,19 @@ class Trial {
         run_(store, clock) {}
 
   Result<> create(const TrialArguments& arguments) {
-    StageContext context{.names = names_,
-                         .metrics = metrics_,
-                         .custom_metrics = custom_metrics_,
-                         .logger = Logger(),
-                         .store = store_,
-                         .clock = clock_};
+    StageContext context{
+        .names = names_,
+        .metrics = metrics_,
+        .custom_metrics = custom_metrics_,
+        .logger = Logger(),
+        .store = store_,
+        .clock = clock_,
+        .allowance = &allowance_,
+        .make_check = [this] { return std::make_unique<TrialCheck>(record_, clock_); }};
     for (const StageArguments& stage : arguments.stages) {
       TRY(StageChain chain, StageChain::create({&stage, 1}, context));
       chains_.push_back(std::make_unique<StageChain>(std::move(chain)));
-      probes_.push_back(std::make_unique<TrialProbe>(chains_.size() - 1, record_, clock_));
+      probes_.push_back(std::make_unique<TrialProbe>(chains_.size() - 1, *chains_.back(), record_));
     }
     Stage* next = &end_;
     for (size_t i = chains_.size(); i-- > 0;) {
@@ -126,16 +171,19 @@ class Trial {
     line->parsed = {};
     line->extracted.clear(names_);
     line->extract_labels();
-    first_->accept(*line, run_);
+    allowance_.steps = template_steps_per_line;
+    if (record_.may_go_on(*line, clock_.steady())) first_->accept(*line, run_);
   }
 
   void release(std::vector<TrialStep>& steps) {
     record_.steps = &steps;
     run_.begin(nullptr);
+    allowance_.steps = template_steps_per_line;
     for (const auto& chain : chains_) chain->flush(SteadyTime::max(), run_);
   }
 
-  bool is_over() const { return record_.is_over; }
+  bool is_over() const { return record_.is_over || !refusal().empty(); }
+  const std::string& refusal() const { return allowance_.refusal; }
 
   std::vector<std::string> names() const {
     std::vector<std::string> names;
@@ -150,6 +198,7 @@ class Trial {
   CustomMetrics custom_metrics_{metrics_, clock_};
   NameTable names_;
   TrialRecord record_;
+  go_template::Allowance allowance_;
   std::vector<std::unique_ptr<StageChain>> chains_;  // One a stage.
   std::vector<std::unique_ptr<TrialProbe>> probes_;
   TrialEnd end_;
@@ -165,6 +214,9 @@ Result<TrialResult> try_stages(const TrialArguments& arguments, std::span<const 
     return fail("stage.geoip opens a file, which can't be tried here", ErrorKind::invalid);
   if (count_stages(arguments.stages) > stages_max)
     return fail("these are too many stages to try", ErrorKind::invalid);
+  if (json_copies(arguments.stages) > json_copies_max)
+    return fail("the expressions of stage.json could make too much to try here",
+                ErrorKind::invalid);
   Trial trial(store, clock);
   TRY(trial.create(arguments));
   TrialResult result{.stages = trial.names()};
@@ -173,6 +225,7 @@ Result<TrialResult> try_stages(const TrialArguments& arguments, std::span<const 
     trial.process(line, labels, result.lines.emplace_back());
   }
   trial.release(result.released);
+  if (!trial.refusal().empty()) return fail(trial.refusal(), ErrorKind::invalid);
   if (trial.is_over())
     return fail("this is too much to try at once: take fewer or shorter lines", ErrorKind::invalid);
   return result;

@@ -25,6 +25,7 @@ struct TrialStep {
   size_t stage = 0;
   std::string line;
   int64_t timestamp_ns = 0;
+  bool is_unmatched = false;  // The stage is a parser that found nothing in the line.
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> extracted;
   std::map<std::string, std::string> metadata;
@@ -38,7 +39,8 @@ struct TrialResult {
   std::vector<TrialStep> released;
 };
 
-// Errors are those of the stages' arguments. Stages that read files are refused.
+// Errors are those of the stages' arguments. Stages that read files or the environment are refused,
+// and so are those that take too much time or memory.
 Result<TrialResult> try_stages(const TrialArguments& arguments, std::span<const std::string> lines,
                                const LabelSet& labels, SeriesStore& store, Clock& clock);
 

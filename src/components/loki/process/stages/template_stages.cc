@@ -57,6 +57,7 @@ class TemplateStage final : public Stage {
       : Stage("template"),
         source_(context.names.add(arguments.source)),
         template_(arguments.template_),
+        allowance_(context.allowance),
         logger_(context.logger.with({{"stage", "template"}})) {}
 
  private:
@@ -66,7 +67,7 @@ class TemplateStage final : public Stage {
     data.set_value(line.extracted[source_].as_text(run.scratch));
     text_.clear();
     // One that fails leaves what was there.
-    if (const auto made = template_.execute(data, text_); !made) {
+    if (const auto made = template_.execute(data, text_, allowance_); !made) {
       logger_.debug("failed to execute template on extracted value", {{"err", made.error()}});
     } else if (text_.empty()) {
       line.extracted.erase(source_);
@@ -78,6 +79,7 @@ class TemplateStage final : public Stage {
 
   const NameId source_;
   const TextTemplate template_;
+  go_template::Allowance* const allowance_;
   const Logger logger_;
   std::string text_;
 };
@@ -90,7 +92,8 @@ class ReplaceStage final : public Stage {
         source_(arguments.source.empty() ? std::optional<std::string>() : arguments.source,
                 context),
         expression_(std::move(expression)),
-        replacement_(std::move(replacement)) {
+        replacement_(std::move(replacement)),
+        allowance_(context.allowance) {
     for (size_t i = 1; i < expression_.group_names().size(); ++i) {
       const std::string& name = expression_.group_names()[i];
       if (!name.empty()) named_.emplace_back(i, context.names.add(name));
@@ -134,7 +137,7 @@ class ReplaceStage final : public Stage {
         if (group.data() == nullptr || !is_fine) continue;
         made.clear();
         data.set_value(group);
-        is_fine = replacement_.execute(data, made).has_value();
+        is_fine = replacement_.execute(data, made, allowance_).has_value();
         // Groups inside of groups that were replaced stay out.
         if (copied <= group.data()) {
           result.append(copied, group.data());
@@ -151,6 +154,7 @@ class ReplaceStage final : public Stage {
   const Source source_;
   const SearchExpression expression_;
   const TextTemplate replacement_;
+  go_template::Allowance* const allowance_;
   std::vector<std::pair<size_t, NameId>> named_;
 };
 
