@@ -49,6 +49,12 @@ struct StringFinder {
   void operator()(const syntax::ParenExpression& paren) { walk(*paren.inner); }
 };
 
+bool may_be_secret(const MemberType& type);
+
+bool may_be_secret(const Field& field) {
+  return field.secrecy == Secrecy::whole || may_be_secret(*field.type);
+}
+
 bool may_be_secret(const MemberType& type) {
   switch (type.kind) {
     case MemberKind::secret:
@@ -61,7 +67,7 @@ bool may_be_secret(const MemberType& type) {
       return may_be_secret(*type.element);
     case MemberKind::structure:
       return std::ranges::any_of(type.schema().fields,
-                                 [](const Field& field) { return may_be_secret(*field.type); });
+                                 [](const Field& field) { return may_be_secret(field); });
     default:
       return false;
   }
@@ -119,11 +125,16 @@ class Masker {
   }
 
   std::string apply(std::string text, Lines lines) {
-    std::ranges::sort(found_, std::greater(), [](const Span& span) { return span.start.offset; });
-    for (const Span& span : found_) {
+    std::vector<std::pair<Span, Secrecy>> all;
+    for (const Span& span : found_) all.emplace_back(span, Secrecy::whole);
+    for (const Span& span : urls_) all.emplace_back(span, Secrecy::url);
+    std::ranges::sort(all, std::greater(), [](const auto& one) { return one.first.start.offset; });
+    for (const auto& [span, secrecy] : all) {
       const size_t size = span.end.offset + 1 - span.start.offset;
-      const std::string_view secret = std::string_view(text).substr(span.start.offset, size);
-      text.replace(span.start.offset, size, "\"(secret)\"" + line_ends_of(secret, lines));
+      const std::string secret = text.substr(span.start.offset, size);
+      text.replace(span.start.offset, size,
+                   secrecy == Secrecy::url ? hide_url_secrets(secret)
+                                           : "\"(secret)\"" + line_ends_of(secret, lines));
     }
     return hide_url_credentials(std::move(text));
   }
@@ -143,19 +154,31 @@ class Masker {
     for (const auto* statement : body) {
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, attribute->name.name) : nullptr;
-        if (field == nullptr || may_be_secret(*field->type)) {
+        if (field == nullptr || may_be_secret(*field)) {
           mask(*attribute->value);
+        } else if (field->secrecy == Secrecy::url) {
+          mask_url(*attribute->value);
         } else if (attribute->name.name == "headers") {
           mask_headers(*attribute->value);
         }
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, block->name) : nullptr;
-        walk(block->body, field ? block_schema(*field->type) : nullptr);
+        const bool is_known = field != nullptr && field->secrecy == Secrecy::none;
+        walk(block->body, is_known ? block_schema(*field->type) : nullptr);
       }
     }
   }
 
   void mask(const Expression& expression) { StringFinder{found_}.walk(expression); }
+
+  // Any part of a URL that is put together may be its password or key.
+  void mask_url(const Expression& expression) {
+    std::vector<Span> parts;
+    StringFinder{parts}.walk(expression);
+    const bool is_whole =
+        parts.size() <= 1 || syntax::as<syntax::ArrayExpression>(expression) != nullptr;
+    std::ranges::copy(parts, std::back_inserter(is_whole ? urls_ : found_));
+  }
 
   void mask_headers(const Expression& expression) {
     // A list contains names without values.
@@ -169,6 +192,7 @@ class Masker {
 
   const FindSchema& find_schema_;
   std::vector<Span> found_;
+  std::vector<Span> urls_;
 };
 
 // A comment may contain anything, usually an older version of the configuration with its secrets.

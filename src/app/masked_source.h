@@ -14,9 +14,9 @@ namespace alloy::app {
 using FindSchema = std::function<const Schema*(std::string_view block_name)>;
 
 // The text in the standard layout, with every string that may end up as a secret replaced by
-// "(secret)": those written for secret arguments, and those written where it is not known for what
-// (arguments of custom components, collections of foreach). Comments go, and what URLs have of
-// credentials. A text that can't be parsed is replaced as a whole.
+// "(secret)": those written for secret and hidden arguments, and those written where it is not
+// known for what (arguments of custom components, collections of foreach). Comments go, and what
+// URLs have of credentials. A text that can't be parsed is replaced as a whole.
 std::string mask_secrets(const syntax::SourcePointer& source, const FindSchema& find_schema);
 
 // The same with everything on the line where it stands, for showing what is said about lines.

@@ -21,11 +21,15 @@ struct Arguments {
   std::string url;
   std::map<std::string, std::string> headers;
   std::vector<Auth> auth;
+  std::string endpoint;
+  std::string word;
 
   static constexpr auto schema() {
     return fields(optional<&Arguments::url>("url", "Where."),
                   optional<&Arguments::headers>("headers", "With what."),
-                  blocks<&Arguments::auth>("auth", "Who."));
+                  blocks<&Arguments::auth>("auth", "Who."),
+                  optional<&Arguments::endpoint>("endpoint", "Where.").hidden(Secrecy::url),
+                  optional<&Arguments::word>("word", "Proof.").hidden());
   }
 };
 
@@ -103,6 +107,14 @@ TEST_CASE("comments go, and credentials within URLs are masked") {
 
 TEST_CASE("a text that cannot be parsed is not shown at all") {
   CHECK(mask("a = \"pw") == "// This file can't be parsed.\n");
+}
+
+TEST_CASE("what is marked as hidden is masked, whatever its type") {
+  CHECK(mask("known.kind \"a\" {\nword = \"private\"\n}").contains("word = \"(secret)\""));
+  CHECK(mask("known.kind \"a\" {\nendpoint = \"http://h/p?k=private\"\n}")
+            .contains("\"http://h/p?k=xxxxx\""));
+  CHECK_FALSE(mask("known.kind \"a\" {\nendpoint = \"http://h/p?k=\" + \"private\"\n}")
+                  .contains("private"));
 }
 
 }  // namespace alloy::app

@@ -140,7 +140,8 @@ struct OpenshiftArguments {
     using T = OpenshiftArguments;
     return fields(
         optional<&T::address>("address", "URL of the API; by default, that of this cluster."),
-        optional<&T::token>("token", "Token for the requests; by default, that of this pod."),
+        optional<&T::token>("token", "Token for the requests; by default, that of this pod.")
+            .hidden(),
         block<&T::tls>("tls", "TLS settings for the requests."),
         block<&T::resource_attributes>("resource_attributes", "Attributes to add."));
   }

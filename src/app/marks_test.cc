@@ -1,0 +1,101 @@
+// Walks the arguments of all components and blocks, and asks for the marks that protect users.
+#include <set>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "app/service_blocks.h"
+#include "base/contains.h"
+#include "base/text.h"
+#include "component/registry.h"
+#include "runtime/blocks.h"
+
+namespace alloy::app {
+namespace {
+
+// Gets a path such as "otelcol.receiver.otlp/http/auth".
+using FieldVisit = std::function<void(const std::string& path, const Field& field)>;
+
+const MemberType& innermost(const MemberType& type) {
+  return type.element != nullptr && type.kind != MemberKind::custom ? innermost(*type.element)
+                                                                    : type;
+}
+
+void visit_fields(const Schema& schema, const std::string& path, std::set<const Schema*> around,
+                  const FieldVisit& visit) {
+  if (!around.insert(&schema).second) return;  // Stages contain stages.
+  for (const Field& field : schema.fields) {
+    const std::string own = field.name.empty() ? path : fmt::format("{}/{}", path, field.name);
+    const MemberType& type = innermost(*field.type);
+    if (type.kind == MemberKind::structure)
+      visit_fields(type.schema(), own, around, visit);
+    else
+      visit(own, field);
+  }
+}
+
+void visit_all_arguments(const FieldVisit& visit) {
+  for (const ComponentType* type : built_in_components())
+    visit_fields(*type->arguments, std::string(type->name), {}, visit);
+  for (const auto& [name, schema] : describe_service_blocks())
+    if (schema != nullptr) visit_fields(*schema, std::string(name), {}, visit);
+  for (const char* name : {"tracing", "import.http", "import.git"})
+    visit_fields(*runtime::config_block_schema(name), name, {}, visit);
+}
+
+bool sounds_secret(std::string_view name) {
+  constexpr std::string_view words[] = {"auth",     "community", "credential", "credentials",
+                                        "dsn",      "key",       "pass",       "passphrase",
+                                        "password", "secret",    "token",      "connection_string"};
+  const std::string_view last = name.substr(name.rfind('_') + 1);
+  return contains(words, last) || contains(words, name) || name.starts_with("data_source_name") ||
+         name == "key_pem";
+}
+
+}  // namespace
+
+TEST_CASE("every argument that sounds like a credential is a secret or hidden") {
+  // These name or choose something, and prove nothing.
+  constexpr std::string_view harmless[] = {"/x"};
+  visit_all_arguments([&](const std::string& path, const Field& field) {
+    const MemberKind kind = innermost(*field.type).kind;
+    const bool may_show_text = kind == MemberKind::string || kind == MemberKind::optional_secret ||
+                               kind == MemberKind::any;
+    if (!may_show_text || field.secrecy == Secrecy::whole || !sounds_secret(field.name)) return;
+    const bool is_harmless =
+        std::ranges::any_of(harmless, [&](std::string_view end) { return path.ends_with(end); });
+    CHECK_MESSAGE(is_harmless, path, " needs the type Secret or the mark hidden()");
+  });
+}
+
+TEST_CASE("every argument that decides who is let in is a guard that can be told from none") {
+  constexpr std::string_view names[] = {"access_key",     "api_key",  "auth",
+                                        "client_ca_file", "password", "secret"};
+  constexpr std::string_view servers[] = {"faro.receiver/server/",
+                                          "http/auth/",
+                                          "loki.source.awsfirehose/",
+                                          "otelcol.extension.jaeger_remote_sampling/grpc/",
+                                          "otelcol.extension.jaeger_remote_sampling/http/",
+                                          "otelcol.receiver."};
+  // These receivers are clients.
+  constexpr std::string_view clients[] = {"otelcol.receiver.kafka/", "otelcol.receiver.solace/",
+                                          "otelcol.receiver.vcenter/"};
+  size_t guards = 0;
+  visit_all_arguments([&](const std::string& path, const Field& field) {
+    const auto begins = [&](std::string_view start) { return path.starts_with(start); };
+    // Where there is client_auth_type, that decides whether clients need a certificate.
+    const bool decides = contains(names, field.name) && std::ranges::any_of(servers, begins) &&
+                         std::ranges::none_of(clients, begins) && !path.contains("/tpm/") &&
+                         path != "loki.source.awsfirehose/http/tls/client_ca_file" &&
+                         path != "loki.source.awsfirehose/grpc/tls/client_ca_file";
+    CHECK_MESSAGE((field.is_guard || !decides), path, " needs the mark guard()");
+    if (!field.is_guard) return;
+    ++guards;
+    CHECK_MESSAGE(
+        (field.presence == Presence::required || field.type->kind == MemberKind::optional), path,
+        " must be required or a std::optional");
+  });
+  CHECK(guards > 10);
+}
+
+}  // namespace alloy::app

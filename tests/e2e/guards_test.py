@@ -1,0 +1,141 @@
+"""Guards stay shut when what they depend on fails or is empty, and secrets aren't shown."""
+import base64
+import io
+import unittest
+import urllib.error
+import urllib.request
+import zipfile
+
+from peers import Alloy, Story, eventually, free_port, http
+
+RECEIVER = """
+otelcol.receiver.otlp "in" {
+  http {
+    endpoint = "127.0.0.1:%d"
+    auth     = %s
+  }
+  output { }
+}
+"""
+USERS = """
+otelcol.auth.basic "%s" {
+  htpasswd {
+    file = "%s"
+  }
+}
+"""
+PASSWORD = """
+http {
+  auth {
+    basic {
+      username = "me"
+      password = %s
+    }
+    filter {
+      paths = ["/metrics"]
+    }
+  }
+}
+"""
+
+
+def send(port, login=None):
+    """Returns the status with which a receiver answers, or None if nothing listens."""
+    headers = {"Content-Type": "application/json"}
+    if login:
+        headers["Authorization"] = "Basic " + base64.b64encode(login.encode()).decode()
+    try:
+        with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/v1/logs", b"{}", headers), timeout=30):
+            return 200
+    except urllib.error.HTTPError as error:
+        return error.code
+    except urllib.error.URLError:
+        return None
+
+
+class Guards(Story):
+    def test_a_receiver_keeps_its_users_while_the_new_ones_cant_be_read(self):
+        port, old, new = free_port(), self.folder / "old", self.folder / "new"
+        old.write_text("ann:first\n")
+        first = USERS % ("old", old)
+        alloy = self.enter(Alloy(self.folder, first + RECEIVER % (port, "otelcol.auth.basic.old.handler")))
+        eventually(lambda: send(port, "ann:first") == 200)
+        status, _ = alloy.reload(first + USERS % ("new", new) + RECEIVER % (port, "otelcol.auth.basic.new.handler"))
+        self.assertEqual((status, send(port), send(port, "ann:first")), (400, 401, 200))
+        self.assertIn("waiting for otelcol.auth.basic.new", alloy.component("otelcol.receiver.otlp.in")["health"]["message"])
+        new.write_text("bob:second\n")
+        eventually(lambda: send(port, "bob:second") == 200, 60, "the new users, without another reload")
+        self.assertEqual((send(port), send(port, "ann:first")), (401, 401))
+
+    def test_a_guard_that_is_null_refuses_everybody(self):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, "null")))
+        self.assertEqual(eventually(lambda: send(port)), 401)
+        self.assertEqual(alloy.component("otelcol.receiver.otlp.in")["health"]["state"], "unhealthy")
+        self.assertIn("http.auth is set but empty", alloy.log())
+
+    def test_the_password_of_the_http_block_never_becomes_the_empty_one(self):
+        alloy = self.enter(Alloy(self.folder, PASSWORD % '"pw"'))
+
+        def statuses():
+            return [http(alloy.url("/metrics"), auth=("me", password))[0] for password in ("pw", "")]
+        missing = f'local.file "p" {{\n  filename = "{self.folder}/missing"\n}}\n'
+        self.assertEqual(alloy.reload(missing + PASSWORD % "local.file.p.content")[0], 400)
+        self.assertEqual(statuses(), [200, 401])
+        self.assertEqual(alloy.reload(PASSWORD % 'sys.env("NOT_SET_ANYWHERE")')[0], 200)
+        self.assertEqual(statuses(), [401, 401])
+        self.assertIn("auth.basic.password is set but empty", alloy.log())
+
+    def test_hidden_arguments_are_shown_nowhere(self):
+        alloy = self.enter(Alloy(self.folder, f"""
+otelcol.auth.basic "users" {{
+  htpasswd {{
+    inline = "ann:PRIVATE"
+  }}
+}}
+
+otelcol.auth.oauth2 "token" {{
+  client_id       = "a"
+  client_secret   = "PRIVATE"
+  token_url       = "http://127.0.0.1:{free_port()}/token?k=PRIVATE"
+  endpoint_params = {{"assertion" = ["PRIVATE"]}}
+}}
+
+prometheus.exporter.self "own" {{ }}
+
+prometheus.scrape "own" {{
+  targets         = prometheus.exporter.self.own.targets
+  forward_to      = [prometheus.remote_write.out.receiver]
+  scrape_interval = "1s"
+  scrape_timeout  = "1s"
+}}
+
+prometheus.remote_write "out" {{
+  endpoint {{
+    url = "http://127.0.0.1:{free_port()}/push?api_key=PRIVATE"
+
+    queue_config {{
+      batch_send_deadline = "100ms"
+    }}
+  }}
+}}
+""", args=["--feature.graphql.enabled", "--stability.level=experimental"]))
+        eventually(lambda: "api_key=" in alloy.log(), 60, "a failed request in the log")
+        shown = {"log": alloy.log()}
+        for path in ["/api/v1/configuration"] + [f"/api/v0/web/components/{name}" for name in (
+                "otelcol.auth.basic.users", "otelcol.auth.oauth2.token", "prometheus.remote_write.out")]:
+            status, shown[path] = http(alloy.url(path))
+            self.assertEqual(status, 200, path)
+        query = urllib.request.Request(alloy.url("/graphql"), b'{"query":"{components{arguments}}"}',
+                                       {"Content-Type": "application/json"})
+        with urllib.request.urlopen(query, timeout=30) as answer:
+            shown["graphql"] = answer.read().decode()
+        self.assertIn("endpoint_params", shown["graphql"])
+        with urllib.request.urlopen(alloy.url("/-/support?duration=1"), timeout=60) as answer:
+            bundle = zipfile.ZipFile(io.BytesIO(answer.read()))
+        shown |= {name: bundle.read(name).decode("latin1") for name in bundle.namelist()}
+        self.assertEqual([place for place, text in shown.items() if "PRIVATE" in text], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
