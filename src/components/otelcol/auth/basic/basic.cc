@@ -1,10 +1,13 @@
 // otelcol.auth.basic gives clients a user name and a password, and asks them of the clients of
 // servers.
+#include <atomic>
+
+#include <boost/asio/strand.hpp>
 #include <fmt/format.h>
 
 #include "base/file.h"
 #include "base/text.h"
-#include "components/otelcol/auth/basic/password_file.h"
+#include "components/otelcol/auth/basic/known_users.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
 #include "text/base64.h"
@@ -35,8 +38,9 @@ struct Htpasswd {
 
   static constexpr auto schema() {
     using T = Htpasswd;
-    return fields(optional<&T::file>("file", "Path of an htpasswd file."),
-                  optional<&T::inline_text>("inline", "Lines in the format of an htpasswd file."));
+    return fields(
+        optional<&T::file>("file", "Path of an htpasswd file."),
+        optional<&T::inline_text>("inline", "Lines in the format of an htpasswd file.").hidden());
   }
   bool operator==(const Htpasswd&) const = default;
 };
@@ -55,7 +59,8 @@ struct Arguments {
         optional<&T::password>("password", "Password, for clients and servers."),
         block<&T::client_auth>("client_auth", "Credentials for clients, optionally from files."),
         block<&T::htpasswd>("htpasswd", "Users that servers accept."),
-        block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+        block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
+            .ignored("This component has no metrics."));
   }
   Result<> validate() const {
     const bool has_pair = !username.empty() && !password.value.empty();
@@ -71,9 +76,32 @@ Result<std::string> content_of(const std::string& path) {
   return std::string(trim(content));
 }
 
+Result<Login> login_in(const net::Headers& headers) {
+  constexpr std::string_view scheme = "Basic ";
+  const std::string_view given = headers.get("Authorization");
+  if (given.empty()) return fail("no basic auth provided");
+  if (!net::equals_ignoring_case(given.substr(0, scheme.size()), scheme)) {
+    return fail("invalid authorization scheme: not Basic");
+  }
+  const auto pair = decode_base64(given.substr(scheme.size()), Base64Alphabet::standard);
+  const size_t colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == std::string::npos) return fail("invalid format of authorization header");
+  return Login{.username = pair->substr(0, colon), .password = pair->substr(colon + 1)};
+}
+
+KnownUsers::Sources users_in(const Arguments& arguments) {
+  const Htpasswd htpasswd = arguments.htpasswd.value_or(Htpasswd());
+  return {.login = {.username = arguments.username, .password = arguments.password.value},
+          .file = htpasswd.file,
+          .lines = htpasswd.inline_text};
+}
+
 class Handler final : public AuthHandler {
  public:
-  explicit Handler(Arguments arguments) : arguments_(std::move(arguments)) {}
+  Handler(Arguments arguments, Executor& executor, Logger logger)
+      : arguments_(std::move(arguments)),
+        users_(users_in(arguments_), std::move(logger)),
+        executor_(executor) {}
 
   bool serves_clients() const override {
     return arguments_.client_auth.has_value() || !arguments_.username.empty();
@@ -103,37 +131,38 @@ class Handler final : public AuthHandler {
   }
 
   Result<Attributes> authenticate(const net::Headers& headers) const override {
-    constexpr std::string_view scheme = "Basic ";
-    const std::string_view given = headers.get("Authorization");
-    if (given.empty()) return fail("no basic auth provided");
-    if (!net::equals_ignoring_case(given.substr(0, scheme.size()), scheme)) {
-      return fail("invalid authorization scheme: not Basic");
+    TRY(const Login login, login_in(headers));
+    if (!users_.check(login)) return fail("invalid credentials");
+    return Attributes{{"username", login.username},
+                      {"raw", std::string(headers.get("Authorization"))}};
+  }
+
+  bool is_slow_to_authenticate(const net::Headers& headers) const override {
+    const auto login = login_in(headers);
+    return login && !users_.check_quickly(*login).has_value();
+  }
+
+  // Hashes are computed one after the other, so that wrong passwords take at most one core.
+  Task<Result<Attributes>> authenticate_slowly(net::Headers headers) const override {
+    constexpr size_t waiting_max = 256;
+    Result<Attributes> known =
+        fail("too many passwords are waiting to be checked", ErrorKind::full);
+    if (++waiting_ <= waiting_max) {
+      std::call_once(has_strand_,
+                     [this] { strand_ = boost::asio::make_strand(executor_.blocking()); });
+      known = co_await run_blocking(strand_, [&] { return authenticate(headers); });
     }
-    const auto pair = decode_base64(given.substr(scheme.size()), Base64Alphabet::standard);
-    const size_t colon = pair ? pair->find(':') : std::string::npos;
-    if (colon == std::string::npos) return fail("invalid format of authorization header");
-    const std::string username = pair->substr(0, colon);
-    if (!is_known(username, pair->substr(colon + 1))) return fail("invalid credentials");
-    return Attributes{{"username", username}, {"raw", std::string(given)}};
+    --waiting_;
+    co_return known;
   }
 
  private:
-  bool is_known(const std::string& username, std::string_view password) const {
-    if (!arguments_.username.empty() && username == arguments_.username) {
-      return fits_hash(password, arguments_.password.value);
-    }
-    if (!arguments_.htpasswd) return false;
-    std::string text;
-    if (!arguments_.htpasswd->file.empty()) {
-      text = read_file(arguments_.htpasswd->file).value_or("") + "\n";
-    }
-    // The text in the configuration comes last and takes precedence.
-    const auto users = parse_htpasswd(text + arguments_.htpasswd->inline_text);
-    const auto user = users.find(username);
-    return user != users.end() && fits_hash(password, user->second);
-  }
-
   const Arguments arguments_;
+  const KnownUsers users_;
+  Executor& executor_;
+  mutable std::once_flag has_strand_;  // Asking for the blocking pool starts its threads.
+  mutable AnyExecutor strand_;
+  mutable std::atomic<size_t> waiting_ = 0;
 };
 
 class Basic final : public ComponentWith<Arguments, AuthExports> {
@@ -143,7 +172,11 @@ class Basic final : public ComponentWith<Arguments, AuthExports> {
     if (arguments.htpasswd && !arguments.htpasswd->file.empty()) {
       TRY(read_file(arguments.htpasswd->file));
     }
-    set_exports({.handler = std::make_shared<Handler>(std::move(arguments))});
+    if (arguments.htpasswd && !arguments.username.empty() && arguments.password.empty())
+      logger().warn("password is empty, so servers refuse this user",
+                    {{"user", arguments.username}});
+    set_exports(
+        {.handler = std::make_shared<Handler>(std::move(arguments), options().executor, logger())});
     return {};
   }
 };

@@ -1,8 +1,12 @@
+#include <crypt.h>
+
 #include <doctest/doctest.h>
 
 #include "component/testing/component_harness.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "components/otelcol/shared/auth.h"
+#include "components/shared/testing/test_surroundings.h"
+#include "text/base64.h"
 
 namespace alloy {
 
@@ -34,6 +38,42 @@ TEST_CASE("otelcol.auth.basic lets in whom it knows") {
   CHECK(handler->authenticate({{"Authorization", "Basic Ym9iOnBhc3N3b3Jk"}}));
   CHECK_FALSE(handler->authenticate({{"Authorization", "Basic Ym9iOndyb25n"}}));
   CHECK_FALSE(handler->authenticate({}));
+}
+
+TEST_CASE("entries that are no passwords match nothing") {
+  for (const char* entry : {"", "!", "*", "!!", "*LK*", "!$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/",
+                            "$argon2id$v=19$m=16,t=2,p=1$c2FsdHNhbHQ$aGFzaA", "{MD5}aGFzaA=="})
+    CHECK_MESSAGE(!fits_hash(entry, entry), entry);
+  CHECK(fits_hash("!mportant", "!mportant"));
+  CHECK(fits_hash("myPassword", "rqXexS6ZhobKA"));
+}
+
+TEST_CASE("otelcol.auth.basic refuses a user without a password") {
+  ComponentHarness auth(otelcol_auth_basic);
+  REQUIRE(auth.update("username = \"ann\"\nhtpasswd { inline = \"bob:x\" }"));
+  const std::string login = encode_base64("ann:", Base64Alphabet::standard);
+  CHECK_FALSE(
+      auth.exports<AuthExports>()->handler->authenticate({{"Authorization", "Basic " + login}}));
+}
+
+TEST_CASE("otelcol.auth.basic computes a slow hash only until the password has matched") {
+  const auto data = std::make_unique<crypt_data>();
+  const std::string hash = crypt_r("right", "$2y$04$abcdefghijklmnopqrstuu", data.get());
+  ComponentHarness auth(otelcol_auth_basic);
+  REQUIRE(auth.update("htpasswd { inline = \"bob:" + hash + "\" }"));
+  const AuthHandlerPointer handler = auth.exports<AuthExports>()->handler;
+  const auto as = [](std::string_view login) {
+    return net::Headers{
+        {"Authorization", "Basic " + encode_base64(login, Base64Alphabet::standard)}};
+  };
+  CHECK(handler->is_slow_to_authenticate(as("bob:right")));
+  CHECK(clouds::run_on(auth.executor(), handler->authenticate_slowly(as("bob:right"))));
+  CHECK_FALSE(handler->is_slow_to_authenticate(as("bob:right")));
+  CHECK(handler->authenticate(as("bob:right")));
+  for (const char* login : {"bob:wrong", "stranger:right"}) {
+    CHECK_MESSAGE(handler->is_slow_to_authenticate(as(login)), login);
+    CHECK_FALSE(clouds::run_on(auth.executor(), handler->authenticate_slowly(as(login))));
+  }
 }
 
 }  // namespace otelcol::auth_basic

@@ -1,5 +1,6 @@
 #include "components/otelcol/auth/basic/password_file.h"
 
+#include <algorithm>
 #include <array>
 #include <crypt.h>
 #include <memory>
@@ -13,6 +14,9 @@
 
 namespace alloy::otelcol::auth_basic {
 namespace {
+
+constexpr std::string_view crypt_alphabet =
+    "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 std::string md5(std::string_view text) { return from_hex(md5_hex(text)).value_or(""); }
 std::string sha1(std::string_view text) { return from_hex(net::sha1_hex(text)).value_or(""); }
@@ -37,12 +41,10 @@ std::string apr1(std::string_view password, std::string_view salt) {
     next += i % 2 != 0 ? digest : word;
     digest = md5(next);
   }
-  constexpr std::string_view alphabet =
-      "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
   const auto byte = [&](size_t i) { return static_cast<unsigned char>(digest[i]); };
   std::string hash = std::string(mark) + std::string(salt) + "$";
   const auto append = [&](unsigned value, int letters) {
-    for (; letters > 0; --letters, value >>= 6) hash += alphabet[value & 0x3f];
+    for (; letters > 0; --letters, value >>= 6) hash += crypt_alphabet[value & 0x3f];
   };
   constexpr std::array<std::array<size_t, 3>, 5> order = {
       {{0, 6, 12}, {1, 7, 13}, {2, 8, 14}, {3, 9, 15}, {4, 10, 5}}};
@@ -51,9 +53,52 @@ std::string apr1(std::string_view password, std::string_view salt) {
   return hash;
 }
 
+bool fits_crypt(std::string_view password, const std::string& hash) {
+  // The library would only look at what stands before a NUL.
+  if (password.contains('\0')) return false;
+  const auto data = std::make_unique<crypt_data>();
+  const char* made = crypt_r(std::string(password).c_str(), hash.c_str(), data.get());
+  return made != nullptr && equal_in_constant_time(made, hash);
+}
+
+// "$argon2id$..." and "{MD5}..."
+bool names_a_scheme(std::string_view hash) {
+  if (!hash.starts_with('$') && !hash.starts_with('{')) return false;
+  const size_t end = hash.find(hash.front() == '$' ? '$' : '}', 1);
+  if (end == std::string_view::npos || end == 1) return false;
+  return std::ranges::all_of(hash.substr(1, end - 1), [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_';
+  });
+}
+
+bool has_form_of_des(std::string_view hash) {
+  // The last letter holds only four bits.
+  return hash.size() == 13 && std::string_view(".26AEIMQUYcgkosw").contains(hash.back()) &&
+         hash.find_first_not_of(crypt_alphabet) == std::string_view::npos;
+}
+
+// Tools lock a user with "!" or "*", alone or in front of the hash.
+bool is_locked(std::string_view hash) {
+  if (!hash.starts_with('!') && !hash.starts_with('*')) return false;
+  const std::string_view rest = hash.substr(std::min(hash.size(), hash.find_first_not_of("!*")));
+  return rest.empty() || rest.starts_with("LK*") || names_a_scheme(rest) || has_form_of_des(rest);
+}
+
 }  // namespace
 
+HashForm form_of(const std::string& hash) {
+  if (hash.empty() || is_locked(hash)) return HashForm::unusable;
+  if (hash.starts_with("{SHA}") || hash.starts_with("{SSHA}")) return HashForm::digest;
+  if (!names_a_scheme(hash)) return has_form_of_des(hash) ? HashForm::des : HashForm::plain;
+  if (hash.starts_with("$apr1$")) return HashForm::slow;
+  const int known = hash.starts_with('$') ? crypt_checksalt(hash.c_str()) : CRYPT_SALT_INVALID;
+  const bool is_known = known != CRYPT_SALT_INVALID && known != CRYPT_SALT_METHOD_DISABLED;
+  return is_known ? HashForm::slow : HashForm::unusable;
+}
+
 bool fits_hash(std::string_view password, const std::string& hash) {
+  const HashForm form = form_of(hash);
+  if (form == HashForm::unusable) return false;
   if (hash.starts_with("{SHA}")) {
     const std::string digest = encode_base64(sha1(password), Base64Alphabet::standard);
     return equal_in_constant_time(digest, std::string_view(hash).substr(5));
@@ -67,17 +112,13 @@ bool fits_hash(std::string_view password, const std::string& hash) {
   }
   // Some hashes take a thousand rounds, which a sender must not make long ones.
   constexpr size_t password_max = 4096;
-  if (hash.starts_with("$") && password.size() > password_max) return false;
+  if (form == HashForm::slow && password.size() > password_max) return false;
   if (hash.starts_with("$apr1$")) {
     const std::string_view rest = std::string_view(hash).substr(6);
     return equal_in_constant_time(apr1(password, rest.substr(0, rest.find('$'))), hash);
   }
-  if (hash.starts_with("$")) {
-    const auto data = std::make_unique<crypt_data>();
-    const char* made = crypt_r(std::string(password).c_str(), hash.c_str(), data.get());
-    // A password may begin with a dollar, too: crypt() says by a star that this is no hash.
-    if (made != nullptr && *made != '*') return equal_in_constant_time(made, hash);
-  }
+  if (form == HashForm::slow) return fits_crypt(password, hash);
+  if (form == HashForm::des && fits_crypt(password, hash)) return true;
   return equal_in_constant_time(password, hash);
 }
 

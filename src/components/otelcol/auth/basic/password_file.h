@@ -7,8 +7,17 @@
 
 namespace alloy::otelcol::auth_basic {
 
-// Tells whether the password matches a hash: {SHA}, {SSHA}, $apr1$, any format of crypt(3) (bcrypt,
-// SHA-512), or plain text.
+enum class HashForm : unsigned char {
+  plain,     // The password itself.
+  digest,    // {SHA} and {SSHA}.
+  slow,      // $apr1$ and the formats of crypt(3), such as bcrypt and SHA-512.
+  des,       // Thirteen letters, which may also be a password itself.
+  unusable,  // Empty, the mark of a locked user, or a hash of an unknown kind.
+};
+
+HashForm form_of(const std::string& hash);
+
+// Tells whether the password matches a hash. Nothing matches one that is unusable.
 bool fits_hash(std::string_view password, const std::string& hash);
 
 // User names with their hashes; comments and lines without a colon are left out.

@@ -14,10 +14,12 @@ struct Arguments {
 
   static constexpr auto schema() {
     using T = Arguments;
-    return fields(optional<&T::scheme>("scheme", "Scheme in front of the token."),
-                  required<&T::token>("token", "The token."),
-                  optional<&T::header>("header", "Header that contains the token."),
-                  block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+    return fields(
+        optional<&T::scheme>("scheme", "Scheme in front of the token."),
+        required<&T::token>("token", "The token."),
+        optional<&T::header>("header", "Header that contains the token."),
+        block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
+            .ignored("This component has no metrics."));
   }
   bool operator==(const Arguments&) const = default;
 };
@@ -27,7 +29,8 @@ class Handler final : public AuthHandler {
   explicit Handler(const Arguments& arguments)
       : header_(arguments.header),
         value_(arguments.scheme.empty() ? arguments.token.value
-                                        : arguments.scheme + " " + arguments.token.value) {}
+                                        : arguments.scheme + " " + arguments.token.value),
+        has_token_(!arguments.token.empty()) {}
 
   bool serves_clients() const override { return true; }
   bool serves_servers() const override { return true; }
@@ -40,6 +43,7 @@ class Handler final : public AuthHandler {
   Result<Attributes> authenticate(const net::Headers& headers) const override {
     const std::string_view given = headers.get(header_);
     if (given.empty()) return fail("missing or empty authorization header: " + header_);
+    if (!has_token_) return fail("the server's token is empty, so every client is refused");
     if (!equal_in_constant_time(given, value_)) return fail("scheme or token does not match");
     return Attributes{{"raw", std::string(given)}};
   }
@@ -47,12 +51,14 @@ class Handler final : public AuthHandler {
  private:
   const std::string header_;
   const std::string value_;
+  const bool has_token_;
 };
 
 class Bearer final : public ComponentWith<Arguments, AuthExports> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments arguments) override {
+    if (arguments.token.empty()) logger().warn("token is empty, so servers refuse every client");
     set_exports({.handler = std::make_shared<Handler>(arguments)});
     return {};
   }

@@ -19,5 +19,11 @@ TEST_CASE("otelcol.auth.bearer takes only its own token, in its own header") {
   CHECK(handler->needs_transport_security());
 }
 
+TEST_CASE("otelcol.auth.bearer lets nobody in with an empty token") {
+  ComponentHarness auth(otelcol_auth_bearer);
+  REQUIRE(auth.update("token = \"\""));
+  CHECK_FALSE(auth.exports<AuthExports>()->handler->authenticate({{"Authorization", "Bearer "}}));
+}
+
 }  // namespace otelcol
 }  // namespace alloy

@@ -26,7 +26,8 @@ struct Arguments {
         optional<&T::token_type>("token_type", "Type of the token: access_token or id_token."),
         optional<&T::audience>("audience", "Recipient of an id_token."),
         optional<&T::scopes>("scopes", "Scopes of an access_token."),
-        block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+        block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
+            .ignored("This component has no metrics."));
   }
   Result<> validate() const {
     constexpr std::string_view problem = "googlecloud exporter settings are invalid :";

@@ -62,14 +62,16 @@ struct Arguments {
         optional<&T::iss>("iss", "Issuer of the JWT; by default, the client id."),
         optional<&T::audience>("audience", "Audience of the JWT; by default, token_url."),
         optional<&T::claims>("claims", "Additional claims of the JWT."),
-        required<&T::token_url>("token_url", "URL of the token endpoint."),
-        optional<&T::endpoint_params>("endpoint_params", "Additional parameters of the request."),
+        required<&T::token_url>("token_url", "URL of the token endpoint.").hidden(Secrecy::url),
+        optional<&T::endpoint_params>("endpoint_params", "Additional parameters of the request.")
+            .hidden(),
         optional<&T::scopes>("scopes", "Scopes to request."),
         block<&T::tls>("tls", "TLS settings for the token endpoint."),
         optional<&T::timeout>("timeout", "Timeout for the token endpoint; 0 means none."),
         optional<&T::expiry_buffer>("expiry_buffer",
                                     "Remaining lifetime at which a token is renewed."),
-        block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+        block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
+            .ignored("This component has no metrics."));
   }
   bool operator==(const Arguments&) const = default;
 };

@@ -37,7 +37,8 @@ struct Arguments {
         optional<&T::service>("service",
                               "Name of the service, such as aps; by default, from the host name."),
         block<&T::assume_role>("assume_role", "Role to assume."),
-        block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+        block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
+            .ignored("This component has no metrics."));
   }
   bool operator==(const Arguments&) const = default;
 };
@@ -49,21 +50,28 @@ struct Place {
 };
 
 Place place_of(std::string_view host) {
+  // These beginnings name their service in any domain, such as "xray.us-east-2.api.aws".
+  constexpr std::pair<std::string_view, std::string_view> beginnings[] = {
+      {"aps-workspaces", "aps"},
+      {"search-", "es"},
+      {"logs", "logs"},
+      {"xray", "xray"},
+      {"monitoring", "monitoring"}};
   const size_t first_dot = host.find('.');
-  if (!host.contains(".amazonaws.com") || first_dot == std::string_view::npos) return {};
-  std::string_view service = host.substr(0, first_dot);
-  std::string_view rest = host.substr(first_dot + 1);
-  if (service.starts_with("aps-workspaces")) service = "aps";
-  if (service.starts_with("search-")) service = "es";
+  if (first_dot == std::string_view::npos) return {};
+  std::string_view service = host.contains(".amazonaws.com") ? host.substr(0, first_dot) : "";
+  for (const auto& [beginning, name] : beginnings)
+    if (host.starts_with(beginning)) service = name;
+  if (service.empty()) return {};
+  const std::string_view rest = host.substr(first_dot + 1);
   const std::string_view region = rest.substr(0, rest.find('.'));
-  if (region == "amazonaws") return {std::string(service), ""};
-  return {std::string(service), std::string(region)};
+  return {std::string(service), std::string(region == "amazonaws" ? "" : region)};
 }
 
 class Handler final : public AuthHandler {
  public:
-  Handler(std::shared_ptr<aws::RequestSigner> signer, Place place)
-      : signer_(std::move(signer)), place_(std::move(place)) {}
+  Handler(std::shared_ptr<aws::RequestSigner> signer, Place place, Logger logger)
+      : signer_(std::move(signer)), place_(std::move(place)), logger_(std::move(logger)) {}
 
   bool serves_clients() const override { return true; }
   // A signature covers a body; a gRPC call has none yet when its metadata leaves.
@@ -76,8 +84,11 @@ class Handler final : public AuthHandler {
     Place place = place_of(url.host_name());
     if (!place_.service.empty()) place.service = place_.service;
     if (!place_.region.empty()) place.region = place_.region;
-    if (place.service.empty()) {
-      co_return fail("sigv4: the host's name does not say which service it is; set `service`");
+    if (place.service.empty() && !has_warned_.exchange(true)) {
+      logger_.warn(
+          "the host's name doesn't say which service it is, so requests are signed for none; set "
+          "`service`",
+          {{"host", url.host_name()}});
     }
     CO_TRY(const net::Headers proof, co_await signer_->sign({.method = request.method,
                                                              .url = request.url,
@@ -94,6 +105,8 @@ class Handler final : public AuthHandler {
  private:
   const std::shared_ptr<aws::RequestSigner> signer_;
   const Place place_;
+  const Logger logger_;
+  std::atomic<bool> has_warned_ = false;
 };
 
 class SigV4 final : public AwaitingComponentWith<Arguments, AuthExports> {
@@ -112,8 +125,9 @@ class SigV4 final : public AwaitingComponentWith<Arguments, AuthExports> {
     if (const auto found = co_await signer->check(StopToken()); !found) {
       co_return fail("could not retrieve credential provider: " + found.error().message());
     }
-    set_exports({.handler = std::make_shared<Handler>(
-                     std::move(signer), Place{std::move(a.service), std::move(a.region)})});
+    set_exports(
+        {.handler = std::make_shared<Handler>(
+             std::move(signer), Place{std::move(a.service), std::move(a.region)}, logger())});
     co_return Result<>();
   }
 };

@@ -39,7 +39,9 @@ TEST_CASE("otelcol.auth.sigv4 signs for what it is told, or for what the host's 
             .contains("/us-east-2/aps/aws4_request"));
   CHECK(signature_of(auth, guessing, "https://search-mine.eu-north-1.es.amazonaws.com/x")
             .contains("/eu-north-1/es/aws4_request"));
-  CHECK(signature_of(auth, guessing, "https://example.com/x").contains("set `service`"));
+  CHECK(signature_of(auth, guessing, "https://example.com/x").contains("/sa-east-1//aws4_request"));
+  CHECK(signature_of(auth, guessing, "https://xray.us-east-2.api.aws/x")
+            .contains("/us-east-2/xray/aws4_request"));
   REQUIRE(auth.update("service = \"xray\""));
   CHECK(signature_of(auth, auth.exports<AuthExports>()->handler, "https://example.com/x")
             .contains("/sa-east-1/xray/aws4_request"));

@@ -1,0 +1,54 @@
+// The users that a server lets in, and which of their passwords have been found right.
+#pragma once
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/log.h"
+#include "base/mutex.h"
+
+namespace alloy::otelcol::auth_basic {
+
+struct Login {
+  std::string username;
+  std::string password;
+};
+
+// From any thread.
+class KnownUsers {
+ public:
+  struct Sources {
+    Login login;  // It takes precedence. Its password may be a hash.
+    std::string file;
+    std::string lines;  // They take precedence over the file.
+  };
+  KnownUsers(Sources sources, Logger logger);
+
+  // Gives no answer if a hash has to be computed that is slow on purpose.
+  std::optional<bool> check_quickly(const Login& login) const;
+  bool check(const Login& login) const;
+
+ private:
+  // Identifies a version of the file: its inode, size and time of change.
+  using FileVersion = std::array<int64_t, 4>;
+  struct Entry {
+    std::string hash;
+    bool is_decoy = false;  // It is another user's, so that unknown names take as long.
+  };
+
+  Entry entry_of(const std::string& username) const REQUIRES(mutex_);
+  void read_if_changed() const REQUIRES(mutex_);
+
+  const Sources sources_;
+  const Logger logger_;
+  mutable Mutex mutex_;
+  mutable std::optional<FileVersion> version_ GUARDED_BY(mutex_);
+  mutable std::map<std::string, std::string> hashes_ GUARDED_BY(mutex_);
+  mutable std::string decoy_ GUARDED_BY(mutex_);
+  // For each user, a quick digest of the hash and the password that has matched it.
+  mutable std::map<std::string, std::string> proven_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::otelcol::auth_basic
