@@ -126,18 +126,36 @@ TEST_CASE("otelcol.exporter.file has a file for each group, all below its folder
   // Joined as batches are.
   REQUIRE(send(exporter, encode_log_of("a", "1") + encode_log_of("b", "2") + encode_log("lost")));
   REQUIRE(send(exporter, encode_log_of("a", "3")));
-  REQUIRE(send(exporter, encode_log_of("../../x", "4")));
+  REQUIRE(send(exporter, encode_log_of("sub/x", "4")));
   const std::string first = folder.read("in/a.json");
   CHECK(first.contains("\"1\""));  // Opened again, it goes on.
   CHECK(first.contains("\"3\""));
   CHECK(folder.read("in/b.json").contains("\"2\""));
-  CHECK(folder.read("in/x.json").contains("\"4\""));
+  CHECK(folder.read("in/sub/x.json").contains("\"4\""));
   CHECK(folder.names() == std::vector<std::string>{"in"});
   CHECK(exporter.metric("otelcol_exporter_file_dropped_items_total") == 1);
   // No file can be called that, so that sending again is no use.
   const auto refused = send(exporter, encode_log_of(std::string(300, 'x'), "5"));
   REQUIRE_FALSE(refused);
   CHECK(refused.error().kind() == ErrorKind::invalid);
+}
+
+TEST_CASE("otelcol.exporter.file refuses groups that would name another file") {
+  const Folder folder;
+  ComponentHarness exporter(otelcol_exporter_file);
+  REQUIRE(
+      exporter.update(fmt::format("path = \"{}/app-*.json\"\ngroup_by {{\n enabled = true\n "
+                                  "resource_attribute = \"service.name\"\n }}",
+                                  folder.path.string())));
+  for (const std::string& group :
+       {std::string("x/../other"), std::string("../../other"), std::string("cut\0", 4)}) {
+    const auto refused = send(exporter, encode_log_of(group, "1"));
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().kind() == ErrorKind::invalid);
+  }
+  REQUIRE(send(exporter, encode_log_of("x/../other", "1") + encode_log_of("a", "2")));
+  CHECK(folder.names() == std::vector<std::string>{"app-a.json"});
+  CHECK(exporter.metric("otelcol_exporter_send_failed_log_records_total") == 1);
 }
 
 TEST_CASE("otelcol.exporter.file refuses all while its folder is missing") {

@@ -9,6 +9,7 @@
 #include "base/protobuf.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
+#include "text/path_part.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::exporter_file {
@@ -89,18 +90,22 @@ void TelemetryFiles::close() {
   is_open_ = false;
 }
 
-// Whatever a sender calls its group, the file is below the folder that the user named.
-std::string TelemetryFiles::path_of(std::string_view group) const {
+// Whatever a sender calls its group, the file has the beginning and the end that the user wrote.
+Result<std::string> TelemetryFiles::path_of(std::string_view group) const {
   const size_t star = arguments_.path.find('*');
   const std::string prefix = arguments_.path.substr(0, star);
   const std::string suffix = arguments_.path.substr(star + 1);
-  const std::filesystem::path folder =
-      std::filesystem::path(prefix.substr(0, prefix.rfind('/') + 1)).lexically_normal();
-  const std::string start = prefix.substr(prefix.rfind('/') + 1);
-  // Made absolute, a path can't lead out of its root.
-  const std::filesystem::path below =
-      std::filesystem::path(fmt::format("/{}{}{}", start, group, suffix)).lexically_normal();
-  return (folder / below.relative_path()).string();
+  // Dots at the ends of the group may join those around the star.
+  const std::string joined = fmt::format("{}{}{}", prefix.substr(prefix.rfind('/') + 1), group,
+                                         suffix.substr(0, suffix.find('/')));
+  if (!is_harmless_in_path(joined) || (group.contains('/') && !is_harmless_in_path(group))) {
+    return fail(
+        fmt::format("the group {} can't be part of a file's name", quote(abridged(group, 100))),
+        ErrorKind::invalid);
+  }
+  return std::filesystem::path(fmt::format("{}{}{}", prefix.empty() ? "./" : prefix, group, suffix))
+      .lexically_normal()
+      .string();
 }
 
 Result<RotatedFile*> TelemetryFiles::file_at(const std::string& path) {
@@ -166,7 +171,9 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
   std::optional<Error> problem;
   for (const auto& [name, encoded] : sorted.groups) {
     const size_t items = otlp::count_items(batch.signal, encoded);
-    const auto result = write_to(path_of(name), batch.signal, encoded);
+    const Result<std::string> path = path_of(name);
+    const Result<> result =
+        path ? write_to(*path, batch.signal, encoded) : std::unexpected(path.error());
     if (result) {
       outcome.written += items;
     } else {

@@ -44,7 +44,7 @@ class TelemetryFiles {
     size_t items = 0;
   };
 
-  std::string path_of(std::string_view group) const;
+  Result<std::string> path_of(std::string_view group) const;
   Result<RotatedFile*> file_at(const std::string& path);
   Result<std::string> record_of(otlp::Signal signal, std::string_view encoded) const;
   Result<> write_to(const std::string& path, otlp::Signal signal, std::string_view encoded);
