@@ -20,14 +20,19 @@ struct DebugInfoArguments {
 
   static constexpr auto schema() {
     using T = DebugInfoArguments;
+    constexpr std::string_view no_uploads = "Symbols are never uploaded.";
     return fields(
         optional<&T::on_target_symbolization>("on_target_symbolization",
                                               "Whether to resolve function names on this machine."),
-        optional<&T::upload>("upload", "Not supported: symbols aren't uploaded."),
-        optional<&T::cache_size>("cache_size", "Setting for uploads."),
-        optional<&T::strip_text_section>("strip_text_section", "Setting for uploads."),
-        optional<&T::queue_size>("queue_size", "Setting for uploads."),
-        optional<&T::worker_num>("worker_num", "Setting for uploads."));
+        optional<&T::upload>("upload", "Whether to upload symbols.").ignored(no_uploads),
+        optional<&T::cache_size>("cache_size", "Number of uploads to remember.")
+            .ignored(no_uploads),
+        optional<&T::strip_text_section>("strip_text_section",
+                                         "Whether to leave the code out of uploads.")
+            .ignored(no_uploads),
+        optional<&T::queue_size>("queue_size", "Number of uploads that may wait.")
+            .ignored(no_uploads),
+        optional<&T::worker_num>("worker_num", "Number of parallel uploads.").ignored(no_uploads));
   }
   bool operator==(const DebugInfoArguments&) const = default;
 };
@@ -54,26 +59,45 @@ struct KernelProgramArguments {
 
   static constexpr auto schema() {
     using T = KernelProgramArguments;
-    constexpr std::string_view kept = "Kept for compatibility: nothing is loaded into the kernel.";
-    constexpr std::string_view old = "Kept for compatibility: no longer used by the original.";
-    return fields(optional<&T::bpf_fs_root>("bpf_fs_root", kept),
-                  optional<&T::obi_process_context_enabled>("obi_process_context_enabled", kept),
-                  optional<&T::load_probe>("load_probe", kept),
-                  optional<&T::probe_links>("probe_links", kept),
-                  optional<&T::no_kernel_version_check>("no_kernel_version_check", kept),
-                  optional<&T::pid_cache_size>("pid_cache_size", old),
-                  optional<&T::build_id_cache_size>("build_id_cache_size", old),
-                  optional<&T::same_file_cache_size>("same_file_cache_size", old),
-                  optional<&T::cache_rounds>("cache_rounds", old),
-                  optional<&T::go_table_fallback>("go_table_fallback", old),
-                  optional<&T::symbols_map_size>("symbols_map_size", old),
-                  optional<&T::pid_map_size>("pid_map_size", old),
-                  optional<&T::collect_user_profile>("collect_user_profile", old),
-                  optional<&T::collect_kernel_profile>("collect_kernel_profile", old),
-                  optional<&T::container_id_cache_size>("container_id_cache_size", old),
-                  optional<&T::u_probe_links>("u_probe_links", old),
-                  optional<&T::symb_cache_path>("symb_cache_path",
-                                                "Has no effect: symbols are cached in memory."));
+    constexpr std::string_view kept = "Nothing is loaded into the kernel.";
+    constexpr std::string_view old = "Grafana Alloy no longer uses it either.";
+    return fields(
+        optional<&T::bpf_fs_root>("bpf_fs_root", "Folder of the BPF file system.").ignored(kept),
+        optional<&T::obi_process_context_enabled>("obi_process_context_enabled",
+                                                  "Whether to take the context of traces from OBI.")
+            .ignored(kept),
+        optional<&T::load_probe>("load_probe", "Whether to load the program for probes.")
+            .ignored(kept),
+        optional<&T::probe_links>("probe_links", "Probes to attach.").ignored(kept),
+        optional<&T::no_kernel_version_check>("no_kernel_version_check",
+                                              "Whether to skip the check of the kernel's version.")
+            .ignored(kept),
+        optional<&T::pid_cache_size>("pid_cache_size", "Size of the cache of processes.")
+            .ignored(old),
+        optional<&T::build_id_cache_size>("build_id_cache_size", "Size of the cache of build ids.")
+            .ignored(old),
+        optional<&T::same_file_cache_size>("same_file_cache_size", "Size of the cache of files.")
+            .ignored(old),
+        optional<&T::cache_rounds>("cache_rounds", "Rounds for which caches keep entries.")
+            .ignored(old),
+        optional<&T::go_table_fallback>("go_table_fallback",
+                                        "Whether to fall back to Go's symbol table.")
+            .ignored(old),
+        optional<&T::symbols_map_size>("symbols_map_size", "Size of the map of symbols.")
+            .ignored(old),
+        optional<&T::pid_map_size>("pid_map_size", "Size of the map of processes.").ignored(old),
+        optional<&T::collect_user_profile>("collect_user_profile",
+                                           "Whether to collect frames of programs.")
+            .ignored(old),
+        optional<&T::collect_kernel_profile>("collect_kernel_profile",
+                                             "Whether to collect frames of the kernel.")
+            .ignored(old),
+        optional<&T::container_id_cache_size>("container_id_cache_size",
+                                              "Size of the cache of container ids.")
+            .ignored(old),
+        optional<&T::u_probe_links>("u_probe_links", "Probes to attach in programs.").ignored(old),
+        optional<&T::symb_cache_path>("symb_cache_path", "Folder of the cache of symbols.")
+            .ignored("Symbols are cached in memory."));
   }
   bool operator==(const KernelProgramArguments&) const = default;
 };

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "components/pyroscope/shared/scope_labels.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {
@@ -50,8 +51,7 @@ std::vector<Label> ProcessProfile::passed_labels(std::string_view version) const
   LabelBuilder builder;
   builder.reset(labels.labels());
   builder.set(metric_name_label, kind == Kind::waiting ? "offcpu" : "process_cpu");
-  builder.set("otel.scope.name", "com.grafana.alloy/pyroscope.ebpf");
-  builder.set("otel.scope.version", version);
+  add_scope_labels(builder, "com.grafana.alloy/pyroscope.ebpf", version);
   return {builder.labels().begin(), builder.labels().end()};
 }
 

@@ -127,6 +127,8 @@ void check_functions_of(const Script& script, std::string_view language, std::st
   harness.start();
   REQUIRE(harness.wait_until([&] { return !harness.health().message.empty(); }));
   if (harness.health().state != HealthState::healthy) {
+    // Only a missing permission is an excuse.
+    REQUIRE_MESSAGE(harness.health().message.contains("this needs root"), harness.health().message);
     MESSAGE("skipped: " << harness.health().message);
     return;
   }
@@ -192,6 +194,8 @@ TEST_CASE("pyroscope.ebpf: targets that change while profiling begins count") {
   REQUIRE(set_service("after"));  // The names of the kernel's functions are being read.
   REQUIRE(harness.wait_until([&] { return !harness.health().message.empty(); }));
   if (harness.health().state != HealthState::healthy) {
+    // Only a missing permission is an excuse.
+    REQUIRE_MESSAGE(harness.health().message.contains("this needs root"), harness.health().message);
     MESSAGE("skipped: " << harness.health().message);
     return;
   }

@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "components/pyroscope/ebpf/elf_sections.h"
 #include "components/pyroscope/ebpf/go_functions.h"
 
 namespace alloy::pyroscope::ebpf {
@@ -104,6 +105,20 @@ TEST_CASE("the table of a program in Go knows where its functions begin and end"
   CHECK_FALSE(GoFunctions::read(go_table(0), 0));
   CHECK_FALSE(GoFunctions::read(std::string_view(told).substr(0, 80), 0));
   CHECK_FALSE(GoFunctions::read("x", 0));
+}
+
+TEST_CASE("a file can't have its table of symbols searched thousands of times") {
+  Elf64_Ehdr header{};
+  std::memcpy(header.e_ident, ELFMAG, SELFMAG);
+  header.e_ident[EI_CLASS] = ELFCLASS64;
+  header.e_ident[EI_DATA] = ELFDATA2LSB;
+  header.e_shoff = sizeof header;
+  header.e_shnum = 5000;  // They have no size, so all are the same one.
+  std::string file;
+  append(file, header);
+  append(file, Elf64_Shdr{.sh_name = 0, .sh_type = SHT_SYMTAB});
+  CHECK(std::ranges::count(ElfSections::read(file).sections, Elf64_Word{SHT_SYMTAB},
+                           &Elf64_Shdr::sh_type) == 1);
 }
 
 }  // namespace alloy::pyroscope::ebpf

@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "components/pyroscope/shared/process_root.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {
@@ -67,18 +68,16 @@ const MemoryRegion* region_at(std::span<const MemoryRegion> regions, uint64_t ad
   return &*std::prev(next);
 }
 
-ProcessFile::ProcessFile(const std::string& path, uint64_t inode)
-    : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
-  if (descriptor_ < 0) return;
+// The file is looked at before it is opened for reading, which could set off a device.
+ProcessFile::ProcessFile(const std::string& path, uint64_t inode) {
+  const FileHandle place(::open(path.c_str(), O_PATH | O_CLOEXEC));
   struct stat info = {};
-  const bool is_usable = ::fstat(descriptor_, &info) == 0 && S_ISREG(info.st_mode) &&
+  const bool is_usable = place && ::fstat(place.get(), &info) == 0 && S_ISREG(info.st_mode) &&
                          info.st_size > 0 && static_cast<size_t>(info.st_size) < file_bytes_max &&
                          (inode == 0 || info.st_ino == inode);
-  if (is_usable) {
-    size_ = static_cast<uint64_t>(info.st_size);
-  } else {
-    ::close(std::exchange(descriptor_, -1));
-  }
+  if (!is_usable) return;
+  descriptor_ = ::open(place.path().c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (descriptor_ >= 0) size_ = static_cast<uint64_t>(info.st_size);
 }
 
 // The first way uses the mapping, which works even if the file is gone but needs more permissions.

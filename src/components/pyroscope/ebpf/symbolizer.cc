@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "components/pyroscope/shared/own_process_id.h"
+#include "components/pyroscope/shared/process_root.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {
@@ -67,7 +68,8 @@ void Symbolizer::read_compiled(Process& process, const std::set<uint64_t>& addre
   });
   if (!is_needed) return;
   const std::string path = fmt::format("/tmp/perf-{}.map", own_process_id(process.pid));
-  const ProcessFile map(fmt::format("/proc/{}/root{}", process.pid, path));
+  const auto found = find_file_of(process.pid, path, S_IFREG);
+  const ProcessFile map(found ? found->path() : std::string());
   if (map.view().size() <= perf_map_bytes_max) {
     process.compiled =
         AddressNames::read_perf_map(map.view().text(0, perf_map_bytes_max), addresses);

@@ -156,6 +156,8 @@ TEST_CASE("recursion is as deep as it is, also where the copy of the stack ends 
 TEST_CASE("the kernel tells which threads stop and go on, where it lets us") {
   auto events = PerfEvents::open({.with_kernel = false, .stops_per_sample = 1});
   if (!events) {
+    // Only a missing permission is an excuse.
+    REQUIRE_MESSAGE(events.error().message().contains("this needs root"), events.error().message());
     MESSAGE("skipped: " << events.error().message());
     return;
   }
@@ -178,8 +180,9 @@ TEST_CASE("the kernel tells which threads stop and go on, where it lets us") {
 TEST_CASE("the kernel samples what runs, where it lets us") {
   auto events = PerfEvents::open({.samples_per_second = 1000, .with_kernel = false});
   if (!events) {
+    // Only a missing permission is an excuse.
+    REQUIRE_MESSAGE(events.error().message().contains("this needs root"), events.error().message());
     MESSAGE("skipped: " << events.error().message());
-    CHECK(events.error().message().contains("perf_event_open"));
     return;
   }
   CHECK((*events)->take_interval() > 10ms);

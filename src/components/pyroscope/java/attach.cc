@@ -2,8 +2,6 @@
 
 #include <cerrno>
 #include <csignal>
-#include <cstring>
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -13,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "components/pyroscope/java/process_files.h"
@@ -24,7 +23,8 @@ namespace {
 
 constexpr Duration look_interval = 20ms;
 constexpr int looks_max = 300;  // Six seconds, for a machine that is busy.
-constexpr int answer_milliseconds = 10'000;
+constexpr std::chrono::seconds answer_time_max{10};
+constexpr size_t answer_bytes_max = 64 << 10;
 
 class Socket {
  public:
@@ -35,13 +35,22 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  Result<> connect(const std::string& path) const {
+  // Only the process itself may be at the other end.
+  Result<> connect(int pid, const std::string& path) const {
+    TRY(const FileHandle file, find_file_of(pid, path, S_IFSOCK));
     sockaddr_un address = {};
     address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof address.sun_path) return fail(path + " is too long for a socket");
-    std::memcpy(address.sun_path, path.c_str(), path.size());
-    if (::connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-      return std::unexpected(Error::from_errno("connect " + path));
+    file.path().copy(address.sun_path, sizeof address.sun_path - 1);
+    // This also limits the wait for a listener that accepts nobody.
+    const timeval patience = {.tv_sec = answer_time_max.count(), .tv_usec = 0};
+    ucred peer = {};
+    socklen_t size = sizeof peer;
+    if (::setsockopt(descriptor_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) != 0 ||
+        ::connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+        ::getsockopt(descriptor_, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+      return std::unexpected(Error::from_errno("connect " + root_of(pid) + path));
+    if (peer.pid != pid)
+      return fail(fmt::format("{}{} belongs to another process", root_of(pid), path));
     return {};
   }
   Result<> write(std::string_view text) const {
@@ -56,13 +65,18 @@ class Socket {
   Result<std::string> read() const {
     std::string text;
     char buffer[1024];
-    while (true) {
+    const SteadyTime deadline = real_clock().steady() + answer_time_max;
+    while (text.size() <= answer_bytes_max) {
       pollfd end = {descriptor_, POLLIN, 0};
-      if (::poll(&end, 1, answer_milliseconds) <= 0) return fail("it doesn't answer");
+      const auto left =
+          std::chrono::ceil<std::chrono::milliseconds>(deadline - real_clock().steady());
+      if (left <= 0ms || ::poll(&end, 1, static_cast<int>(left.count())) <= 0)
+        return fail("it doesn't answer");
       const ssize_t size = ::read(descriptor_, buffer, sizeof buffer);
       if (size <= 0) return text;
       text.append(buffer, static_cast<size_t>(size));
     }
+    return fail("its answer doesn't end");
   }
 
  private:
@@ -71,9 +85,6 @@ class Socket {
 
 // Asks the machine to open its socket.
 Result<> invite(int pid, const std::string& socket) {
-  struct stat owner = {};
-  if (::stat(fmt::format("/proc/{}", pid).c_str(), &owner) != 0)
-    return std::unexpected(Error::from_errno(fmt::format("process {}", pid)));
   // Another program would end by the signal, as all in Go do although they catch it.
   const std::string status = read_file(fmt::format("/proc/{}/status", pid)).value_or("");
   const size_t caught = status.find("\nSigCgt:\t");
@@ -84,17 +95,13 @@ Result<> invite(int pid, const std::string& socket) {
   const auto maps = read_file(fmt::format("/proc/{}/maps", pid));
   if (!is_caught || !maps || !maps->contains("/libjvm.so"))
     return fail(fmt::format("process {} is no virtual machine of Java", pid));
-  const std::string file = fmt::format("{}/tmp/.attach_pid{}", root_of(pid), own_process_id(pid));
-  const int descriptor = ::open(file.c_str(), O_CREAT | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0660);
-  if (descriptor < 0) return std::unexpected(Error::from_errno("open " + file));
-  // Older ones insist that the file is theirs.
-  const bool is_theirs = ::fchown(descriptor, owner.st_uid, owner.st_gid) == 0;
-  ::close(descriptor);
-  if (is_theirs) ::kill(pid, SIGQUIT);
+  const std::string file = fmt::format("/tmp/.attach_pid{}", own_process_id(pid));
+  TRY(create_file_of(pid, file));  // Older ones insist that the file is theirs.
+  ::kill(pid, SIGQUIT);
   int looks = 0;
   while (!has_file_of(pid, socket) && ++looks < looks_max)
     std::this_thread::sleep_for(look_interval);
-  ::unlink(file.c_str());
+  remove_file_of(pid, file);
   if (looks == looks_max) return fail(fmt::format("the Java machine {} doesn't listen", pid));
   return {};
 }
@@ -105,7 +112,7 @@ Result<> load_agent(int pid, const std::string& library, const std::string& opti
   const std::string path = fmt::format("/tmp/.java_pid{}", own_process_id(pid));
   if (!has_file_of(pid, path)) TRY(invite(pid, path));
   const Socket socket;
-  TRY(socket.connect(root_of(pid) + path));
+  TRY(socket.connect(pid, path));
   // The version, the command and its three arguments; the path is absolute.
   std::string request;
   for (const std::string_view word :
@@ -121,7 +128,7 @@ Result<> load_agent(int pid, const std::string& library, const std::string& opti
   const size_t code = text.rfind("return code: ");
   const std::string_view result = code == std::string_view::npos ? text : text.substr(code + 13);
   if (!text.starts_with("0") || !result.starts_with("0"))
-    return fail(fmt::format("the library can't be loaded: {}", text));
+    return fail(fmt::format("the library can't be loaded: {}", abridged(text)));
   return {};
 }
 

@@ -12,6 +12,7 @@ constexpr size_t header_bytes = 68;
 constexpr uint64_t metadata_event = 0;
 constexpr uint64_t checkpoint_event = 1;
 constexpr int depth_max = 16;
+constexpr size_t name_bytes_max = 256;  // All types and fields may refer to one long text.
 
 enum class TextEncoding : uint8_t { null, empty, pooled, utf8, characters, latin1 };
 
@@ -49,6 +50,12 @@ RecordedValue read_text(ByteReader& reader) {
       break;
   }
   return value;
+}
+
+bool take_room(ByteReader& reader, size_t& room, size_t wanted) {
+  room -= std::min(room, wanted);
+  if (room == 0) reader.take(UINT64_MAX);
+  return !reader.is_broken();
 }
 
 }  // namespace
@@ -152,11 +159,13 @@ bool Chunk::read_types(size_t position) {
 void Chunk::add_type(const Element& element) {
   Type type;
   if (const auto name = element.attributes.find("name"); name != element.attributes.end())
-    type.name = name->second;
+    type.name = name->second.substr(0, name_bytes_max);
   for (const Element& child : element.children) {
     if (child.name != "field") continue;
     const auto name = child.attributes.find("name");
-    type.fields.push_back({.name = name == child.attributes.end() ? "" : std::string(name->second),
+    type.fields.push_back({.name = name == child.attributes.end()
+                                       ? ""
+                                       : std::string(name->second.substr(0, name_bytes_max)),
                            .type = child.number("class"),
                            .is_pooled = child.attributes.contains("constantPool"),
                            .is_array = child.number("dimension") > 0});
@@ -166,6 +175,7 @@ void Chunk::add_type(const Element& element) {
 
 // Checkpoints lead to the one before them, by a distance that is negative.
 bool Chunk::read_pools(size_t position) {
+  size_t left_room = room();
   for (size_t checkpoints = 0; checkpoints <= bytes_.size() / header_bytes; ++checkpoints) {
     ByteReader reader(bytes_, position);
     reader.varint();
@@ -175,7 +185,7 @@ bool Chunk::read_pools(size_t position) {
     const auto distance = static_cast<int64_t>(reader.varint());
     reader.take(1);
     for (uint64_t left = reader.varint(); left > 0; --left)
-      if (!read_pool(reader)) return false;
+      if (!read_pool(reader, left_room)) return false;
     if (distance == 0) return true;
     position = static_cast<size_t>(static_cast<int64_t>(position) + distance);
     if (position >= bytes_.size()) return false;
@@ -183,39 +193,47 @@ bool Chunk::read_pools(size_t position) {
   return false;
 }
 
-bool Chunk::read_pool(ByteReader& reader) {
+bool Chunk::read_pool(ByteReader& reader, size_t& room) {
+  if (!take_room(reader, room, 1)) return false;
   const uint64_t type = reader.varint();
   auto& pool = pools_[type];
   for (uint64_t left = reader.varint(); left > 0 && !reader.is_broken(); --left) {
     const auto key = static_cast<int64_t>(reader.varint());
-    pool.insert_or_assign(key, read_value(reader, type, depth_max));
+    pool.insert_or_assign(key, read_value(reader, type, depth_max, room));
   }
   return !reader.is_broken();
 }
 
-RecordedValue Chunk::read_value(ByteReader& reader, uint64_t id, int depth) const {
+RecordedValue Chunk::read_value(ByteReader& reader, uint64_t id, int depth, size_t& room) const {
   const Type* known = type(id);
   if (known == nullptr || depth == 0) {
     reader.take(UINT64_MAX);
     return {};
   }
+  if (!take_room(reader, room, 1)) return {};
   const std::string& name = known->name;
-  if (name == "java.lang.String") return read_text(reader);
+  if (name == "java.lang.String") {
+    RecordedValue text = read_text(reader);
+    take_room(reader, room, text.text.size());
+    return text;
+  }
   if (name == "boolean" || name == "byte")
     return {.number = static_cast<int64_t>(reader.big_endian(1))};
   if (name == "float") return {.number = static_cast<int64_t>(reader.big_endian(4))};
   if (name == "double") return {.number = static_cast<int64_t>(reader.big_endian(8))};
   if (name == "long" || name == "int" || name == "short" || name == "char")
     return {.number = static_cast<int64_t>(reader.varint())};
-  return read_object(reader, *known, depth);
+  return read_object(reader, *known, depth, room);
 }
 
-RecordedValue Chunk::read_object(ByteReader& reader, const Type& type, int depth) const {
+RecordedValue Chunk::read_object(ByteReader& reader, const Type& type, int depth,
+                                 size_t& room) const {
   RecordedValue object;
   for (const Field& field : type.fields) {
+    if (!take_room(reader, room, 1)) break;
     const auto read_one = [&]() -> RecordedValue {
       if (field.is_pooled) return {.number = static_cast<int64_t>(reader.varint())};
-      return read_value(reader, field.type, depth - 1);
+      return read_value(reader, field.type, depth - 1, room);
     };
     if (!field.is_array) {
       object.parts.push_back(read_one());
@@ -244,6 +262,7 @@ const RecordedValue* Chunk::pooled(uint64_t type, int64_t key) const {
 }
 
 Result<> Chunk::visit(const std::function<void(const RecordedEvent&)>& visit) const {
+  size_t left_room = room();
   for (size_t position = header_bytes; position < bytes_.size();) {
     ByteReader reader(bytes_, position);
     const uint64_t size = reader.varint();
@@ -254,7 +273,9 @@ Result<> Chunk::visit(const std::function<void(const RecordedEvent&)>& visit) co
     const Type* known = type(id);
     if (id == metadata_event || id == checkpoint_event || known == nullptr) continue;
     ByteReader event(bytes_.substr(0, position), reader.position());
-    const RecordedValue value = read_object(event, *known, depth_max);
+    const RecordedValue value = read_object(event, *known, depth_max, left_room);
+    if (left_room == 0)
+      return fail("the flight recording has more values than bytes for them", ErrorKind::invalid);
     if (!event.is_broken()) visit(RecordedEvent(*this, id, value));
   }
   return {};

@@ -50,12 +50,15 @@ class Chunk {
  private:
   struct Element;
 
+  // Types without fields take no bytes, and checkpoints can be read twice. So values and the bytes
+  // of texts are counted: when there is no room left for them, the reader breaks.
+  size_t room() const { return 4 * bytes_.size(); }
   bool read_types(size_t position);
   void add_type(const Element& element);
   bool read_pools(size_t position);
-  bool read_pool(ByteReader& reader);
-  RecordedValue read_value(ByteReader& reader, uint64_t type, int depth) const;
-  RecordedValue read_object(ByteReader& reader, const Type& type, int depth) const;
+  bool read_pool(ByteReader& reader, size_t& room);
+  RecordedValue read_value(ByteReader& reader, uint64_t type, int depth, size_t& room) const;
+  RecordedValue read_object(ByteReader& reader, const Type& type, int depth, size_t& room) const;
 
   std::string_view bytes_;
   int64_t ticks_per_second_ = 1'000'000'000;

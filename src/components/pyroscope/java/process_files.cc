@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <utility>
 
 #include <fmt/format.h>
 
@@ -15,44 +14,13 @@
 namespace alloy::pyroscope::java {
 namespace {
 
-class Descriptor {
- public:
-  explicit Descriptor(int descriptor) : descriptor_(descriptor) {}
-  ~Descriptor() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  Descriptor(Descriptor&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(descriptor_, other.descriptor_);
-    return *this;
-  }
-  int get() const { return descriptor_; }
-  explicit operator bool() const { return descriptor_ >= 0; }
-
- private:
-  int descriptor_;
-};
-
 std::unexpected<Error> failed(std::string_view what, int pid, std::string_view path) {
   return std::unexpected(Error::from_errno(fmt::format("{} {}{}", what, root_of(pid), path)));
 }
 
 std::string name_of(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
-// The folder that a file is in. Opened part by part, so that no link leads elsewhere.
-Result<Descriptor> open_folder_of(int pid, std::string_view path) {
-  Descriptor folder(::open(root_of(pid).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  for (const std::string_view part : split(path.substr(0, path.rfind('/')), '/')) {
-    if (!folder) break;
-    if (part.empty()) continue;
-    folder = Descriptor(::openat(folder.get(), std::string(part).c_str(),
-                                 O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  }
-  if (!folder) return failed("open", pid, path);
-  return folder;
-}
-
-Result<> write_all(const Descriptor& file, std::string_view content) {
+Result<> write_all(const FileHandle& file, std::string_view content) {
   while (!content.empty()) {
     const ssize_t size = ::write(file.get(), content.data(), content.size());
     if (size < 0 && errno != EINTR) return std::unexpected(Error::from_errno("write"));
@@ -62,8 +30,6 @@ Result<> write_all(const Descriptor& file, std::string_view content) {
 }
 
 }  // namespace
-
-std::string root_of(int pid) { return fmt::format("/proc/{}/root", pid); }
 
 uint64_t start_time_of(int pid) {
   constexpr size_t place = 19;  // Behind the name, which is in brackets and may have any in it.
@@ -77,11 +43,11 @@ uint64_t start_time_of(int pid) {
 
 Result<> write_program_of(int pid, const std::string& path, std::string_view content) {
   const std::string folder_path = path.substr(0, path.rfind('/'));
-  TRY(const Descriptor parent, open_folder_of(pid, folder_path));
+  TRY(const FileHandle parent, open_folder_of(pid, folder_path));
   const std::string folder_name = name_of(folder_path);
   if (::mkdirat(parent.get(), folder_name.c_str(), 0755) != 0 && errno != EEXIST)
     return failed("make", pid, folder_path);
-  const Descriptor folder(
+  const FileHandle folder(
       ::openat(parent.get(), folder_name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat info = {};
   if (!folder || ::fstat(folder.get(), &info) != 0) return failed("open", pid, folder_path);
@@ -95,7 +61,7 @@ Result<> write_program_of(int pid, const std::string& path, std::string_view con
   }
   const std::string temporary = fmt::format("{}.{}", name, ::getpid());
   ::unlinkat(folder.get(), temporary.c_str(), 0);
-  const Descriptor file(::openat(folder.get(), temporary.c_str(),
+  const FileHandle file(::openat(folder.get(), temporary.c_str(),
                                  O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0755));
   if (!file) return failed("write", pid, path);
   TRY(write_all(file, content));
@@ -106,11 +72,25 @@ Result<> write_program_of(int pid, const std::string& path, std::string_view con
 }
 
 Result<std::string> read_file_of(int pid, const std::string& path, size_t bytes_max) {
-  TRY(const Descriptor folder, open_folder_of(pid, path));
-  const Descriptor file(::openat(folder.get(), name_of(path).c_str(),
-                                 O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!file) return failed("open", pid, path);
-  return read_file(fmt::format("/proc/self/fd/{}", file.get()), bytes_max);
+  TRY(const FileHandle file, find_file_of(pid, path, S_IFREG));
+  return read_file(file.path(), bytes_max);
+}
+
+Result<> create_file_of(int pid, const std::string& path) {
+  struct stat owner = {};
+  if (::stat(fmt::format("/proc/{}", pid).c_str(), &owner) != 0)
+    return std::unexpected(Error::from_errno(fmt::format("process {}", pid)));
+  TRY(const FileHandle folder, open_folder_of(pid, path));
+  // What is there may be a pipe, or another name of a file that must not change its owner.
+  const std::string name = name_of(path);
+  ::unlinkat(folder.get(), name.c_str(), 0);
+  const FileHandle file(
+      ::openat(folder.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0660));
+  if (!file) return failed("write", pid, path);
+  if (::fchown(file.get(), owner.st_uid, owner.st_gid) == 0) return {};
+  auto error = failed("chown", pid, path);
+  ::unlinkat(folder.get(), name.c_str(), 0);
+  return error;
 }
 
 void remove_file_of(int pid, const std::string& path) {

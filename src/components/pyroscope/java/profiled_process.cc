@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "components/pyroscope/java/process_files.h"
+#include "components/pyroscope/shared/scope_labels.h"
 #include "components/pyroscope/shared/service_name.h"
 
 namespace alloy::pyroscope::java {
@@ -26,8 +27,7 @@ LabelSet labels_of(const Target& target, std::string_view event, std::string_vie
   labels.set("__delta__", "false");
   labels.set("jfr_event", event);
   labels.set("pyroscope_spy", "alloy.java");
-  labels.set("otel.scope.name", "com.grafana.alloy/pyroscope.java");
-  labels.set("otel.scope.version", version);
+  add_scope_labels(labels, "com.grafana.alloy/pyroscope.java", version);
   return labels.build();
 }
 

@@ -5,6 +5,7 @@
 
 #include "component/testing/component_harness.h"
 #include "components/pyroscope/java/async_profiler.h"
+#include "components/pyroscope/java/chunk.h"
 #include "components/pyroscope/java/flight_recording.h"
 #include "components/pyroscope/scrape/pprof_view.h"
 
@@ -262,6 +263,18 @@ TEST_CASE("a folder without async-profiler is refused") {
   CHECK((error.contains("must be run as root") ||
          error == "invalid asprof dist: asprof launcher not found: stat /nowhere/bin/asprof: no "
                   "such file or directory"));
+}
+
+TEST_CASE("a recording can't have far more values than bytes") {
+  for (const int inner : {40, 41}) {
+    Recording recording;
+    recording.add_type(40, "Large", std::vector<Recording::Field>(30, {"part", inner}));
+    for (int id = 41; id < 48; ++id)
+      recording.add_type(id, "Part", std::vector<Recording::Field>(30, {"part", id + 1}));
+    recording.add_type(48, "Empty");
+    recording.add_pool(40, {""});
+    CHECK_FALSE(Chunk::read(recording.finish("")));
+  }
 }
 
 }  // namespace pyroscope::java

@@ -1,0 +1,17 @@
+// The labels that say which component has made a profile.
+#pragma once
+
+#include "signals/labels.h"
+
+namespace alloy::pyroscope {
+
+// A target's own values stay, and our version never stands beside another name. Both texts must
+// outlive the builder's labels.
+inline void add_scope_labels(LabelBuilder& labels, std::string_view name,
+                             std::string_view version) {
+  if (labels.get("otel.scope.name").empty()) labels.set("otel.scope.name", name);
+  if (labels.get("otel.scope.name") == name && labels.get("otel.scope.version").empty())
+    labels.set("otel.scope.version", version);
+}
+
+}  // namespace alloy::pyroscope
