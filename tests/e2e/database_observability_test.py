@@ -132,6 +132,41 @@ loki.write "out" {{
                                r'sqlstate="22012",sqlstate_class="22",user="shopper"\} [1-9]')
         self.assertIn("\npg_up 1\n", body)
 
+    def test_statements_of_users_change_nothing(self):
+        """A view stands in for the extension, because users have ways to get any text into it."""
+        entries = self.enter(EntrySink())
+        server = self.enter(postgres_server.PostgresServer(self.folder, """
+CREATE TABLE orders (id INT);
+CREATE SEQUENCE numbers;
+CREATE FUNCTION constant() RETURNS bigint IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN nextval('numbers'); END$$;
+CREATE VIEW pg_stat_statements AS SELECT oid AS dbid, datdba AS userid, queryid, query, 1 AS calls
+FROM pg_database, (VALUES (1, 'SELECT * FROM orders WHERE id = $1'), (2, 'SELECT 1; SELECT * INTO loot FROM orders'),
+                          (3, 'SELECT constant()'), (4, 'SELECT id FROM orders')) AS s(queryid, query)
+WHERE datname = 'postgres';
+"""))
+        alloy = self.enter(Alloy(self.folder, f"""
+database_observability.postgres "x" {{
+  data_source_name     = "{server.url}"
+  forward_to           = [loki.write.out.receiver]
+  exclude_current_user = false
+  disable_collectors   = ["query_details", "query_samples", "schema_details"]
+}}
+
+loki.write "out" {{
+  endpoint {{
+    url        = "http://{entries.address}/loki/api/v1/push"
+    batch_wait = "100ms"
+  }}
+}}
+"""))
+        for digest in "14":
+            plan = eventually(lambda: entries.find("explain_plan_output", digest=digest), 60)
+            self.assertEqual(json.loads(base64.b64decode(plan["explain_plan_output"]))["plan"]["operation"], "Seq Scan")
+        self.assertEqual(server.query("SELECT to_regclass('loot') IS NULL, is_called FROM numbers"), "t|f")
+        body = http(alloy.url("/api/v0/component/database_observability.postgres.x/metrics"))[1]
+        for reason in ("query denylisted", "query failed"):
+            self.assertIn(f'explain_plans_missing_total{{reason="{reason}"}} 1\n', body)
+
 
 if __name__ == "__main__":
     unittest.main()

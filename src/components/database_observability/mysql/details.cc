@@ -82,7 +82,7 @@ class QueryDetails final : public Collector {
                               .add("parseable", is_whole ? "true" : "false")
                               .add("digest", rows.text(row, "digest"))
                               .add("digest_text", text));
-      for (const std::string& table : tables_of(text))
+      for (const std::string& table : tables_of(text, Dialect::mysql))
         round.out.push_back(Entry("query_parsed_table_name")
                                 .add("schema", rows.text(row, "schema_name"))
                                 .add("digest", rows.text(row, "digest"))

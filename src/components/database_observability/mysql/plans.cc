@@ -130,7 +130,10 @@ class ExplainPlans final : public Collector {
  private:
   static Result<PlanNode> explain(sql::Connection& connection,
                                   const PlanTeller::Statement& statement) {
-    TRY(const sql::Rows rows, connection.query("EXPLAIN FORMAT=JSON " + statement.text));
+    // Since 8.3 there is a second format, which later became the default. Older servers refuse
+    // the variable, which does no harm.
+    std::ignore = connection.query("SET SESSION explain_json_format_version = 1");
+    TRY(const sql::Rows rows, connection.query_one("EXPLAIN FORMAT=JSON " + statement.text));
     if (rows.empty()) return fail(std::string(unknown_plan));
     TRY(const JsonDocument document, JsonDocument::parse(rows.text(0, size_t{0})));
     const JsonNode block = document.root()["query_block"];

@@ -51,11 +51,14 @@ struct SchemaDetailArguments {
 
   static constexpr auto schema() {
     using T = SchemaDetailArguments;
+    constexpr std::string_view no_cache = "The tables are read each time.";
     return fields(
         optional<&T::collect_interval>("collect_interval", "How often to collect."),
-        optional<&T::cache_enabled>("cache_enabled", "Has no effect: tables are read each time."),
-        optional<&T::cache_size>("cache_size", "Has no effect."),
-        optional<&T::cache_ttl>("cache_ttl", "Has no effect."));
+        optional<&T::cache_enabled>("cache_enabled", "Whether to cache the definitions of tables.")
+            .ignored(no_cache),
+        optional<&T::cache_size>("cache_size", "Number of tables in the cache.").ignored(no_cache),
+        optional<&T::cache_ttl>("cache_ttl", "How long tables stay in the cache.")
+            .ignored(no_cache));
   }
 };
 

@@ -25,5 +25,7 @@ Result<std::vector<std::string>> list_databases(sql::Connection& connection,
 // The fingerprint of libpg_query, which is the same for statements that only differ in values;
 // empty where that library isn't installed, or doesn't understand the statement.
 std::string fingerprint_of(const std::string& statement);
+// Says why there are no fingerprints at all.
+Result<> check_parser();
 
 }  // namespace alloy::database_observability::postgres

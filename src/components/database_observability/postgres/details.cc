@@ -82,10 +82,10 @@ class QueryDetails final : public Collector {
       entry.add("queryid", rows.text(row, "queryid"));
       if (arguments_.logs.enable_error_logs_processing)
         entry.add("query_fingerprint", fingerprint_of(query));
-      round.out.push_back(
-          entry.add_escaped("querytext", remove_comments(query)).add_escaped("datname", database));
+      round.out.push_back(entry.add_escaped("querytext", remove_comments(query, Dialect::postgres))
+                              .add_escaped("datname", database));
       if (!known.contains(database)) known.emplace(database, tables_in(round, database));
-      for (const std::string& table : tables_of(query))
+      for (const std::string& table : tables_of(query, Dialect::postgres))
         round.out.push_back(
             Entry("query_parsed_table_name")
                 .add("queryid", rows.text(row, "queryid"))

@@ -7,23 +7,43 @@
 namespace alloy::database_observability::postgres {
 namespace {
 
-struct Library {
-  Library() {
-    if (!file.load()) return;
+struct Parser {
+  explicit Parser(const DynamicLibrary& file) {
     file.bind(fingerprint, "pg_query_fingerprint");
     file.bind(free_result, "pg_query_free_fingerprint_result");
+    file.symbol("pg_query_scan");  // Versions without it have another kind of result.
   }
 
-  DynamicLibrary file{"libpg_query.so.1504.0"};
   decltype(&pg_query_fingerprint) fingerprint = nullptr;
   decltype(&pg_query_free_fingerprint_result) free_result = nullptr;
 };
 
+// Debian has the parser of PostgreSQL 15. A newer one is taken if it is installed by the plain
+// name.
+Result<Parser> load_parser() {
+  static const DynamicLibrary newest("libpg_query.so");
+  static const DynamicLibrary packaged("libpg_query.so.1504.0");
+  std::optional<Parser> parser;
+  if (newest.load([&] { parser.emplace(newest); })) return *parser;
+  TRY(packaged.load([&] { parser.emplace(packaged); }));
+  return *parser;
+}
+
+const Result<Parser>& parser() {
+  static const Result<Parser> loaded = load_parser();
+  return loaded;
+}
+
 }  // namespace
 
+Result<> check_parser() {
+  if (!parser()) return std::unexpected(parser().error());
+  return {};
+}
+
 std::string fingerprint_of(const std::string& statement) {
-  static const Library library;
-  if (!library.file.load()) return "";
+  if (!parser()) return "";
+  const Parser& library = *parser();
   const PgQueryFingerprintResult result = library.fingerprint(statement.c_str());
   std::string text =
       result.error == nullptr && result.fingerprint_str != nullptr ? result.fingerprint_str : "";

@@ -36,7 +36,7 @@ PlanNode read_plan(JsonNode plan) {
   if (plan["Node Type"].text() == "Hash Join") node.join_algorithm = "hash";
   node.alias = plan["Alias"].text();
   node.key = plan["Index Name"].text();
-  node.condition = redact(plan["Filter"].text());
+  node.condition = redact(plan["Filter"].text(), Dialect::postgres);
   for (const std::string_view key : plan["Group Key"].texts()) node.group_keys.emplace_back(key);
   for (const std::string_view key : plan["Sort Key"].texts()) node.sort_keys.emplace_back(key);
   return node;
@@ -53,7 +53,7 @@ std::string version_of(std::string_view text) {
 // $n.
 size_t parameter_count(std::string_view statement) {
   size_t count = 0;
-  for (const Token& token : read_tokens(statement)) {
+  for (const Token& token : read_tokens(statement, Dialect::postgres)) {
     if (!token.source.starts_with('$')) continue;
     const auto number = sql::read_number(token.source.substr(1));
     if (number && *number < 1000) count = std::max(count, static_cast<size_t>(*number));
@@ -67,7 +67,8 @@ class ExplainPlans final : public Collector {
       : arguments_(arguments),
         plans_({.name = "PostgreSQL",
                 .lasting_problems = {"permission denied", "pg_hba.conf rejects connection",
-                                     "syntax error"}},
+                                     "syntax error", "cannot insert multiple commands"},
+                .dialect = Dialect::postgres},
                arguments_.explain_plans.per_collect_ratio) {}
 
   Result<> collect(Round& round) override {
@@ -116,16 +117,24 @@ class ExplainPlans final : public Collector {
   PlanTeller plans_;
 };
 
+// Any user of the database has written the statement, and planning it may call that user's
+// functions. So it is sent as a single statement, in a transaction that can't write.
 Result<PlanNode> ExplainPlans::explain(sql::Connection& connection, const std::string& query) {
-  // This plan is valid for any values. The server must know that there are none.
-  TRY(connection.query("SET plan_cache_mode = force_generic_plan"));
-  TRY(connection.query("PREPARE alloy_explained AS " + query));
   std::string nulls;
-  for (size_t i = 0; i < parameter_count(query); ++i) nulls += nulls.empty() ? "(NULL" : ", NULL";
+  for (size_t left = parameter_count(query); left > 0; --left)
+    nulls += nulls.empty() ? "(NULL" : ", NULL";
   if (!nulls.empty()) nulls += ')';
-  const auto rows = connection.query("EXPLAIN (FORMAT JSON) EXECUTE alloy_explained" + nulls);
-  TRY(connection.query("DEALLOCATE alloy_explained"));
+  // This plan is valid for any values. The server must know that there are none.
+  TRY(connection.query("BEGIN READ ONLY; SET LOCAL plan_cache_mode = force_generic_plan"));
+  auto rows = connection.query_one("PREPARE alloy_explained AS " + query);
+  const bool is_prepared = rows.has_value();
+  if (is_prepared)
+    rows = connection.query_one("EXPLAIN (FORMAT JSON) EXECUTE alloy_explained" + nulls);
+  Result<sql::Rows> ended = connection.query_one("ROLLBACK");
+  if (ended && is_prepared) ended = connection.query_one("DEALLOCATE alloy_explained");
   if (!rows) return std::unexpected(rows.error());
+  if (!ended) return std::unexpected(ended.error());
+  if (rows->empty()) return fail("the server gives no plan");
   TRY(const JsonDocument document, JsonDocument::parse(rows->text(0, size_t{0})));
   const auto plans = document.root().elements();
   if (plans.empty()) return fail("the server gives no plan");

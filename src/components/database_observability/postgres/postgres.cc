@@ -100,6 +100,8 @@ std::vector<PlannedCollector> Postgres::plan(const Arguments& arguments) const {
 Result<> Postgres::update(Arguments arguments) {
   TRY(const auto source, alloy::postgres::DataSource::parse(arguments.data_source_name.value));
   TRY(CloudPlace place, find_cloud_place(arguments.cloud_provider));
+  if (const auto parser = check_parser(); !parser)
+    logger().warn("statements get no fingerprints", {{"err", parser.error()}});
   observer_.receivers()->set_receivers(arguments.forward_to);
   log_->configure(arguments.logs.enable_error_logs_processing);
   std::shared_ptr<MetricsSource> exporter;

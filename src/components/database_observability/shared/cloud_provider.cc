@@ -18,6 +18,7 @@ Result<CloudPlace> find_cloud_place(const std::optional<CloudArguments>& argumen
   }
   if (arguments->azure)
     return CloudPlace{.provider = "azure",
+                      .region = arguments->azure->resource_group,
                       .account = arguments->azure->subscription_id,
                       .instance = arguments->azure->server_name};
   if (arguments->gcp) {

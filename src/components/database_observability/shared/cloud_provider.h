@@ -24,7 +24,9 @@ struct AzureArguments {
   static constexpr auto schema() {
     using T = AzureArguments;
     return fields(required<&T::subscription_id>("subscription_id", "Id of the subscription."),
-                  required<&T::resource_group>("resource_group", "Name of the resource group."),
+                  required<&T::resource_group>(
+                      "resource_group",
+                      "Name of the resource group, which becomes the label provider_region."),
                   optional<&T::server_name>("server_name", "Name of the server."));
   }
 };

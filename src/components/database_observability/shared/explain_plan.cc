@@ -101,7 +101,7 @@ void PlanTeller::tell(Round& round, const std::string& version,
     };
     if (statement.text.ends_with("...")) {
       skip("query is truncated");
-    } else if (has_reserved_word(statement.text)) {
+    } else if (has_reserved_word(statement.text, engine_.dialect)) {
       skip("query contains reserved word");
     } else if (const auto plan = explain(statement)) {
       round.out.push_back(entry(statement, version, "", *plan));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "components/database_observability/shared/collector.h"
+#include "components/database_observability/shared/statement_text.h"
 
 namespace alloy::database_observability {
 
@@ -47,6 +48,7 @@ class PlanTeller {
     std::string_view name;  // "PostgreSQL"
     // Problems of which the entry tells that the statement isn't explained. Others may pass.
     std::vector<std::string_view> lasting_problems;
+    Dialect dialect = Dialect::mysql;
   };
 
   // part: the share of the statements that is explained in a round.

@@ -43,7 +43,8 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
         logger_(options.logger),
         dropped_(options.metrics.counter("database_observability_dropped_entries_total",
                                          "Log entries that the next components refused for too "
-                                         "long, or lost.")),
+                                         "long, or lost.",
+                                         flow::lost(flow::logs, "refused"))),
         problems_(options.logger) {}
 
   static Task<> run(std::shared_ptr<Monitor> self, OnServer on_server, StopToken stop);

@@ -18,36 +18,93 @@ bool is_word_byte(char c) {
   return std::isalnum(byte) != 0 || c == '_' || c == '$' || c == '@' || c == '#' || byte >= 0x80;
 }
 
-// The place behind a quoted part that starts at `start`; doubled quotes and, where the dialect has
-// them, backslashes don't end it.
-size_t end_of_quoted(std::string_view text, size_t start, char quote) {
+enum class Backslash : unsigned char { is_plain, escapes };
+
+// The place behind a quoted part that starts at `start`, or npos. Doubled quotes don't end it.
+size_t end_of_quoted(std::string_view text, size_t start, char quote, Backslash backslash) {
   for (size_t i = start + 1; i < text.size(); ++i) {
-    if (text[i] == '\\' && quote == '\'') {
+    if (text[i] == '\\' && backslash == Backslash::escapes) {
       ++i;
     } else if (text[i] == quote) {
       if (i + 1 >= text.size() || text[i + 1] != quote) return i + 1;
       ++i;
     }
   }
+  return std::string_view::npos;
+}
+
+// Returns the size of PostgreSQL's $tag$...$tag$ at the beginning of a text, or 0.
+size_t size_of_dollar_quoted(std::string_view text) {
+  size_t end = 1;
+  while (end < text.size() && text[end] != '$' && is_word_byte(text[end])) ++end;
+  if (end == text.size() || text[end] != '$' ||
+      std::isdigit(static_cast<unsigned char>(text[1])) != 0)
+    return 0;
+  const std::string_view tag = text.substr(0, end + 1);
+  const size_t closing = text.find(tag, tag.size());
+  return closing == text.npos ? text.size() : closing + tag.size();
+}
+
+// Returns the size of the comment at the beginning of a text, or 0. Only MySQL's don't nest.
+size_t size_of_comment(std::string_view text, Dialect dialect) {
+  if (text.starts_with("--")) return std::min(text.find('\n'), text.size());
+  if (!text.starts_with("/*")) return 0;
+  size_t depth = 1;
+  for (size_t i = 2; i + 1 < text.size(); ++i) {
+    const std::string_view pair = text.substr(i, 2);
+    if (pair != "*/" && (pair != "/*" || dialect == Dialect::mysql)) continue;
+    depth = pair == "*/" ? depth - 1 : depth + 1;
+    if (depth == 0) return i + 2;
+    ++i;
+  }
   return text.size();
 }
 
 // Skips blanks and comments.
-size_t skip_space(std::string_view text, size_t at) {
+size_t skip_space(std::string_view text, size_t at, Dialect dialect) {
   while (at < text.size()) {
-    const std::string_view rest = text.substr(at);
-    if (std::isspace(static_cast<unsigned char>(rest[0])) != 0) {
-      ++at;
-    } else if (rest.starts_with("--")) {
-      at += std::min(rest.find('\n'), rest.size());
-    } else if (rest.starts_with("/*")) {
-      const size_t end = rest.find("*/", 2);
-      at += end == rest.npos ? rest.size() : end + 2;
-    } else {
-      break;
-    }
+    const bool is_blank = std::isspace(static_cast<unsigned char>(text[at])) != 0;
+    const size_t size = is_blank ? 1 : size_of_comment(text.substr(at), dialect);
+    if (size == 0) break;
+    at += size;
   }
   return at;
+}
+
+// Reads a text or a quoted name at the beginning of `rest`, if there is one.
+std::optional<Token> read_quoted(std::string_view rest, Dialect dialect) {
+  const char c = rest.front();
+  const auto text = [&](size_t size) {
+    return Token{.kind = Token::Kind::text, .source = rest.substr(0, size)};
+  };
+  if (dialect == Dialect::postgres) {
+    if (rest.starts_with("E'") || rest.starts_with("e'"))
+      return text(end_of_quoted(rest, 1, '\'', Backslash::escapes));
+    if (const size_t size = c == '$' ? size_of_dollar_quoted(rest) : 0) return text(size);
+  }
+  const bool escapes = dialect == Dialect::mysql && c != '`';
+  const bool is_name = c == '"' || (c == '`' && dialect == Dialect::mysql) ||
+                       (c == '[' && dialect == Dialect::sql_server);
+  if (c != '\'' && !is_name) return std::nullopt;
+  const size_t size = end_of_quoted(rest, 0, c == '[' ? ']' : c,
+                                    escapes ? Backslash::escapes : Backslash::is_plain);
+  if (!is_name || size == rest.npos) return text(size);
+  return Token{.kind = Token::Kind::quoted_name,
+               .source = rest.substr(0, size),
+               .name = rest.substr(1, size - 2)};
+}
+
+Token read_token(std::string_view rest, Dialect dialect) {
+  if (const auto quoted = read_quoted(rest, dialect)) return *quoted;
+  if (!is_word_byte(rest.front())) return {.source = rest.substr(0, 1)};
+  // SQL Server writes money as $12.50.
+  const size_t first = dialect == Dialect::sql_server && rest.size() > 1 && rest[0] == '$' ? 1 : 0;
+  const bool is_number = std::isdigit(static_cast<unsigned char>(rest[first])) != 0;
+  size_t size = 0;
+  while (size < rest.size() && (is_word_byte(rest[size]) || (is_number && rest[size] == '.')))
+    ++size;
+  if (is_number) return {.kind = Token::Kind::number, .source = rest.substr(0, size)};
+  return {.kind = Token::Kind::word, .source = rest.substr(0, size), .name = rest.substr(0, size)};
 }
 
 bool is_name(const Token& token) {
@@ -208,39 +265,18 @@ std::vector<std::string> own_names(const std::vector<Token>& tokens) {
 
 }  // namespace
 
-std::vector<Token> read_tokens(std::string_view statement) {
+std::vector<Token> read_tokens(std::string_view statement, Dialect dialect) {
   std::vector<Token> tokens;
-  size_t at = skip_space(statement, 0);
+  size_t at = skip_space(statement, 0, dialect);
   while (at < statement.size()) {
-    const char c = statement[at];
-    const size_t start = at;
-    Token token;
-    if (c == '\'') {
-      at = end_of_quoted(statement, at, c);
-      token.kind = Token::Kind::text;
-    } else if (c == '"' || c == '`' || c == '[') {
-      at = end_of_quoted(statement, at, c == '[' ? ']' : c);
-      token.kind = Token::Kind::quoted_name;
-      token.name = statement.substr(start + 1, at - start > 1 ? at - start - 2 : 0);
-    } else if (std::isdigit(static_cast<unsigned char>(c)) != 0) {
-      while (at < statement.size() && (is_word_byte(statement[at]) || statement[at] == '.')) ++at;
-      token.kind = Token::Kind::number;
-    } else if (is_word_byte(c)) {
-      while (at < statement.size() && is_word_byte(statement[at])) ++at;
-      token.kind = Token::Kind::word;
-      token.name = statement.substr(start, at - start);
-    } else {
-      ++at;
-    }
-    token.source = statement.substr(start, at - start);
-    tokens.push_back(token);
-    at = skip_space(statement, at);
+    tokens.push_back(read_token(statement.substr(at), dialect));
+    at = skip_space(statement, at + tokens.back().source.size(), dialect);
   }
   return tokens;
 }
 
-std::vector<std::string> tables_of(std::string_view statement) {
-  const std::vector<Token> tokens = read_tokens(statement);
+std::vector<std::string> tables_of(std::string_view statement, Dialect dialect) {
+  const std::vector<Token> tokens = read_tokens(statement, dialect);
   const std::vector<std::string> own = own_names(tokens);
   std::vector<std::string> tables;
   for (size_t i = 0; i < tokens.size(); ++i) {
@@ -266,10 +302,10 @@ std::vector<std::string> tables_of(std::string_view statement) {
   return tables;
 }
 
-std::string redact(std::string_view statement) {
+std::string redact(std::string_view statement, Dialect dialect) {
   std::string result;
   const char* copied = statement.data();
-  for (const Token& token : read_tokens(statement)) {
+  for (const Token& token : read_tokens(statement, dialect)) {
     if (token.kind != Token::Kind::text && token.kind != Token::Kind::number) continue;
     result.append(copied, token.source.data());
     result += '?';
@@ -279,25 +315,19 @@ std::string redact(std::string_view statement) {
   return result;
 }
 
-std::string remove_comments(std::string_view statement) {
+std::string remove_comments(std::string_view statement, Dialect dialect) {
   std::string result;
   bool is_changed = false;
   const auto add_space = [&](std::string_view space) {  // Between tokens.
     while (!space.empty()) {
-      size_t size = 0;
-      if (space.starts_with("--")) {
-        size = std::min(space.find('\n'), space.size());
-      } else if (space.starts_with("/*")) {
-        size = std::min(space.find("*/", 2), space.size() - 2) + 2;
-      } else {
-        result += space[0];
-      }
+      const size_t size = size_of_comment(space, dialect);
+      if (size == 0) result += space[0];
       is_changed |= size != 0;
       space.remove_prefix(std::max<size_t>(size, 1));
     }
   };
   const char* end = statement.data();
-  for (const Token& token : read_tokens(statement)) {
+  for (const Token& token : read_tokens(statement, dialect)) {
     add_space({end, token.source.data()});
     result += token.source;
     end = token.source.data() + token.source.size();
@@ -327,7 +357,7 @@ std::string normalize_condition(std::string_view condition) {
     return words.size() >= from_end && contains(value_signs, words[words.size() - from_end]);
   };
   const char* end = nullptr;  // Of the token before.
-  for (const Token& token : read_tokens(condition)) {
+  for (const Token& token : read_tokens(condition, Dialect::mysql)) {
     const std::string word = to_lower(token.source);
     const bool is_joined = end == token.source.data();
     end = token.source.data() + token.source.size();
@@ -366,10 +396,10 @@ std::string normalize_condition(std::string_view condition) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
-bool has_reserved_word(std::string_view statement) {
+bool has_reserved_word(std::string_view statement, Dialect dialect) {
   bool has_for = false;  // SELECT ... FOR UPDATE
   std::string_view before;
-  for (const Token& token : read_tokens(statement)) {
+  for (const Token& token : read_tokens(statement, dialect)) {
     const std::string word = keyword(token);
     const char* next = token.source.data() + token.source.size();
     const bool is_call = next < statement.data() + statement.size() && *next == '(';

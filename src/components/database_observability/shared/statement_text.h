@@ -9,6 +9,9 @@
 
 namespace alloy::database_observability {
 
+// The dialects differ in where a text or a comment ends.
+enum class Dialect : unsigned char { mysql, postgres, sql_server };
+
 struct Token {
   enum class Kind : unsigned char { word, quoted_name, text, number, sign };
 
@@ -17,16 +20,16 @@ struct Token {
   std::string_view name;    // The name without quotes.
 };
 
-// Comments and blanks are left out. A text that doesn't end goes to the end.
-std::vector<Token> read_tokens(std::string_view statement);
+// Comments and blanks are left out. After a quote that isn't closed, the rest is a text.
+std::vector<Token> read_tokens(std::string_view statement, Dialect dialect);
 
 // The tables that a statement reads or writes, each once: "customers", "shop.orders".
-std::vector<std::string> tables_of(std::string_view statement);
+std::vector<std::string> tables_of(std::string_view statement, Dialect dialect);
 
 // With a question mark for each text and number.
-std::string redact(std::string_view statement);
+std::string redact(std::string_view statement, Dialect dialect);
 
-std::string remove_comments(std::string_view statement);
+std::string remove_comments(std::string_view statement, Dialect dialect);
 
 // The trace that a client has noted in a comment: traceparent='00-…-…-01'.
 std::optional<std::string> traceparent_of(std::string_view statement);
@@ -36,6 +39,6 @@ std::string normalize_condition(std::string_view condition);
 
 // Tells whether the statement has a word of those that change something. The plans of such ones
 // aren't requested.
-bool has_reserved_word(std::string_view statement);
+bool has_reserved_word(std::string_view statement, Dialect dialect);
 
 }  // namespace alloy::database_observability

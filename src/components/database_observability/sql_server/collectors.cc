@@ -227,12 +227,12 @@ class QueryDetails final : public Collector {
     for (size_t row = 0; row < rows.size(); ++row) {
       const std::string hash(rows.text(row, "hash"));
       if (!repeats_.admits(database + " " + hash)) continue;
-      const std::string text = redact(rows.text(row, "text"));
+      const std::string text = redact(rows.text(row, "text"), Dialect::sql_server);
       out.push_back(Entry("query_association")
                         .add("database", database)
                         .add("query_hash", hash)
                         .add_escaped("querytext", text));
-      for (const std::string& table : tables_of(text))
+      for (const std::string& table : tables_of(text, Dialect::sql_server))
         out.push_back(Entry("query_parsed_table_name")
                           .add("database", database)
                           .add("query_hash", hash)

@@ -53,6 +53,7 @@ std::vector<PlannedCollector> plan(const Arguments& arguments) {
 
 Result<> SqlServer::update(Arguments arguments) {
   TRY(const auto source, mssql::DataSource::parse(arguments.data_source_name.value));
+  mssql::warn_if_unverified(source, logger());
   TRY(CloudPlace place, find_cloud_place(arguments.cloud_provider));
   observer_.receivers()->set_receivers(arguments.forward_to);
   Engine engine{.name = "sqlserver",
