@@ -270,6 +270,17 @@ pg_stat_archiver:
                          [f"pg_stat_activity_count{labels} 5", f"pg_stat_activity_since{labels} 86400"])
         self.assertIn("\npg_exporter_last_scrape_error 0\n", body)
 
+    def test_labels_of_custom_queries_are_written_as_go_writes_them(self):
+        server = self.enter(postgres_server.PostgresServer(self.folder, "SELECT 1"))
+        queries = self.folder / "queries.yaml"
+        queries.write_text("""
+own:
+  query: "SELECT true AS a, 't' AS b, '2024-01-02 03:04:05+00'::timestamptz AS c, 1e15::float8 AS d, 1 AS one"
+  metrics:
+""" + "".join(f"    - {name}: {{usage: LABEL}}\n" for name in "abcd") + "    - one: {usage: GAUGE}\n")
+        self.watch(f'  data_source_names          = ["{server.url}"]\n  custom_queries_config_path = "{queries}"')
+        self.assertIn('own_one{a="true",b="t",c="1704164645",d="1e+15",', self.scrape()[1])
+
 
 if __name__ == "__main__":
     unittest.main()

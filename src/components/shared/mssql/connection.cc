@@ -13,8 +13,7 @@ namespace {
 
 // Each is SQL<Name>.
 struct Library {
-  Library() {
-    if (!file.load()) return;
+  explicit Library(const DynamicLibrary& file) {
     file.bind(alloc_handle, "SQLAllocHandle");
     file.bind(describe_column, "SQLDescribeCol");
     file.bind(disconnect, "SQLDisconnect");
@@ -31,7 +30,6 @@ struct Library {
     file.bind(set_statement_option, "SQLSetStmtAttr");
   }
 
-  DynamicLibrary file{"libodbc.so.2"};
   decltype(&SQLAllocHandle) alloc_handle = nullptr;
   decltype(&SQLDescribeCol) describe_column = nullptr;
   decltype(&SQLDisconnect) disconnect = nullptr;
@@ -48,9 +46,15 @@ struct Library {
   decltype(&SQLSetStmtAttr) set_statement_option = nullptr;
 };
 
+const DynamicLibrary& library_file() {
+  static const DynamicLibrary file("libodbc.so.2");
+  return file;
+}
+
+// Only once library_file() has been loaded.
 const Library& library() {
-  static const Library loaded;
-  return loaded;
+  static const Library bound(library_file());
+  return bound;
 }
 
 bool worked(SQLRETURN code) { return code == SQL_SUCCESS || code == SQL_SUCCESS_WITH_INFO; }
@@ -203,8 +207,10 @@ Result<sql::Rows> OdbcConnection::query(const std::string& text) {
 
 }  // namespace
 
+Result<> check_library() { return library_file().load(library); }
+
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits) {
-  TRY(library().file.load());
+  TRY(check_library());
   auto connection = std::make_unique<OdbcConnection>(std::move(limits));
   TRY(connection->open(source));
   return connection;

@@ -9,6 +9,9 @@
 
 namespace alloy::mssql {
 
+// Checks whether the client library exists.
+Result<> check_library();
+
 // Connects and logs in: one attempt, within the limits.
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits);
 

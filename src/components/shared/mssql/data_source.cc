@@ -23,6 +23,11 @@ Result<> read_parameter(std::string_view name, const std::string& value, DataSou
     out.application = value;
   } else if (key == "applicationintent") {
     out.is_read_only = to_lower(value) == "readonly";
+  } else if (key == "certificate" || key == "servercertificate" || key == "hostnameincertificate") {
+    out.names_certificate = true;
+  } else if (key == "trustservercertificate") {
+    const std::string said = to_lower(value);
+    out.trusts_server = said == "true" || said == "1" || said == "t" || said == "yes";
   } else if (key == "encrypt") {
     const std::string wanted = to_lower(value);
     if (wanted == "strict")
@@ -65,6 +70,19 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   for (const auto& [name, value] : net::parse_query(url->query))
     TRY(read_parameter(name, value, source));
   return source;
+}
+
+bool DataSource::expects_verification() const {
+  if (trusts_server) return !*trusts_server;
+  return names_certificate || encryption == Encryption::everything;
+}
+
+void warn_if_unverified(const DataSource& source, const Logger& logger) {
+  if (!source.expects_verification()) return;
+  logger.warn(
+      "the connection string can't make the driver verify the server's certificate: unless "
+      "freetds.conf names a `ca file`, whoever answers at this address gets the password",
+      {{"server", source.address}});
 }
 
 std::string DataSource::connection_string() const {

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/error.h"
+#include "base/log.h"
 
 namespace alloy::mssql {
 
@@ -23,12 +25,20 @@ struct DataSource {
   std::string application = "alloy";
   Encryption encryption = Encryption::login;
   bool is_read_only = false;
-  std::string address;  // "host:1433", as it was written.
+  bool names_certificate = false;     // `certificate` or the like says how to verify the server.
+  std::optional<bool> trusts_server;  // TrustServerCertificate
+  std::string address;                // "host:1433", as it was written.
 
   static Result<DataSource> parse(std::string_view text);
+
+  // Tells whether Go's driver would verify the server's certificate.
+  bool expects_verification() const;
 
   // For ODBC: "DRIVER=FreeTDS;SERVER=...".
   std::string connection_string() const;
 };
+
+// FreeTDS can only be told in its own configuration to verify certificates.
+void warn_if_unverified(const DataSource& source, const Logger& logger);
 
 }  // namespace alloy::mssql

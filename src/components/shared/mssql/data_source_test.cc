@@ -28,5 +28,15 @@ TEST_CASE("errors about connection strings don't show the password") {
   }
 }
 
+TEST_CASE("connection strings that count on a verified certificate are known") {
+  const auto expects = [](const std::string& query) {
+    return DataSource::parse("sqlserver://sa@db?" + query)->expects_verification();
+  };
+  for (const char* query : {"encrypt=true", "certificate=/ca.pem", "TrustServerCertificate=false"})
+    CHECK_MESSAGE(expects(query), query);
+  CHECK_FALSE(expects(""));
+  CHECK_FALSE(expects("encrypt=true&TrustServerCertificate=true"));
+}
+
 }  // namespace
 }  // namespace alloy::mssql

@@ -2,19 +2,22 @@
 
 #include <mariadb/mysql.h>
 #include <poll.h>
+#include <sys/socket.h>
+#include <thread>
 
 #include <fmt/format.h>
 
 #include "base/dynamic_library.h"
+#include "components/shared/sql/authority_file.h"
 #include "net/socket/dial.h"
+#include "net/tls/tls_names.h"
 
 namespace alloy::mysql {
 namespace {
 
 // Each is mysql_<name>.
 struct Library {
-  Library() {
-    if (!file.load()) return;
+  explicit Library(const DynamicLibrary& file) {
     file.bind(close, "mysql_close");
     file.bind(errno_of, "mysql_errno");
     file.bind(error, "mysql_error");
@@ -23,6 +26,7 @@ struct Library {
     file.bind(fetch_row, "mysql_fetch_row");
     file.bind(field_count, "mysql_field_count");
     file.bind(free_result, "mysql_free_result");
+    file.bind(get_cipher, "mysql_get_ssl_cipher");
     file.bind(get_socket, "mysql_get_socket");
     file.bind(init, "mysql_init");
     file.bind(num_fields, "mysql_num_fields");
@@ -35,7 +39,6 @@ struct Library {
     file.bind(store_result_start, "mysql_store_result_start");
   }
 
-  DynamicLibrary file{"libmariadb.so.3"};
   decltype(&mysql_close) close = nullptr;
   decltype(&mysql_errno) errno_of = nullptr;
   decltype(&mysql_error) error = nullptr;
@@ -44,6 +47,7 @@ struct Library {
   decltype(&mysql_fetch_row) fetch_row = nullptr;
   decltype(&mysql_field_count) field_count = nullptr;
   decltype(&mysql_free_result) free_result = nullptr;
+  decltype(&mysql_get_ssl_cipher) get_cipher = nullptr;
   decltype(&mysql_get_socket) get_socket = nullptr;
   decltype(&mysql_init) init = nullptr;
   decltype(&mysql_num_fields) num_fields = nullptr;
@@ -56,9 +60,48 @@ struct Library {
   decltype(&mysql_store_result_start) store_result_start = nullptr;
 };
 
+const DynamicLibrary& library_file() {
+  static const DynamicLibrary file("libmariadb.so.3");
+  return file;
+}
+
+// Only once library_file() has been loaded.
 const Library& library() {
-  static const Library loaded;
-  return loaded;
+  static const Library bound(library_file());
+  return bound;
+}
+
+// Returns the ways to log in that a server may ask for. Some others reveal the password.
+std::string allowed_logins(const DataSource& source) {
+  std::string logins =
+      "caching_sha2_password,sha256_password,client_ed25519,parsec,auth_gssapi_client";
+  if (source.allows_native_passwords) logins += ",mysql_native_password";
+  if (source.allows_old_passwords) logins += ",mysql_old_password";
+  if (source.allows_cleartext) logins += ",mysql_clear_password,dialog";
+  return logins;
+}
+
+// Tells from the first bytes of a server whether it offers TLS; no answer if more have to come. An
+// error instead of a greeting passes, so that the library reports it.
+std::optional<bool> offers_tls(std::string_view greeting) {
+  constexpr size_t header_size = 4;
+  // The thread's id, the first part of the challenge and a filler follow the server's version.
+  constexpr size_t capabilities_offset = 1 + 4 + 8 + 1;
+  if (greeting.size() <= header_size) return std::nullopt;
+  const auto byte = [&](size_t at) {
+    return static_cast<size_t>(static_cast<unsigned char>(greeting[at]));
+  };
+  if (byte(header_size) == 0xff) return true;
+  const size_t end = header_size + (byte(0) | byte(1) << 8 | byte(2) << 16);
+  const size_t at =
+      std::min(greeting.find('\0', header_size + 1), greeting.size()) + capabilities_offset;
+  if (at + 2 > end) return false;
+  if (at + 2 > greeting.size()) return std::nullopt;
+  return ((byte(at) | byte(at + 1) << 8) & CLIENT_SSL) != 0;
+}
+
+std::unexpected<Error> without_tls() {
+  return fail("TLS requested but server does not support TLS");
 }
 
 class MysqlConnection final : public sql::Connection {
@@ -79,6 +122,8 @@ class MysqlConnection final : public sql::Connection {
   // Waits for what the library asks for, and gives what has come of it. Beyond the limits that is a
   // timeout, with which the library ends whatever it is doing.
   int wait(int wanted);
+  // The library would log in without TLS, so its greeting is looked at before the library reads it.
+  Result<bool> peek_at_greeting();
   std::unexpected<Error> problem() const {
     if (!within_limits_) return std::unexpected(within_limits_.error());
     return fail(fmt::format("Error {}: {}", library().errno_of(handle_), library().error(handle_)));
@@ -87,6 +132,7 @@ class MysqlConnection final : public sql::Connection {
   sql::Limits limits_;
   MYSQL* handle_ = nullptr;
   Result<> within_limits_;
+  std::unique_ptr<sql::AuthorityFile> authorities_;
 };
 
 int MysqlConnection::wait(int wanted) {
@@ -97,6 +143,25 @@ int MysqlConnection::wait(int wanted) {
   if (within_limits_)
     within_limits_ = limits_.wait_for(static_cast<int>(library().get_socket(handle_)), events);
   return within_limits_ ? wanted & ~MYSQL_WAIT_TIMEOUT : MYSQL_WAIT_TIMEOUT;
+}
+
+// Returns false if the connection has failed, so that the library may try another address.
+Result<bool> MysqlConnection::peek_at_greeting() {
+  const auto socket = static_cast<int>(library().get_socket(handle_));
+  pollfd state{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  while (true) {
+    TRY(limits_.wait_for(socket, POLLIN));
+    // Asking in this way leaves the socket's error for the library.
+    const bool has_ended = ::poll(&state, 1, 0) > 0;
+    if (has_ended && (state.revents & POLLERR) != 0) return false;
+    char bytes[512];
+    const ssize_t size = ::recv(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
+    const auto offered = offers_tls({bytes, static_cast<size_t>(std::max<ssize_t>(size, 0))});
+    if (offered == true) return true;
+    if (offered == false) return without_tls();
+    if (has_ended) return false;
+    std::this_thread::sleep_for(10ms);  // The socket stays readable while the rest is on its way.
+  }
 }
 
 Result<> MysqlConnection::set_options(const DataSource& source) {
@@ -116,6 +181,17 @@ Result<> MysqlConnection::set_options(const DataSource& source) {
   is_good = is_good && set(MYSQL_OPT_SSL_VERIFY_SERVER_CERT,
                            source.tls == DataSource::Tls::verified ? &yes : &no);
   if (source.allows_cleartext) is_good = is_good && set(MYSQL_ENABLE_CLEARTEXT_PLUGIN, &yes);
+  if (source.tls == DataSource::Tls::verified) {
+    TRY(authorities_, sql::AuthorityFile::create(net::system_authorities()));
+    is_good = is_good && set(MYSQL_OPT_SSL_CA, authorities_->path().c_str());
+  }
+  // Otherwise a server can ask for any of our files.
+  const unsigned never = 0;
+  is_good = is_good && set(MYSQL_OPT_LOCAL_INFILE, &never);
+  if (!set(MARIADB_OPT_RESTRICTED_AUTH, allowed_logins(source).c_str()))
+    return fail(
+        "libmariadb.so.3 is too old to keep the password safe; upgrade the package libmariadb3 to "
+        "3.3");
   for (const auto& [name, value] : source.variables) {
     // As in Go's driver, the value of a text variable includes its quotes.
     const std::string statement = fmt::format("SET {}={}", name, value);
@@ -142,8 +218,26 @@ Result<> MysqlConnection::open(const DataSource& source) {
                                        source.user.c_str(), source.password.c_str(),
                                        source.database.empty() ? nullptr : source.database.c_str(),
                                        place.port, socket, 0);
-  while (state != 0) state = mysql.real_connect_cont(&connected, handle_, wait(state));
+  const bool needs_tls =
+      source.tls == DataSource::Tls::unverified || source.tls == DataSource::Tls::verified;
+  bool may_go_on = !needs_tls;
+  while (state != 0) {
+    int happened = wait(state);
+    if (!may_go_on && within_limits_ && !is_local) {
+      const Result<bool> greeted = peek_at_greeting();
+      may_go_on = greeted.value_or(false);
+      if (!greeted) {
+        within_limits_ = std::unexpected(greeted.error());
+        ::shutdown(static_cast<int>(mysql.get_socket(handle_)), SHUT_RDWR);
+        happened = MYSQL_WAIT_TIMEOUT;
+      }
+    }
+    state = mysql.real_connect_cont(&connected, handle_, happened);
+  }
+  authorities_.reset();
   if (connected == nullptr) return problem();
+  // A local socket may connect and log in without any wait.
+  if (needs_tls && mysql.get_cipher(handle_) == nullptr) return without_tls();
   return {};
 }
 
@@ -182,7 +276,7 @@ Result<sql::Rows> MysqlConnection::query(const std::string& statement) {
 
 }  // namespace
 
-Result<> check_library() { return library().file.load(); }
+Result<> check_library() { return library_file().load(library); }
 
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits) {
   TRY(check_library());

@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "net/url.h"
+#include "text/go_strings.h"
 
 namespace alloy::mysql {
 namespace {
@@ -14,8 +15,6 @@ namespace {
 // Options that only affect Go's driver.
 constexpr auto ignored = std::to_array<std::string_view>({"allowAllFiles",
                                                           "allowFallbackToPlaintext",
-                                                          "allowNativePasswords",
-                                                          "allowOldPasswords",
                                                           "charset",
                                                           "checkConnLiveness",
                                                           "clientFoundRows",
@@ -35,19 +34,25 @@ constexpr auto ignored = std::to_array<std::string_view>({"allowAllFiles",
                                                           "timeout",
                                                           "writeTimeout"});
 
+bool is_yes(std::string_view value) { return value == "1" || to_lower(value) == "true"; }
+
 Result<> read_parameter(std::string_view name, std::string value, DataSource& out) {
   if (name == "tls") {
-    if (value == "true" || value == "1") {
+    if (is_yes(value)) {
       out.tls = DataSource::Tls::verified;
     } else if (value == "skip-verify") {
       out.tls = DataSource::Tls::unverified;
     } else if (value == "preferred") {
       out.tls = DataSource::Tls::preferred;
-    } else if (value != "false" && value != "0") {
+    } else if (to_lower(value) != "false" && value != "0") {
       return fail("invalid value / unknown config name: " + value, ErrorKind::invalid);
     }
   } else if (name == "allowCleartextPasswords") {
-    out.allows_cleartext = value == "true" || value == "1";
+    out.allows_cleartext = is_yes(value);
+  } else if (name == "allowNativePasswords") {
+    out.allows_native_passwords = is_yes(value);
+  } else if (name == "allowOldPasswords") {
+    out.allows_old_passwords = is_yes(value);
   } else if (!contains(ignored, name)) {
     out.variables.insert_or_assign(std::string(name), std::move(value));
   }
@@ -87,10 +92,17 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     return fail("invalid DSN: default addr for network '" + source.network + "' unknown",
                 ErrorKind::invalid);
   const size_t question = rest.find('?');
-  source.database = rest.substr(0, question);
+  // In a path, "+" is no blank. A "%" that begins no escape stands for itself.
+  const std::string_view database = rest.substr(0, question);
+  source.database =
+      net::unescape_query(replace_text(database, "+", "%2B", -1)).value_or(std::string(database));
   if (question == rest.npos) return source;
-  for (auto& [name, value] : net::parse_query(rest.substr(question + 1)))
+  bool may_fall_back = false;
+  for (auto& [name, value] : net::parse_query(rest.substr(question + 1))) {
+    if (name == "allowFallbackToPlaintext") may_fall_back = is_yes(value);
     TRY(read_parameter(name, std::move(value), source));
+  }
+  if (may_fall_back && source.tls == Tls::unverified) source.tls = Tls::preferred;
   return source;
 }
 

@@ -20,6 +20,8 @@ struct DataSource {
   std::string database;
   Tls tls = Tls::off;
   bool allows_cleartext = false;
+  bool allows_native_passwords = true;
+  bool allows_old_passwords = false;
   std::map<std::string, std::string> variables;  // Variables of the session.
 
   // Errors never show the text, which may hold a password.

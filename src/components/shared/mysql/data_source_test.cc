@@ -33,5 +33,10 @@ TEST_CASE("a data source of MySQL that can't be read is refused without showing 
   }
 }
 
+TEST_CASE("the name of a MySQL database is unescaped") {
+  CHECK(DataSource::parse("u:p@tcp(db)/gr%C3%B6%C3%9Fe%2Fa+b?tls=true")->database == "größe/a+b");
+  CHECK(DataSource::parse("u:p@tcp(db)/100%")->database == "100%");
+}
+
 }  // namespace
 }  // namespace alloy::mysql

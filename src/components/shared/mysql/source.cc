@@ -40,7 +40,6 @@ Result<std::shared_ptr<Source>> Source::create(ExporterArguments arguments, cons
     name = known;
   }
   TRY(DataSource data_source, DataSource::parse(name));
-  TRY(check_library());
   std::vector<std::string> unknown;
   auto collectors = choose_collectors(arguments, unknown);
   for (const std::string& collector : unknown)

@@ -6,20 +6,23 @@
 #include <fmt/format.h>
 
 #include "base/dynamic_library.h"
+#include "base/file.h"
 #include "base/text.h"
+#include "components/shared/sql/authority_file.h"
+#include "net/tls/tls_names.h"
 
 namespace alloy::postgres {
 namespace {
 
 struct Library {
-  Library() {
-    if (!file.load()) return;
+  explicit Library(const DynamicLibrary& file) {
     file.bind(clear, "PQclear");
     file.bind(connect_poll, "PQconnectPoll");
     file.bind(connect_start, "PQconnectStartParams");
     file.bind(consume_input, "PQconsumeInput");
     file.bind(error_message, "PQerrorMessage");
     file.bind(field_name, "PQfname");
+    file.bind(field_type, "PQftype");
     file.bind(fields, "PQnfields");
     file.bind(finish, "PQfinish");
     file.bind(flush, "PQflush");
@@ -31,6 +34,7 @@ struct Library {
     file.bind(result_error, "PQresultErrorField");
     file.bind(result_status, "PQresultStatus");
     file.bind(rows, "PQntuples");
+    file.bind(send_one, "PQsendQueryParams");
     file.bind(send_query, "PQsendQuery");
     file.bind(set_nonblocking, "PQsetnonblocking");
     file.bind(set_notice_processor, "PQsetNoticeProcessor");
@@ -38,13 +42,13 @@ struct Library {
     file.bind(status, "PQstatus");
   }
 
-  DynamicLibrary file{"libpq.so.5"};
   decltype(&PQclear) clear = nullptr;
   decltype(&PQconnectPoll) connect_poll = nullptr;
   decltype(&PQconnectStartParams) connect_start = nullptr;
   decltype(&PQconsumeInput) consume_input = nullptr;
   decltype(&PQerrorMessage) error_message = nullptr;
   decltype(&PQfname) field_name = nullptr;
+  decltype(&PQftype) field_type = nullptr;
   decltype(&PQnfields) fields = nullptr;
   decltype(&PQfinish) finish = nullptr;
   decltype(&PQflush) flush = nullptr;
@@ -56,6 +60,7 @@ struct Library {
   decltype(&PQresultErrorField) result_error = nullptr;
   decltype(&PQresultStatus) result_status = nullptr;
   decltype(&PQntuples) rows = nullptr;
+  decltype(&PQsendQueryParams) send_one = nullptr;
   decltype(&PQsendQuery) send_query = nullptr;
   decltype(&PQsetnonblocking) set_nonblocking = nullptr;
   decltype(&PQsetNoticeProcessor) set_notice_processor = nullptr;
@@ -63,9 +68,15 @@ struct Library {
   decltype(&PQstatus) status = nullptr;
 };
 
+const DynamicLibrary& library_file() {
+  static const DynamicLibrary file("libpq.so.5");
+  return file;
+}
+
+// Only once library_file() has been loaded.
 const Library& library() {
-  static const Library loaded;
-  return loaded;
+  static const Library bound(library_file());
+  return bound;
 }
 
 // The library's messages have several lines; the first says it all.
@@ -85,10 +96,12 @@ class PostgresConnection final : public sql::Connection {
 
   Result<> open(const DataSource::Options& options);
   Result<sql::Rows> query(const std::string& statement) override;
+  Result<sql::Rows> query_one(const std::string& statement) override;
   void set_limits(sql::Limits limits) override { limits_ = std::move(limits); }
 
  private:
   Result<> wait_for_result();
+  Result<sql::Rows> read_results();
   std::unexpected<Error> problem() const {
     return fail(first_line(library().error_message(handle_)));
   }
@@ -133,6 +146,23 @@ Result<> PostgresConnection::wait_for_result() {
   }
 }
 
+// The ids of the built-in types never change (pg_type.dat).
+sql::ColumnType column_type_of(Oid type) {
+  switch (type) {
+    case 16:
+      return sql::ColumnType::boolean;
+    case 700:  // real
+    case 701:  // double precision
+      return sql::ColumnType::floating;
+    case 1082:  // date
+    case 1114:  // timestamp
+    case 1184:  // timestamptz
+      return sql::ColumnType::time;
+    default:
+      return sql::ColumnType::other;
+  }
+}
+
 Result<sql::Rows> read_result(const PGresult* result) {
   const Library& pq = library();
   const ExecStatusType status = pq.result_status(result);
@@ -141,7 +171,11 @@ Result<sql::Rows> read_result(const PGresult* result) {
   }
   std::vector<std::string> columns;
   const int width = pq.fields(result);
-  for (int i = 0; i < width; ++i) columns.emplace_back(pq.field_name(result, i));
+  std::vector<sql::ColumnType> types;
+  for (int i = 0; i < width; ++i) {
+    columns.emplace_back(pq.field_name(result, i));
+    types.push_back(column_type_of(pq.field_type(result, i)));
+  }
   std::vector<sql::Rows::Value> values;
   const int height = pq.rows(result);
   values.reserve(static_cast<size_t>(width) * static_cast<size_t>(height));
@@ -155,7 +189,7 @@ Result<sql::Rows> read_result(const PGresult* result) {
       }
     }
   }
-  return sql::Rows(std::move(columns), std::move(values));
+  return sql::Rows(std::move(columns), std::move(values), std::move(types));
 }
 
 Result<sql::Rows> PostgresConnection::query(const std::string& statement) {
@@ -167,6 +201,18 @@ Result<sql::Rows> PostgresConnection::query(const std::string& statement) {
   const std::string text = fmt::format("SET LOCAL statement_timeout = {}; {}",
                                        std::max<int64_t>(left.count(), 1), statement);
   if (pq.send_query(handle_, text.c_str()) == 0) return problem();
+  return read_results();
+}
+
+// The extended protocol takes one statement, whatever the text's quotes and comments hide.
+Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
+  if (library().send_one(handle_, statement.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0)
+    return problem();
+  return read_results();
+}
+
+Result<sql::Rows> PostgresConnection::read_results() {
+  const Library& pq = library();
   Result<sql::Rows> last;
   while (true) {
     TRY(wait_for_result());
@@ -179,11 +225,18 @@ Result<sql::Rows> PostgresConnection::query(const std::string& statement) {
 
 }  // namespace
 
-Result<> check_library() { return library().file.load(); }
+Result<> check_library() { return library_file().load(library); }
 
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits) {
   TRY(check_library());
   DataSource::Options options = source.connection_options();
+  std::unique_ptr<sql::AuthorityFile> authorities;
+  const std::string named = source.authorities();
+  // libpq knows what to do about a file that isn't there.
+  if (const auto pem = named == "system" ? net::system_authorities() : read_file(named)) {
+    TRY(authorities, sql::AuthorityFile::create(*pem));
+    options["sslrootcert"] = authorities->path();
+  }
   auto connection = std::make_unique<PostgresConnection>(limits);
   const Result<> opened = connection->open(options);
   if (opened) return connection;

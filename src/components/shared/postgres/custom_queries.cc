@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <limits>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "base/time_layout.h"
 #include "components/shared/yaml_document.h"
 #include "text/number_text.h"
+#include "text/template/value.h"
 
 namespace alloy::postgres {
 namespace {
@@ -60,6 +62,19 @@ std::optional<double> read_value(const sql::Rows::Value& value) {
     if (const auto time = layout.parse(text)) return static_cast<double>(time->seconds);
   }
   return std::nullopt;
+}
+
+// Writes a value as Go's driver and postgres_exporter do: "true", and times as Unix seconds.
+std::string label_text(const sql::Rows& rows, size_t row, std::string_view column) {
+  const std::optional<size_t> place = rows.find(column);
+  if (!place || !rows.at(row, *place)) return {};
+  const std::string& text = *rows.at(row, *place);
+  const sql::ColumnType type = rows.type(*place);
+  if (type == sql::ColumnType::boolean) return text == "t" ? "true" : "false";
+  const auto value = type == sql::ColumnType::other ? std::nullopt : read_value(text);
+  if (!value) return text;
+  if (type == sql::ColumnType::floating) return go_template::float_text(*value);
+  return std::isfinite(*value) ? std::to_string(static_cast<int64_t>(*value)) : text;
 }
 
 // "{1,2.5}"
@@ -212,8 +227,11 @@ void add_custom(const CustomQuery& query, const sql::Rows& rows, LabelViews cons
                 Metrics& out) {
   for (size_t row = 0; row < rows.size(); ++row) {
     std::vector<LabelView> labels(constant.begin(), constant.end());
+    std::vector<std::string> texts;
+    texts.reserve(query.columns.size());  // The labels refer to them.
     for (const auto& [key, column] : query.columns)
-      if (column.usage == ColumnUsage::label) labels.emplace_back(key, rows.text(row, key));
+      if (column.usage == ColumnUsage::label)
+        labels.emplace_back(key, texts.emplace_back(label_text(rows, row, key)));
     for (size_t place = 0; place < rows.columns().size(); ++place) {
       const std::string& key = rows.columns()[place];
       const auto known = query.columns.find(key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <unistd.h>
 
 #include <fmt/format.h>
 
@@ -127,13 +128,33 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   }
   // A password is never sent unencrypted over the network unless the user allows it.
   if (!source.options_.contains("sslmode") && std::getenv("PGSSLMODE") == nullptr)
-    source.options_["sslmode"] = "require";
+    source.options_["sslmode"] =
+        source.setting("sslrootcert", "PGSSLROOTCERT") == "system" ? "verify-full" : "require";
   return source;
 }
 
 std::string_view DataSource::get(std::string_view keyword) const {
   const auto found = options_.find(keyword);
   return found == options_.end() ? std::string_view() : std::string_view(found->second);
+}
+
+std::string DataSource::setting(std::string_view keyword, const char* variable) const {
+  if (!get(keyword).empty()) return std::string(get(keyword));
+  const char* value = std::getenv(variable);
+  return value != nullptr ? value : "";
+}
+
+std::string DataSource::authorities() const {
+  // A service may name them, and only libpq reads its file.
+  const bool has_service = !setting("service", "PGSERVICE").empty();
+  std::string named = setting("sslrootcert", "PGSSLROOTCERT");
+  const std::string mode = setting("sslmode", "PGSSLMODE");
+  if (mode == "disable") return {};
+  if (!named.empty() || has_service) return named;
+  const char* home = std::getenv("HOME");
+  std::string own = fmt::format("{}/.postgresql/root.crt", home != nullptr ? home : "");
+  if (::access(own.c_str(), F_OK) == 0) return own;
+  return mode.starts_with("verify-") ? "system" : "";
 }
 
 DataSource::Options DataSource::connection_options() const {

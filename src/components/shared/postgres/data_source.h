@@ -27,8 +27,12 @@ class DataSource {
   // What libpq needs to connect, by its keywords: the options, and the defaults of Go's driver
   // where libpq has others.
   Options connection_options() const;
+  // Returns the file with the authorities that verify the server, "system", or nothing.
+  std::string authorities() const;
 
  private:
+  // Returns an option, or else the variable of the environment that stands for it.
+  std::string setting(std::string_view keyword, const char* variable) const;
   void set(std::string_view keyword, std::string value);
 
   Options options_;

@@ -47,10 +47,12 @@ constexpr auto replicas = std::to_array<ColumnMetric>({
 });
 
 constexpr auto older_list = std::to_array<Question>({
-    {"pg_stat_database_conflicts",
-     "SELECT datid, datname, confl_tablespace, confl_lock, confl_snapshot, confl_bufferpin, "
-     "confl_deadlock FROM pg_stat_database_conflicts",
-     2, "pg_stat_database_conflicts_", conflicts},
+    {.collector = "pg_stat_database_conflicts",
+     .query = "SELECT * FROM pg_stat_database_conflicts",
+     .labels = 2,
+     .prefix = "pg_stat_database_conflicts_",
+     .metrics = conflicts,
+     .takes_other_columns = true},
     {"pg_stat_replication",
      "SELECT coalesce(s.slot_name, '') AS slot_name, r.application_name, r.client_addr, r.state, "
      "coalesce(p.now - '0/0', 'NaN') AS pg_current_wal_lsn_bytes, "

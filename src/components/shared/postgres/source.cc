@@ -62,7 +62,6 @@ std::string short_version(int version) {
 
 Result<std::shared_ptr<Source>> Source::create(ExporterArguments arguments, Logger logger) {
   TRY(std::vector<DataSource> sources, find_data_sources(arguments));
-  TRY(check_library());
   std::vector<std::string_view> collectors;
   if (!arguments.disable_default_metrics) {
     auto chosen = choose_collectors(arguments.enabled_collectors);

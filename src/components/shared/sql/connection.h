@@ -23,18 +23,25 @@ struct Limits {
   Result<> wait_for(int socket, short events) const;
 };
 
+// The types whose texts Go's drivers write differently than the server.
+enum class ColumnType : unsigned char { other, boolean, floating, time };
+
 // The answer to a query: text, or null.
 class Rows {
  public:
   using Value = std::optional<std::string>;
 
   Rows() = default;
-  Rows(std::vector<std::string> columns, std::vector<Value> values)
-      : columns_(std::move(columns)), values_(std::move(values)) {}
+  Rows(std::vector<std::string> columns, std::vector<Value> values,
+       std::vector<ColumnType> types = {})
+      : columns_(std::move(columns)), values_(std::move(values)), types_(std::move(types)) {}
 
   size_t size() const { return columns_.empty() ? 0 : values_.size() / columns_.size(); }
   bool empty() const { return values_.empty(); }
   const std::vector<std::string>& columns() const { return columns_; }
+  ColumnType type(size_t column) const {
+    return column < types_.size() ? types_[column] : ColumnType::other;
+  }
   const Value& at(size_t row, size_t column) const {
     return values_[row * columns_.size() + column];
   }
@@ -52,6 +59,7 @@ class Rows {
  private:
   std::vector<std::string> columns_;
   std::vector<Value> values_;
+  std::vector<ColumnType> types_;  // Empty if the connection doesn't tell.
 };
 
 // "12.5", "NaN", "t", "false", "YES": a number as databases write it.
@@ -62,6 +70,9 @@ class Connection {
   virtual ~Connection() = default;
   // The rows of the last statement. An error of the server leaves the connection usable.
   virtual Result<Rows> query(const std::string& statement) = 0;
+  // The same for text from strangers: the server refuses anything but a single statement. Only
+  // connections whose query() takes several have to override it.
+  virtual Result<Rows> query_one(const std::string& statement) { return query(statement); }
   // For connections that live longer than one round of questions.
   virtual void set_limits(Limits limits) = 0;
 };

@@ -1,8 +1,26 @@
 #include "components/shared/sql/questions.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace alloy::sql {
+namespace {
+
+void add_other_columns(const Rows& rows, size_t row, const Question& question, LabelViews labels,
+                       Metrics& out) {
+  for (size_t i = question.labels; i < rows.columns().size(); ++i) {
+    const std::string& column = rows.columns()[i];
+    if (std::ranges::find(question.metrics, column, &ColumnMetric::column) !=
+        question.metrics.end())
+      continue;
+    if (const auto value = rows.number(row, column))
+      out.add(MetricKind::untyped, fmt::format("{}{}", question.prefix, column),
+              fmt::format("Unknown metric from {}", question.collector), labels, *value);
+  }
+}
+
+}  // namespace
 
 void add_rows(const Rows& rows, const Question& question, LabelViews constant, Metrics& out) {
   std::vector<LabelView> labels;
@@ -18,6 +36,7 @@ void add_rows(const Rows& rows, const Question& question, LabelViews constant, M
       if (metric.column != "value") name += metric.column;
       out.add(metric.kind, name, metric.help, labels, *value);
     }
+    if (question.takes_other_columns) add_other_columns(rows, row, question, labels, out);
   }
 }
 

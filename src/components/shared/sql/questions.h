@@ -28,6 +28,8 @@ struct Question {
   // The minimum version of the server.
   int version_min = 0;
   int version_max = std::numeric_limits<int>::max();
+  // Numbers in further columns become untyped families, so that newer servers give more.
+  bool takes_other_columns = false;
 };
 
 // Adds what the rows say; `constant` labels go to every series. Null is no series.

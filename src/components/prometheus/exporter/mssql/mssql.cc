@@ -4,6 +4,7 @@
 
 #include "base/executor.h"
 #include "components/prometheus/exporter/mssql/collector.h"
+#include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/mssql/connection.h"
@@ -22,6 +23,7 @@ struct Arguments {
 
   static constexpr auto schema() {
     using T = Arguments;
+    constexpr std::string_view one_connection = "Each scrape opens one connection and closes it.";
     return fields(
         required<&T::connection_string>(
             "connection_string",
@@ -30,9 +32,13 @@ struct Arguments {
                                       "Name of the server, which becomes the label target of all "
                                       "metrics. It also adds up and scrape_duration_seconds."),
         optional<&T::max_idle_connections>("max_idle_connections",
-                                           "Has no effect: a scrape uses one connection."),
-        optional<&T::max_open_connections>("max_open_connections", "Has no effect."),
-        optional<&T::max_connection_lifetime>("max_connection_lifetime", "Has no effect."),
+                                           "Maximum number of idle connections.")
+            .ignored(one_connection),
+        optional<&T::max_open_connections>("max_open_connections", "Maximum number of connections.")
+            .ignored(one_connection),
+        optional<&T::max_connection_lifetime>("max_connection_lifetime",
+                                              "How long a connection is kept.")
+            .ignored(one_connection),
         optional<&T::timeout>("timeout", "Timeout for all queries of a scrape."),
         optional<&T::query_config>("query_config",
                                    "Queries that replace the built-in ones, in the YAML format of "
@@ -130,9 +136,11 @@ Result<> Mssql::ask(const sql::Limits& limits, LabelViews labels, Metrics& out) 
 }
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
+  report_client_library(mssql::check_library(), options);
   auto server = mssql::DataSource::parse(arguments.connection_string.value);
   if (!server)
     return std::unexpected(std::move(server).error().with_context("failed to validate config"));
+  mssql::warn_if_unverified(*server, options.logger);
   TRY(Collector collector, arguments.collector());
   const std::string instance = server->address;
   return Exporter{.instance = instance,

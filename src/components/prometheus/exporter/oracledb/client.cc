@@ -67,8 +67,7 @@ using GetError = int(void* handle, uint32_t record, char* state, int32_t* code, 
 }  // namespace oci
 
 struct Library {
-  Library() {
-    if (!file.load()) return;
+  explicit Library(const DynamicLibrary& file) {
     file.bind(create_environment, "OCIEnvNlsCreate");
     file.bind(allocate_handle, "OCIHandleAlloc");
     file.bind(free_handle, "OCIHandleFree");
@@ -84,12 +83,12 @@ struct Library {
     file.bind(define, "OCIDefineByPos");
     file.bind(fetch, "OCIStmtFetch2");
     file.bind(get_error, "OCIErrorGet");
-    if (create_environment(&environment, oci::mode_threaded, nullptr, nullptr, nullptr, nullptr, 0,
+    if (!file.load() ||
+        create_environment(&environment, oci::mode_threaded, nullptr, nullptr, nullptr, nullptr, 0,
                            nullptr, oci::utf8, oci::utf8) != oci::success)
       environment = nullptr;
   }
 
-  DynamicLibrary file{"libclntsh.so"};
   oci::CreateEnvironment* create_environment = nullptr;
   oci::AllocateHandle* allocate_handle = nullptr;
   oci::FreeHandle* free_handle = nullptr;
@@ -108,9 +107,15 @@ struct Library {
   void* environment = nullptr;  // Shared by the whole process and never freed.
 };
 
+const DynamicLibrary& library_file() {
+  static const DynamicLibrary file("libclntsh.so");
+  return file;
+}
+
+// Only once library_file() has been loaded.
 const Library& library() {
-  static const Library loaded;
-  return loaded;
+  static const Library bound(library_file());
+  return bound;
 }
 
 bool worked(int code) { return code == oci::success || code == oci::success_with_info; }
@@ -294,7 +299,7 @@ std::string describe(const std::string& address, Duration timeout) {
 }
 
 Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits) {
-  if (const auto& loaded = library().file.load(); !loaded)
+  if (const auto& loaded = library_file().load(library); !loaded)
     return fail("Oracle's Instant Client is needed: " + std::string(loaded.error().message()));
   auto connection = std::make_unique<OracleConnection>(std::move(limits));
   TRY(connection->open(database));

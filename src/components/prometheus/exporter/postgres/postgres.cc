@@ -1,4 +1,6 @@
 // prometheus.exporter.postgres exposes what PostgreSQL servers say of themselves.
+#include "components/shared/exporter/client_library.h"
+#include "components/shared/postgres/connection.h"
 #include "components/shared/postgres/source.h"
 
 namespace alloy::prometheus::exporter_postgres {
@@ -7,6 +9,7 @@ namespace {
 using Arguments = postgres::ExporterArguments;
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
+  report_client_library(postgres::check_library(), options);
   TRY(auto source, postgres::Source::create(std::move(arguments), options.logger));
   const auto& servers = source->data_sources();
   return Exporter{

@@ -84,7 +84,7 @@ Result<std::vector<std::string>> read_struct(sd_bus_message* message, const char
 }  // namespace
 
 Result<std::unique_ptr<SystemBus>> SystemBus::open() {
-  TRY(library_file().load());
+  TRY(library_file().load(library));
   sd_bus* bus = nullptr;
   const int code = library().open_system(&bus);
   if (code < 0) {
