@@ -1,7 +1,8 @@
 // Runs one fuzz target as an ordinary test: every seed of a folder, then mutations of them from a
-// fixed random seed, so that a failure repeats.
+// fixed random seed, so that a failure repeats. An input that takes too much memory is a failure.
 //
 //   fuzz_corpus TARGET FOLDER
+//   fuzz_corpus --greedy           shows that the limit of memory works
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -12,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include "memory_limit.h"
 #include "target.h"
 
 namespace {
@@ -39,17 +41,30 @@ std::string mutate(std::string input, std::mt19937_64& random) {
   return input;
 }
 
+int take_too_much() {
+  MemoryLimit limit;
+  limit.begin("greedy\n");
+  const std::vector<std::string> parts(256, std::string(1 << 20, 'x'));
+  limit.end();
+  fmt::print("{} MiB went unnoticed\n", parts.size());
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (argc == 2 && argv[1] == std::string_view("--greedy")) return take_too_much();
   const auto targets = fuzz_targets();
   const auto target = std::ranges::find(targets, argc > 1 ? argv[1] : "", &FuzzTarget::name);
   if (argc != 3 || target == targets.end() || !std::filesystem::is_directory(argv[2])) {
     fmt::print(stderr, "usage: fuzz_corpus TARGET FOLDER\n");
     return 2;
   }
+  MemoryLimit limit;
   const auto run = [&](const std::string& input) {
+    limit.begin(input);
     target->run(reinterpret_cast<const uint8_t*>(input.data()), input.size());
+    limit.end();
   };
   std::vector<std::string> seeds = {""};
   for (const auto& entry : std::filesystem::directory_iterator(argv[2])) {
