@@ -12,7 +12,6 @@ foreach(name re2 libnghttp2 libzstd libdeflate liblz4 libmaxminddb libgit2 yaml-
 endforeach()
 find_package(Snappy REQUIRED)
 find_package(simdjson REQUIRED)
-find_package(yaml-cpp REQUIRED)
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 # Linked statically: it is small, and one more shared library would slow down every start.
 find_library(PUGIXML_LIBRARY NAMES libpugixml.a pugixml REQUIRED)
