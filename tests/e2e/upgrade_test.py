@@ -4,6 +4,7 @@ import pathlib
 import tarfile
 import unittest
 
+import stored_telemetry
 from http_targets import Sink
 from log_sink import LogSink
 from peers import Story, eventually, free_port, http
@@ -43,6 +44,17 @@ class Upgrade(Story):
         self.assertEqual(logs.repeated(), {})
         self.assertEqual(set(logs.lines), expected)
         self.assertEqual(json.loads(seed.read_text())["UID"], uid)
+        if packed.name != "format-1.tar.gz":
+            self.check_telemetry(folder)
+
+    def check_telemetry(self, folder):
+        backend = self.enter(stored_telemetry.Backend())
+        alloy = self.enter(stored_telemetry.telemetry_alloy(folder, backend, "10ms", (free_port(), free_port())))
+        eventually(lambda: len(backend.offered) >= len(stored_telemetry.EXPECTED), 60, "all telemetry")
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(sorted(backend.offered), stored_telemetry.EXPECTED)
+        # Grafana Alloy has files with these names.
+        self.assertEqual(list((folder / stored_telemetry.STORAGE).glob("*/exporter_*_logs")), [])
 
 
 if __name__ == "__main__":
