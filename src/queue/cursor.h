@@ -4,7 +4,9 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "queue/file_system.h"
@@ -18,6 +20,19 @@ struct Cursor {
 
   bool operator==(const Cursor&) const = default;
 };
+
+// The records from one position up to another.
+struct Stretch {
+  Cursor begin;
+  Cursor end;
+};
+
+// A file beside that of a cursor names the later records that the reader has finished, so that they
+// aren't repeated after a clean stop. It is only a hint: without it, nothing is lost.
+std::string finished_file_name(std::string_view key);
+Result<> store_finished(FileSystem& files, const std::string& path, std::span<const Stretch> all);
+// Returns nothing if the file is missing or damaged.
+std::vector<Stretch> load_finished(FileSystem& files, const std::string& path);
 
 class CursorFile {
  public:
@@ -36,6 +51,7 @@ class CursorFile {
   static Result<Loaded> load(FileSystem& files, const std::string& path);
 
   Result<> store(const Cursor& cursor);
+  Result<> sync() { return file_->sync(); }
 
  private:
   CursorFile(std::unique_ptr<File> file, uint64_t generation)

@@ -23,11 +23,7 @@ std::unexpected<Error> fail_errno(std::string_view doing, std::string_view path)
   return std::unexpected(Error::from_errno(fmt::format("{} {}", doing, path)));
 }
 
-enum class Sync : unsigned char { by_the_system, at_once };
-
-// A new file's name is kept in its folder.
-Result<> sync_folder_of(const std::string& path) {
-  const std::string folder = std::filesystem::path(path).parent_path().string();
+Result<> sync_one_folder(const std::string& folder) {
   const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return fail_errno("opening", folder);
   const bool is_synced = ::fsync(descriptor) == 0;
@@ -50,8 +46,7 @@ class RealMapping final : public Mapping {
 
 class RealFile final : public File {
  public:
-  RealFile(int descriptor, std::string path, Sync sync)
-      : descriptor_(descriptor), path_(std::move(path)), sync_(sync) {}
+  RealFile(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
   ~RealFile() override { close(descriptor_); }
 
   Result<> write_at(uint64_t offset, std::span<const std::string_view> parts) override {
@@ -64,8 +59,11 @@ class RealFile final : public File {
         offset += static_cast<uint64_t>(n);
       }
     }
-    if (sync_ == Sync::at_once && ::fdatasync(descriptor_) != 0)
-      return fail_errno("syncing", path_);
+    return {};
+  }
+
+  Result<> sync() override {
+    if (::fdatasync(descriptor_) != 0) return fail_errno("syncing", path_);
     return {};
   }
 
@@ -109,22 +107,17 @@ class RealFile final : public File {
  private:
   int descriptor_;
   std::string path_;
-  Sync sync_;
 };
 
 class RealFileSystem final : public FileSystem {
  public:
-  explicit RealFileSystem(Sync sync) : sync_(sync) {}
-
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     const int flags = mode == OpenMode::read_only    ? O_RDONLY
                       : mode == OpenMode::read_write ? O_RDWR
                                                      : O_RDWR | O_CREAT;
     const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
     if (descriptor < 0) return fail_errno("opening", path);
-    auto file = std::make_unique<RealFile>(descriptor, path, sync_);
-    if (sync_ == Sync::at_once && mode == OpenMode::create) TRY(sync_folder_of(path));
-    return file;
+    return std::make_unique<RealFile>(descriptor, path);
   }
 
   bool is_missing(const std::string& path) override {
@@ -155,25 +148,27 @@ class RealFileSystem final : public FileSystem {
     return {};
   }
 
+  Result<> sync_folder(const std::string& folder) override {
+    TRY(sync_one_folder(folder));
+    // The folders above may be new as well. Those that we may not read aren't ours.
+    for (auto above = std::filesystem::path(folder).parent_path(); above.has_relative_path();
+         above = above.parent_path()) {
+      (void)sync_one_folder(above.string());
+    }
+    return {};
+  }
+
   Result<uint64_t> free_bytes(const std::string& path) override {
     struct statvfs info;
     if (statvfs(path.c_str(), &info) != 0) return fail_errno("looking at the disk of", path);
     return static_cast<uint64_t>(info.f_bavail) * info.f_frsize;
   }
-
- private:
-  const Sync sync_;
 };
 
 }  // namespace
 
 FileSystem& real_file_system() {
-  static RealFileSystem file_system(Sync::by_the_system);
-  return file_system;
-}
-
-FileSystem& synced_file_system() {
-  static RealFileSystem file_system(Sync::at_once);
+  static RealFileSystem file_system;
   return file_system;
 }
 

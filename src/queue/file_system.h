@@ -29,6 +29,8 @@ class File {
   virtual Result<size_t> read_at(uint64_t offset, std::span<char> out) = 0;
   virtual Result<> truncate(uint64_t size) = 0;
   virtual Result<uint64_t> size() = 0;
+  // Returns when the content, also what was stored in a mapping, survives a loss of power.
+  virtual Result<> sync() = 0;
   // Makes the file exactly `size` bytes long, with its blocks reserved (a store into a mapped hole
   // on a full disk would kill the process), and maps it.
   virtual Result<std::unique_ptr<Mapping>> map(uint64_t size) = 0;
@@ -50,12 +52,12 @@ class FileSystem {
   virtual Result<> remove(const std::string& path) = 0;
   // Renames a file within its folder; an existing file with the new name is replaced.
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
+  // Returns when the names in the folder, and its own path, survive a loss of power.
+  virtual Result<> sync_folder(const std::string& folder) = 0;
   // Bytes that can still be written on the disk that holds `path`.
   virtual Result<uint64_t> free_bytes(const std::string& path) = 0;
 };
 
 FileSystem& real_file_system();
-// The same, but each write waits for the disk: what was written survives the machine, too.
-FileSystem& synced_file_system();
 
 }  // namespace alloy::queue

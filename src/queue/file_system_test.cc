@@ -13,8 +13,9 @@ TEST_CASE("a log that waits for the disk at each record keeps them in the same w
   std::string folder = "/tmp/queue_file_system_test.XXXXXX";
   REQUIRE(mkdtemp(folder.data()));
   for (const std::string payload : {"one", "two"}) {
-    const auto log = Log::open({.folder = folder, .limits = {}, .files = &synced_file_system()});
+    const auto log = Log::open({.folder = folder, .limits = {}});
     REQUIRE(log);
+    (*log)->set_synced(true);
     const auto reader = (*log)->reader("a");
     (*log)->append({}, payload);
     const auto record = reader->next();
@@ -23,7 +24,7 @@ TEST_CASE("a log that waits for the disk at each record keeps them in the same w
     reader->acknowledge((*record)->header.sequence);
     CHECK((*log)->stats().write_failures == 0);
   }
-  CHECK(Log::destroy(synced_file_system(), folder));
+  CHECK(Log::destroy(real_file_system(), folder));
 }
 
 }  // namespace alloy::queue

@@ -1,6 +1,7 @@
 #include "queue/log.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -32,13 +33,22 @@ std::string_view name_of(DropReason reason) {
 
 Log::~Log() { remove_spare(); }
 
+Log::Releaser::~Releaser() {
+  if (!log_.has_released_.exchange(false)) return;
+  MutexLock lock(log_.mutex_);
+  const auto released = std::exchange(log_.released_, {});
+  lock.unlock();
+  for (const auto& kept : released) kept->done();
+}
+
 uint64_t Log::append(const RecordInfo& info, std::span<const std::string_view> parts,
                      std::atomic<uint64_t>* announced) {
   size_t size = 0;
   for (const std::string_view part : parts) size += part.size();
   ASSERT(size <= record_payload_bytes_max);
   const uint64_t payload_checksum = checksum(parts);
-  const std::lock_guard lock(mutex_);
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
   RecordHeader header = next_header(info, size);
   header.payload_checksum = payload_checksum;
   if (announced) announced->store(header.sequence, std::memory_order_release);
@@ -51,7 +61,7 @@ uint64_t Log::append(const RecordInfo& info, std::span<const std::string_view> p
   note_appended(header);
   if (!written) keep_in_memory(header, parts);
   store_end();
-  for (const auto& [key, reader] : readers_) reader->appended->notify();
+  notify_readers();
   return header.sequence;
 }
 
@@ -69,15 +79,19 @@ void Log::note_appended(const RecordHeader& header) {
   ++stats_.records_appended;
 }
 
+void Log::notify_readers() const {
+  for (const auto& [key, reader] : readers_) reader->appended->notify();
+}
+
 // Adds a record without data, so that readers count it as damaged.
 void Log::lose(const Counts& counts) {
   if (counts == Counts{}) return;
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ++next_sequence_;
   counted_ = counted_ + counts;
   ++stats_.damages;
   store_end();
-  for (const auto& [key, reader] : readers_) reader->appended->notify();
+  notify_readers();
 }
 
 // Stores where the data on disk ends. Records that are only in memory come back from their open
@@ -86,13 +100,15 @@ void Log::lose(const Counts& counts) {
 void Log::store_end() {
   Cursor end{.sequence = next_sequence_, .counted = counted_};
   if (!memory_.empty()) {
-    const RecordHeader& first = memory_.front().header;
+    const RecordHeader& first = memory_.front().record.header;
     end = {.sequence = first.sequence, .counted = first.counted_before};
   }
-  if (end_file_ && end_file_->store(end)) return;
+  if (folder_problem_ || (end_file_ && end_file_->store(end))) return;
   auto file = CursorFile::create(*options_.files, path_of(end_file_name), {}, end);
   if (!file) (void)options_.files->remove(path_of(end_file_name));
   end_file_ = file ? *std::move(file) : nullptr;
+  // An end that is out of date does no harm, but an empty file would look damaged.
+  if (end_file_ && is_synced_) (void)end_file_->sync();
 }
 
 void Log::note_write_failure(const Error& error) {
@@ -108,17 +124,18 @@ void Log::keep_in_memory(const RecordHeader& header, std::span<const std::string
   std::string payload;
   payload.reserve(header.payload_bytes);
   for (const std::string_view part : parts) payload += part;
-  memory_.push_back({header, std::move(payload)});
+  memory_.push_back({.record = {header, std::move(payload)}});
   memory_bytes_ += header.payload_bytes;
   while (memory_bytes_ > options_.limits.memory_bytes_max && memory_.size() > 1) {
-    const RecordHeader dropped = memory_.front().header;
+    const RecordHeader dropped = memory_.front().record.header;
     forget_front_of_memory();
     const Boundary before{dropped.sequence, dropped.counted_before};
     const Boundary behind{dropped.sequence + 1, dropped.counted_after()};
     disk_hole_end_ = behind.sequence;
     for (const auto& [key, reader] : readers_) {
       // Readers that still read from disk find the hole there themselves.
-      if (reader->next.sequence >= before.sequence) skip_to(*reader, behind, DropReason::disk);
+      if (reader->progress.next().sequence >= before.sequence)
+        skip_to(*reader, behind, DropReason::disk);
     }
   }
 }
@@ -126,10 +143,10 @@ void Log::keep_in_memory(const RecordHeader& header, std::span<const std::string
 // True when nothing waits in memory (any more).
 bool Log::flush_memory() {
   while (!memory_.empty()) {
-    UnwrittenRecord& record = memory_.front();
-    const std::string_view payload = record.bytes();
-    if (!record.lent.empty()) record.header.payload_checksum = checksum(payload);
-    if (const auto written = write_record(record.header, std::span(&payload, 1)); !written) {
+    Record& record = memory_.front().record;
+    const std::string_view parts[] = {record.payload, record.shared};
+    if (memory_.front().own_bytes() == 0) record.header.payload_checksum = checksum(parts);
+    if (const auto written = write_record(record.header, parts); !written) {
       note_write_failure(written.error());
       return false;
     }
@@ -139,32 +156,42 @@ bool Log::flush_memory() {
 }
 
 void Log::forget_front_of_memory() {
-  const UnwrittenRecord& front = memory_.front();
-  memory_bytes_ -= front.payload.size();
-  for (const auto& kept : front.kept) kept->done();
+  ASSERT(memory_bytes_ >= memory_.front().own_bytes());
+  memory_bytes_ -= memory_.front().own_bytes();
+  release(memory_.front());
   memory_.pop_front();
+  ASSERT(!memory_.empty() || (memory_bytes_ == 0 && shared_records_ == 0));
 }
 
 bool Log::has(uint64_t sequence) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return has_locked(sequence);
+}
+
+bool Log::is_finished(uint64_t sequence) const {
+  const MutexLock lock(mutex_);
+  return is_finished_locked(sequence);
+}
+
+bool Log::is_finished_locked(uint64_t sequence) const {
+  return std::ranges::all_of(
+      readers_, [&](const auto& reader) { return reader.second->progress.has_finished(sequence); });
 }
 
 bool Log::has_locked(uint64_t sequence) const {
   if (sequence >= next_sequence_) return false;
-  if (sequence < slowest().sequence) return true;
+  if (is_finished_locked(sequence)) return true;
   const auto after = std::ranges::upper_bound(segments_, sequence, {}, &Segment::first_sequence);
   return after != segments_.begin() && sequence < std::prev(after)->end_sequence;
 }
 
 void Log::keep(uint64_t sequence, std::unique_ptr<Safekeeping> kept) {
-  const std::lock_guard lock(mutex_);
-  const auto record = std::ranges::find(
-      memory_, sequence, [](const UnwrittenRecord& each) { return each.header.sequence; });
+  MutexLock lock(mutex_);
+  const auto record = std::ranges::find(memory_, sequence, &UnwrittenRecord::sequence);
   if (record != memory_.end() && !has_locked(sequence))
-    record->kept.push_back(std::move(kept));
-  else
-    kept->done();
+    return record->kept.push_back(std::move(kept));
+  lock.unlock();
+  kept->done();
 }
 
 // The first record that is not in this segment.
@@ -173,7 +200,7 @@ Log::Boundary Log::boundary_behind_segment(size_t index) const {
     return {segments_[index + 1].first_sequence, segments_[index + 1].counted_before};
   }
   if (!memory_.empty()) {
-    return {memory_.front().header.sequence, memory_.front().header.counted_before};
+    return {memory_.front().sequence(), memory_.front().record.header.counted_before};
   }
   return {next_sequence_, counted_};
 }
@@ -182,14 +209,14 @@ Log::Boundary Log::boundary_behind_segment(size_t index) const {
 DropReason Log::reason_of_hole_before(size_t index) const {
   const bool is_disk = index < segments_.size()
                            ? segments_[index].follows_disk_hole
-                           : !memory_.empty() && memory_.front().header.sequence == disk_hole_end_;
+                           : !memory_.empty() && memory_.front().sequence() == disk_hole_end_;
   return is_disk ? DropReason::disk : DropReason::damaged;
 }
 
 Cursor Log::slowest() const {
   Cursor result{.sequence = next_sequence_, .counted = counted_};
   for (const auto& [key, reader] : readers_) {
-    if (reader->cursor.sequence < result.sequence) result = reader->cursor;
+    if (reader->progress.cursor().sequence < result.sequence) result = reader->progress.cursor();
   }
   return result;
 }
@@ -204,81 +231,97 @@ Cursor Log::oldest() const {
 }
 
 void Log::skip_to(ReaderState& reader, const Boundary& boundary, DropReason reason) {
-  if (reader.next.sequence >= boundary.sequence) return;
-  const Counts lost = boundary.counted - reader.next.counted;
+  const auto [records, lost] = reader.progress.skip_to(boundary);
   Counts& dropped = reader.dropped[static_cast<size_t>(reason)];
   dropped = dropped + lost;
   if (lost != Counts{}) {
-    options_.logger.warn("queue dropped data that was not sent",
-                         {{"reader", reader.key},
-                          {"reason", name_of(reason)},
-                          {"records", boundary.sequence - reader.next.sequence},
-                          {"items", lost[0] + lost[1] + lost[2] + lost[3]}});
+    options_.logger.warn("queue dropped data that was not sent", {{"reader", reader.key},
+                                                                  {"reason", name_of(reason)},
+                                                                  {"records", records},
+                                                                  {"items", lost[0]}});
   }
-  reader.next = {boundary.sequence, boundary.counted};
   settle(reader);
 }
 
-// Moves the cursor to the oldest record that is out, or to the next one.
+// Stores the cursor if it has moved.
 void Log::settle(ReaderState& reader) {
-  const Cursor cursor = reader.in_flight.empty() ? reader.next : reader.in_flight.begin()->second;
-  if (cursor == reader.cursor && reader.stored) return;
-  reader.cursor = cursor;
-  store_cursor(reader);
+  const Cursor& cursor = reader.progress.cursor();
+  ASSERT(!reader.stored || cursor.sequence >= reader.stored->sequence);
+  if (cursor != reader.stored) store_cursor(reader);
 }
 
 void Log::store_cursor(ReaderState& reader) {
-  if (reader.removed) return;
-  Result<> stored;
-  if (reader.file) {
-    stored = reader.file->store(reader.cursor);
-  } else if (auto file =
-                 CursorFile::create(*options_.files, path_of(CursorFile::file_name(reader.key)),
-                                    reader.key, reader.cursor)) {
-    reader.file = *std::move(file);
-  } else {
-    stored = std::unexpected(std::move(file).error());
+  if (reader.removed || folder_problem_) return;
+  const Cursor& cursor = reader.progress.cursor();
+  const auto store = [&, is_synced = is_synced_] -> Result<> {
+    const bool is_new = !reader.file;
+    if (is_new) {
+      TRY(reader.file,
+          CursorFile::create(*options_.files, path_of(CursorFile::file_name(reader.key)),
+                             reader.key, cursor));
+    } else {
+      TRY(reader.file->store(cursor));
+    }
+    if (!is_synced) return {};
+    // Behind an old cursor, records that were never written or are removed would look lost.
+    TRY(reader.file->sync());
+    return is_new ? options_.files->sync_folder(options_.folder) : Result<>();
+  };
+  reader.stored = cursor;
+  if (const auto stored = store(); !stored) {
+    reader.stored.reset();
+    note_write_failure(stored.error());
   }
-  reader.stored = stored.has_value();
-  if (!stored) note_write_failure(stored.error());
 }
 
-std::shared_ptr<Log::ReaderState> Log::find_or_add(const std::string& key) {
+std::shared_ptr<Log::ReaderState> Log::find_or_add(const std::string& key,
+                                                   const std::string& like) {
   if (const auto found = readers_.find(key); found != readers_.end()) return found->second;
   flush_memory();  // Records are only borrowed for a single reader.
-  auto& state = readers_[key];
-  state = std::make_shared<ReaderState>();
+  just_written_.reset();
+  auto state = std::make_shared<ReaderState>();
   state->key = key;
   // Whose cursor was lost: rather twice than never.
   const bool is_lost = lost_cursors_.erase(CursorFile::file_name(key)) > 0 || has_no_cursors_;
-  state->cursor = state->next = is_lost ? oldest() : Cursor{next_sequence_, counted_};
+  state->progress = Progress(is_lost ? oldest() : Cursor{next_sequence_, counted_});
+  if (const auto model = readers_.find(like); model != readers_.end() && !is_lost) {
+    state->progress = model->second->progress;
+    state->progress.rewind();
+  }
   state->appended = std::make_shared<Event>();
   store_cursor(*state);
-  return state;
+  return readers_[key] = state;
 }
 
-void Log::add_reader(const std::string& key) {
-  const std::lock_guard lock(mutex_);
-  find_or_add(key);
+void Log::add_reader(const std::string& key, const std::string& like) {
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
+  find_or_add(key, like);
 }
 
-std::shared_ptr<Reader> Log::reader(const std::string& key) {
-  const std::lock_guard lock(mutex_);
+std::shared_ptr<Reader> Log::reader(const std::string& key, std::shared_ptr<Event> appended) {
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
   const auto state = find_or_add(key);
-  state->in_flight.clear();
-  state->next = state->cursor;
+  state->progress.rewind();
+  if (appended) state->appended = std::move(appended);
   return std::shared_ptr<Reader>(new Reader(shared_from_this(), state));
 }
 
+bool Log::has_reader(const std::string& key) const {
+  const MutexLock lock(mutex_);
+  return readers_.contains(key);
+}
+
 std::vector<std::string> Log::reader_keys() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<std::string> keys;
   for (const auto& [key, reader] : readers_) keys.push_back(key);
   return keys;
 }
 
 void Log::rename_reader(const std::string& from, const std::string& to) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = readers_.find(from);
   if (from == to || found == readers_.end() || readers_.contains(to)) return;
   auto state = found->second;
@@ -291,22 +334,24 @@ void Log::rename_reader(const std::string& from, const std::string& to) {
 }
 
 void Log::remove_reader(const std::string& key) {
-  const std::lock_guard lock(mutex_);
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
   const auto found = readers_.find(key);
   if (found == readers_.end()) return;
   found->second->removed = true;
   readers_.erase(found);
   (void)options_.files->remove(path_of(CursorFile::file_name(key)));
+  (void)options_.files->remove(path_of(finished_file_name(key)));
   remove_passed();
 }
 
 LogLimits Log::limits() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return options_.limits;
 }
 
 void Log::set_limits(LogLimits limits) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   options_.limits = limits;
   make_room(0);
 }
@@ -321,15 +366,17 @@ void Log::replace_lost_files() {
   stop_segment();
   for (const auto& [key, reader] : readers_) {
     reader->file.reset();
-    reader->stored = false;
+    reader->stored.reset();
   }
   if (const auto made = options_.files->create_folder(options_.folder); !made)
     note_write_failure(made.error());
 }
 
 void Log::tidy() {
-  const std::lock_guard lock(mutex_);
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
   has_no_cursors_ = false;
+  use_folder_if_new();
   replace_lost_files();
   const int64_t oldest = now() - to_milliseconds(options_.limits.age_max);
   while (!segments_.empty() && segments_.front().appended_at < oldest) {
@@ -344,22 +391,22 @@ void Log::tidy() {
 }
 
 uint64_t Log::next_sequence() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return next_sequence_;
 }
 
 bool Log::is_drained() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return slowest().sequence == next_sequence_;
 }
 
 uint64_t Log::bytes_in_memory() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return memory_bytes_;
 }
 
 LogStats Log::stats() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   LogStats stats = stats_;
   stats.bytes = bytes_;
   stats.bytes_in_memory = memory_bytes_;
@@ -370,12 +417,12 @@ LogStats Log::stats() const {
 }
 
 ReaderStats Log::reader_stats(const std::string& key) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = readers_.find(key);
   if (found == readers_.end()) return {};
-  return {.pending = counted_ - found->second->cursor.counted,
-          .records_pending = next_sequence_ - found->second->cursor.sequence,
-          .dropped = found->second->dropped};
+  const Cursor open = found->second->progress.unfinished_before({next_sequence_, counted_});
+  return {
+      .pending = open.counted, .records_pending = open.sequence, .dropped = found->second->dropped};
 }
 
 Result<> Log::destroy(FileSystem& files, const std::string& folder) {

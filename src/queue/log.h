@@ -13,15 +13,17 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/mutex.h"
 #include "queue/cursor.h"
 #include "queue/file_system.h"
+#include "queue/progress.h"
 #include "queue/record.h"
 
 namespace alloy::queue {
@@ -73,7 +75,7 @@ class Safekeeping {
  public:
   virtual ~Safekeeping() = default;
   // The record is on disk, or no reader needs it any more, or it was dropped and counted. Called
-  // with the log's lock: only lets go.
+  // from whoever uses the log at that time, so it only lets go.
   virtual void done() = 0;
 };
 
@@ -95,6 +97,13 @@ class Log : public std::enable_shared_from_this<Log> {
   // damage inside is survived.
   static Result<std::shared_ptr<Log>> open(Options options);
 
+  // The same, but if the folder can't be used, records wait in memory as they do on a full disk.
+  static std::shared_ptr<Log> open_anyway(Options options);
+  // Fails while that is so.
+  Result<> check_folder() const;
+  // From now on, a record only counts as written when it survives a loss of power, or no longer.
+  void set_synced(bool is_synced);
+
   // Takes a record; from any thread. `announced` gets its sequence before the first byte is
   // written: who keeps that in a file can tell after a crash whether the record got in.
   uint64_t append(const RecordInfo& info, std::string_view payload,
@@ -111,7 +120,15 @@ class Log : public std::enable_shared_from_this<Log> {
   // or a slow one.
   bool lend(const RecordInfo& info, std::string_view payload, std::atomic<uint64_t>& announced,
             std::unique_ptr<Safekeeping>& kept);
-  // Writes all records that were lent.
+  // Takes a record whose payload ends with `record.shared`, which readers get without a copy. As a
+  // lent one, it is only written when write_lent() is called or the next one is appended, and
+  // `kept` is done then, or as soon as all readers have finished it. `announced` may be null.
+  uint64_t share(Record record, std::atomic<uint64_t>* announced,
+                 std::unique_ptr<Safekeeping> kept);
+  // Tells whether that is worth it: the readers have got all written records, and fewer than this
+  // many shared ones are unfinished.
+  bool can_share(size_t records_max) const;
+  // Writes all records that were lent or shared.
   void write_lent();
 
   // Counts, for every reader, what was meant for the log and is lost.
@@ -119,14 +136,18 @@ class Log : public std::enable_shared_from_this<Log> {
 
   // Tells whether the record survives the process, or every reader has finished it.
   bool has(uint64_t sequence) const;
+  // Tells whether every reader has finished the record, or lost it.
+  bool is_finished(uint64_t sequence) const;
   // Keeps this for as long as the log has the record only in memory.
   void keep(uint64_t sequence, std::unique_ptr<Safekeeping> kept);
 
   // The reader of this name, at its cursor; a new one starts at the end. One handle at a time: an
-  // older one must no longer be used.
-  std::shared_ptr<Reader> reader(const std::string& key);
-  // Only sees to it that there is a reader of this name.
-  void add_reader(const std::string& key);
+  // older one must no longer be used. `appended` is notified of each new record.
+  std::shared_ptr<Reader> reader(const std::string& key, std::shared_ptr<Event> appended = nullptr);
+  // Only sees to it that there is a reader of this name. A new one starts where the reader `like`
+  // is, if there is one.
+  void add_reader(const std::string& key, const std::string& like = {});
+  bool has_reader(const std::string& key) const;
   std::vector<std::string> reader_keys() const;
   // The cursor goes over to another name (which must be free).
   void rename_reader(const std::string& from, const std::string& to);
@@ -164,97 +185,124 @@ class Log : public std::enable_shared_from_this<Log> {
     bool follows_disk_hole = false;  // The disk refused what came before, in this life.
   };
   struct UnwrittenRecord {
-    RecordHeader header;
-    std::string payload;
-    std::string_view lent = {};  // The payload, if it belongs to somebody else.
+    Record record;  // If it is lent, `shared` has no `memory`.
     std::vector<std::unique_ptr<Safekeeping>> kept = {};
 
-    std::string_view bytes() const { return lent.empty() ? std::string_view(payload) : lent; }
+    uint64_t sequence() const { return record.header.sequence; }
+    uint64_t own_bytes() const { return record.shared.empty() ? record.payload.size() : 0; }
   };
-  // The position of a reader. `next` is the record that it gets next, and `cursor` is the oldest
-  // one that isn't acknowledged.
   struct ReaderState {
     std::string key;
-    Cursor cursor;
-    Cursor next;
-    std::map<uint64_t, Cursor> in_flight;  // The key is the sequence number.
+    Progress progress;
     std::unique_ptr<CursorFile> file;
-    bool stored = true;    // Tells whether the cursor is in its file.
-    bool removed = false;  // Set by remove_reader(); a handle may still exist.
+    std::optional<Cursor> stored;  // What the file says.
+    bool removed = false;          // Set by remove_reader(); a handle may still exist.
     std::array<Counts, drop_reasons> dropped = {};
     std::shared_ptr<Event> appended;
   };
-  struct Boundary {
-    uint64_t sequence;
-    Counts counted;
+  using Boundary = Cursor;
+  // Stands before a lock. When that is given up, it calls done() for what the log has let go of.
+  class Releaser {
+   public:
+    explicit Releaser(Log& log) : log_(log) {}
+    ~Releaser();
+    Releaser(const Releaser&) = delete;
+    Releaser& operator=(const Releaser&) = delete;
+
+   private:
+    Log& log_;
   };
 
   explicit Log(Options options) : options_(std::move(options)) {}
 
   Result<> recover();
-  void recover_segment(const std::string& name, uint64_t named_sequence);
-  void recover_cursor(const std::string& name);
-  void recover_end();
+  void recover_segment(const std::string& name, uint64_t named_sequence) REQUIRES(mutex_);
+  void recover_cursor(const std::string& name) REQUIRES(mutex_);
+  void recover_end() REQUIRES(mutex_);
+  void align_cursors() REQUIRES(mutex_);
   std::string path_of(std::string_view name) const {
     return options_.folder + "/" + std::string(name);
   }
   int64_t now() const { return to_unix_milliseconds(options_.clock->wall()); }
 
-  RecordHeader next_header(const RecordInfo& info, size_t payload_bytes) const;
-  void note_appended(const RecordHeader& header);
-  bool can_borrow() const;
-  Result<> write_record(const RecordHeader& header, std::span<const std::string_view> parts);
-  Result<> start_segment(const RecordHeader& first);
-  void stop_segment();
-  void keep_in_memory(const RecordHeader& header, std::span<const std::string_view> parts);
-  bool flush_memory();
-  void forget_front_of_memory();
-  void note_write_failure(const Error& error);
-  void replace_lost_files();
+  RecordHeader next_header(const RecordInfo& info, size_t payload_bytes) const REQUIRES(mutex_);
+  void note_appended(const RecordHeader& header) REQUIRES(mutex_);
+  void notify_readers() const REQUIRES(mutex_);
+  uint64_t written_end() const REQUIRES(mutex_);
+  bool can_borrow() const REQUIRES(mutex_);
+  void release(UnwrittenRecord& unwritten) REQUIRES(mutex_);
+  void release_if_finished(uint64_t sequence) REQUIRES(mutex_);
+  Result<> write_record(const RecordHeader& header, std::span<const std::string_view> parts)
+      REQUIRES(mutex_);
+  Result<> start_segment(const RecordHeader& first) REQUIRES(mutex_);
+  void stop_segment() REQUIRES(mutex_);
+  void keep_in_memory(const RecordHeader& header, std::span<const std::string_view> parts)
+      REQUIRES(mutex_);
+  bool flush_memory() REQUIRES(mutex_);
+  void forget_front_of_memory() REQUIRES(mutex_);
+  void note_write_failure(const Error& error) REQUIRES(mutex_);
+  void replace_lost_files() REQUIRES(mutex_);
+  void use_folder_if_new() REQUIRES(mutex_);
+  Result<> sync_files() REQUIRES(mutex_);
 
   // Tells whether somebody else has deleted the file of this segment. Nothing more may be written
   // to it then.
   bool has_lost(uint64_t first_sequence);
-  Boundary boundary_behind_segment(size_t index) const;
-  DropReason reason_of_hole_before(size_t index) const;
-  void store_end();
-  void make_room(uint64_t bytes);
-  void drop_front_segment(DropReason reason);
-  void remove_front_segment();
-  void forget_front_segment();
-  bool keep_as_spare(const Segment& segment);
-  void remove_spare();
+  Boundary boundary_behind_segment(size_t index) const REQUIRES(mutex_);
+  DropReason reason_of_hole_before(size_t index) const REQUIRES(mutex_);
+  void store_end() REQUIRES(mutex_);
+  void make_room(uint64_t bytes) REQUIRES(mutex_);
+  void drop_front_segment(DropReason reason) REQUIRES(mutex_);
+  void remove_front_segment() REQUIRES(mutex_);
+  void forget_front_segment() REQUIRES(mutex_);
+  bool keep_as_spare(const Segment& segment) REQUIRES(mutex_);
+  void remove_spare() REQUIRES(mutex_);
   Result<std::unique_ptr<File>> create_segment_file(const std::string& path,
-                                                    std::span<const std::string_view> header);
+                                                    std::span<const std::string_view> header)
+      REQUIRES(mutex_);
   Result<std::unique_ptr<File>> open_spare_as(const std::string& path,
-                                              std::span<const std::string_view> header);
-  void remove_passed();
-  void skip_to(ReaderState& reader, const Boundary& boundary, DropReason reason);
-  void settle(ReaderState& reader);
-  void store_cursor(ReaderState& reader);
-  bool has_locked(uint64_t sequence) const;
-  Cursor slowest() const;
-  Cursor oldest() const;
-  std::shared_ptr<ReaderState> find_or_add(const std::string& key);
+                                              std::span<const std::string_view> header)
+      REQUIRES(mutex_);
+  void remove_passed() REQUIRES(mutex_);
+  void skip_to(ReaderState& reader, const Boundary& boundary, DropReason reason) REQUIRES(mutex_);
+  void settle(ReaderState& reader) REQUIRES(mutex_);
+  void store_cursor(ReaderState& reader) REQUIRES(mutex_);
+  bool is_finished_locked(uint64_t sequence) const REQUIRES(mutex_);
+  bool has_locked(uint64_t sequence) const REQUIRES(mutex_);
+  Cursor slowest() const REQUIRES(mutex_);
+  Cursor oldest() const REQUIRES(mutex_);
+  std::shared_ptr<ReaderState> find_or_add(const std::string& key, const std::string& like = {})
+      REQUIRES(mutex_);
 
   Options options_;
-  mutable std::mutex mutex_;  // Guards everything below, and the limits in the options.
-  std::deque<Segment> segments_;
-  std::unique_ptr<File> current_;  // The last segment, while records are appended to it.
-  std::deque<UnwrittenRecord> memory_;
-  uint64_t memory_bytes_ = 0;  // Without lent ones.
-  uint64_t bytes_ = 0;
-  uint64_t next_sequence_ = 1;
-  Counts counted_ = {};
+  std::atomic<bool> has_released_ = false;
+  mutable Mutex mutex_;  // Also guards the limits in the options, and the states of readers.
+  std::deque<Segment> segments_ GUARDED_BY(mutex_);
+  // The last segment, while records are appended to it.
+  std::unique_ptr<File> current_ GUARDED_BY(mutex_);
+  std::deque<UnwrittenRecord> memory_ GUARDED_BY(mutex_);
+  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Without lent and shared ones.
+  size_t shared_records_ GUARDED_BY(mutex_) = 0;  // Those in memory that aren't finished.
+  // A shared record that the only reader gets next.
+  std::optional<Record> just_written_ GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<Safekeeping>> released_ GUARDED_BY(mutex_);
+  std::optional<Error> folder_problem_ GUARDED_BY(mutex_);
+  bool is_synced_ GUARDED_BY(mutex_) = false;
+  uint64_t bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
+  Counts counted_ GUARDED_BY(mutex_) = {};
   // Says where the log ends, so that an end that is missing shows. Null: the disk refuses it.
-  std::unique_ptr<CursorFile> end_file_;
-  uint64_t disk_hole_end_ = 0;  // The sequence behind what memory had to give up.
-  std::map<std::string, std::shared_ptr<ReaderState>> readers_;
-  bool has_spare_ = false;              // A file that a later segment may use again.
-  std::set<std::string> lost_cursors_;  // The names of files that said nothing any more.
-  bool has_no_cursors_ = false;  // There are segments, but the files of all cursors are gone.
-  LogStats stats_;
-  bool failing_ = false;  // The last write failed; said once.
+  std::unique_ptr<CursorFile> end_file_ GUARDED_BY(mutex_);
+  // The sequence behind what memory had to give up.
+  uint64_t disk_hole_end_ GUARDED_BY(mutex_) = 0;
+  std::map<std::string, std::shared_ptr<ReaderState>> readers_ GUARDED_BY(mutex_);
+  bool has_spare_ GUARDED_BY(mutex_) = false;  // A file that a later segment may use again.
+  // The names of files that said nothing any more.
+  std::set<std::string> lost_cursors_ GUARDED_BY(mutex_);
+  // There are segments, but the files of all cursors are gone.
+  bool has_no_cursors_ GUARDED_BY(mutex_) = false;
+  LogStats stats_ GUARDED_BY(mutex_);
+  bool failing_ GUARDED_BY(mutex_) = false;  // The last write failed; said once.
 };
 
 }  // namespace alloy::queue

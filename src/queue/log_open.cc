@@ -15,8 +15,31 @@ Result<std::shared_ptr<Log>> Log::open(Options options) {
   return log;
 }
 
+std::shared_ptr<Log> Log::open_anyway(Options options) {
+  auto opened = open(options);
+  if (opened) return *std::move(opened);
+  std::shared_ptr<Log> log(new Log(std::move(options)));
+  const MutexLock lock(log->mutex_);
+  log->folder_problem_ = std::move(opened).error();
+  log->failing_ = true;  // The owner reports it.
+  return log;
+}
+
+Result<> Log::check_folder() const {
+  const MutexLock lock(mutex_);
+  if (folder_problem_) return std::unexpected(*folder_problem_);
+  return {};
+}
+
+// Files that turn up have their own sequence numbers, so they have to wait for the next start.
+void Log::use_folder_if_new() {
+  if (!folder_problem_ || !options_.files->create_folder(options_.folder)) return;
+  const auto names = options_.files->list(options_.folder);
+  if (names && names->empty()) folder_problem_.reset();
+}
+
 Result<> Log::recover() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   // Its numbers may be higher than those to come, if other files have been lost.
   has_spare_ = true;
   remove_spare();
@@ -29,16 +52,38 @@ Result<> Log::recover() {
     if (CursorFile::is_file_name(name)) recover_cursor(name);
   }
   has_no_cursors_ = readers_.empty() && lost_cursors_.empty() && !segments_.empty();
-  // A cursor may be ahead of the segments: they went with a power failure, or were all passed.
-  for (const auto& [key, reader] : readers_) {
-    if (reader->cursor.sequence <= next_sequence_) continue;
-    next_sequence_ = reader->cursor.sequence;
-    for (size_t i = 0; i < count_kinds; ++i) {
-      counted_[i] = std::max(counted_[i], reader->cursor.counted[i]);
-    }
-  }
+  align_cursors();
   if (lost_cursors_.empty()) remove_passed();
   return {};
+}
+
+// A cursor may be ahead of the segments: their records were never written, or went with a loss of
+// power.
+void Log::align_cursors() {
+  const auto raise_end_to = [this](const Cursor& cursor) {
+    mutex_.assume_held();
+    if (cursor.sequence <= next_sequence_) return;
+    next_sequence_ = cursor.sequence;
+    for (size_t i = 0; i < count_kinds; ++i) counted_[i] = std::max(counted_[i], cursor.counted[i]);
+  };
+  if (readers_.empty()) return;
+  const auto sequence_of = [](const auto& each) { return each.second->progress.cursor().sequence; };
+  // What only some readers have finished comes back from its open batch, with new numbers. Without
+  // the file that says where the log ends, it may as well be lost, and the others have to count it.
+  raise_end_to((end_file_ ? std::ranges::min_element(readers_, {}, sequence_of)
+                          : std::ranges::max_element(readers_, {}, sequence_of))
+                   ->second->progress.cursor());
+  for (const auto& [key, reader] : readers_) {
+    const std::string path = path_of(finished_file_name(key));
+    const std::vector<Stretch> finished = load_finished(*options_.files, path);
+    (void)options_.files->remove(path);
+    if (reader->progress.cursor().sequence > next_sequence_) {
+      reader->progress = Progress({next_sequence_, counted_});
+      store_cursor(*reader);
+    } else if (!finished.empty() && finished.back().end.sequence <= next_sequence_) {
+      reader->progress.set_finished(finished);
+    }
+  }
 }
 
 // Restores the records that the last segment should have contained but were cut off or deleted.
@@ -113,15 +158,15 @@ void Log::recover_cursor(const std::string& name) {
   state->file = std::move(loaded->file);
   state->appended = std::make_shared<Event>();
   if (loaded->cursor) {
-    state->cursor = *loaded->cursor;
+    state->progress = Progress(*loaded->cursor);
+    state->stored = loaded->cursor;
   } else {
     // Rather twice than never: from the oldest record there is.
     options_.logger.error("a queue cursor is damaged; sending everything again",
                           {{"file", path}, {"reader", state->key}});
     ++stats_.damages;
-    state->cursor = oldest();
+    state->progress = Progress(oldest());
   }
-  state->next = state->cursor;
   readers_[state->key] = std::move(state);
 }
 

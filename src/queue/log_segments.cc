@@ -19,6 +19,7 @@ constexpr std::string_view spare_file_name = "spare";
 }  // namespace
 
 Result<> Log::write_record(const RecordHeader& header, std::span<const std::string_view> parts) {
+  if (folder_problem_) return std::unexpected(*folder_problem_);
   const uint64_t size = record_header_bytes + header.payload_bytes;
   // Readers that keep up pass small segments soon.
   const uint64_t full_bytes = segments_.size() > 1
@@ -35,7 +36,12 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
   const auto bytes = encode_record_header(header);
   std::vector<std::string_view> all = {{bytes.data(), bytes.size()}};
   all.insert(all.end(), parts.begin(), parts.end());
-  if (auto written = current_->write_at(segment.bytes, all); !written) {
+  auto written = current_->write_at(segment.bytes, all);
+  if (written && is_synced_) written = current_->sync();
+  // The name of a new segment is synced after its content, so that it never names an empty file.
+  if (written && is_synced_ && segment.bytes == segment_header_bytes)
+    written = options_.files->sync_folder(options_.folder);
+  if (!written) {
     // A part of a record may be there. If it can't be removed, nothing may be written after it.
     if (!current_->truncate(segment.bytes)) stop_segment();
     return written;
@@ -47,6 +53,25 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
   stats_.bytes_appended += size;
   failing_ = false;
   return {};
+}
+
+void Log::set_synced(bool is_synced) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(is_synced_, is_synced) || !is_synced || folder_problem_) return;
+  remove_spare();
+  if (const auto synced = sync_files(); !synced) note_write_failure(synced.error());
+}
+
+Result<> Log::sync_files() {
+  for (const Segment& segment : segments_) {
+    TRY(const auto file, options_.files->open(segment.path, OpenMode::read_write));
+    TRY(file->sync());
+  }
+  for (const auto& [key, reader] : readers_) {
+    if (reader->file) TRY(reader->file->sync());
+  }
+  if (end_file_) TRY(end_file_->sync());
+  return options_.files->sync_folder(options_.folder);
 }
 
 Result<> Log::start_segment(const RecordHeader& first) {
@@ -114,7 +139,8 @@ Result<std::unique_ptr<File>> Log::open_spare_as(const std::string& path,
 }
 
 bool Log::keep_as_spare(const Segment& segment) {
-  if (has_spare_ || segment.bytes > spare_file_bytes_max) return false;
+  // After a loss of power, a file that was used again could have its old name with new records.
+  if (is_synced_ || has_spare_ || segment.bytes > spare_file_bytes_max) return false;
   has_spare_ = options_.files->rename(segment.path, path_of(spare_file_name)).has_value();
   return has_spare_;
 }
@@ -135,7 +161,7 @@ void Log::stop_segment() {
 }
 
 bool Log::has_lost(uint64_t first_sequence) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = std::ranges::find(segments_, first_sequence, &Segment::first_sequence);
   if (found == segments_.end()) return false;
   if (std::next(found) == segments_.end()) stop_segment();
@@ -186,7 +212,7 @@ void Log::remove_passed() {
       remove_front_segment();
     }
   }
-  while (!memory_.empty() && memory_.front().header.sequence < passed) forget_front_of_memory();
+  while (!memory_.empty() && memory_.front().sequence() < passed) forget_front_of_memory();
 }
 
 }  // namespace alloy::queue

@@ -90,7 +90,7 @@ TEST_CASE("what was not acknowledged is delivered again after a restart, the res
     const auto record = reader->next();
     if (i != 7) reader->acknowledge((**record).header.sequence);
   }
-  CHECK(reader->stats().records_pending == 43);
+  CHECK(reader->stats().records_pending == 31);  // The acknowledged ones wait no longer.
   f.open();
   reader = f.log->reader("a");
   CHECK(read(*reader) == "record 7");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -38,7 +39,9 @@ class MemoryFileSystem final : public FileSystem {
   }
   bool is_missing(const std::string& path) override {
     const std::lock_guard lock(*mutex_);
-    return !contents.contains(path);
+    const auto inside = contents.lower_bound(path + "/");
+    const bool is_folder = inside != contents.end() && inside->first.starts_with(path + "/");
+    return !is_folder && !contents.contains(path);
   }
   Result<> create_folder(const std::string&) override {
     if (fail_opens) return fail("permission denied");
@@ -66,6 +69,15 @@ class MemoryFileSystem final : public FileSystem {
     contents[to] = std::move(content);
     return {};
   }
+  Result<> sync_folder(const std::string& folder) override {
+    const std::lock_guard lock(*mutex_);
+    const auto is_inside = [&](const auto& file) {
+      return file.first.substr(0, file.first.rfind('/')) == folder;
+    };
+    std::erase_if(synced_names_, is_inside);
+    std::ranges::copy_if(contents, std::inserter(synced_names_, synced_names_.end()), is_inside);
+    return {};
+  }
   Result<uint64_t> free_bytes(const std::string&) override {
     const std::lock_guard lock(*mutex_);
     return bytes_max - std::min(bytes_max, used());
@@ -84,6 +96,20 @@ class MemoryFileSystem final : public FileSystem {
     for (const auto& [path, content] : contents) {
       copy.contents[path] = std::make_shared<std::string>(*content);
     }
+    return copy;
+  }
+  // What the disk has after a loss of power: of the contents, only what was synced.
+  enum class Names : unsigned char { synced, present };  // A disk may write these by itself.
+  MemoryFileSystem after_power_loss(Names names = Names::synced) const {
+    const std::lock_guard lock(*mutex_);
+    MemoryFileSystem copy;
+    for (const auto& [path, content] : names == Names::synced ? synced_names_ : contents) {
+      const auto synced = synced_bytes_.find(content);
+      copy.contents[path] =
+          std::make_shared<std::string>(synced != synced_bytes_.end() ? synced->second : "");
+      copy.synced_bytes_[copy.contents[path]] = *copy.contents[path];
+    }
+    copy.synced_names_ = copy.contents;
     return copy;
   }
 
@@ -132,6 +158,12 @@ class MemoryFileSystem final : public FileSystem {
       content_->resize(size);
       return {};
     }
+    Result<> sync() override {
+      const std::lock_guard lock(*owner_.mutex_);
+      if (owner_.fail_writes) return fail("input/output error");
+      owner_.synced_bytes_[content_] = *content_;
+      return {};
+    }
     Result<uint64_t> size() override {
       const std::lock_guard lock(*owner_.mutex_);
       return content_->size();
@@ -150,6 +182,8 @@ class MemoryFileSystem final : public FileSystem {
     Content content_;
   };
 
+  std::map<std::string, Content> synced_names_;
+  std::map<Content, std::string> synced_bytes_;
   // Guards the contents. A pointer, so that snapshots can be returned.
   std::shared_ptr<std::recursive_mutex> mutex_ = std::make_shared<std::recursive_mutex>();
 };

@@ -159,6 +159,10 @@ uint64_t OpenBatch::announced() const {
   return head.announced.load(std::memory_order_acquire);
 }
 
+std::atomic<uint64_t>& OpenBatch::announcement() { return header().announced; }
+
+Result<> OpenBatch::sync() { return durable_ ? file_->sync() : fail("the batch has no file"); }
+
 bool OpenBatch::is_in(const Log& log) const { return announced() != 0 && log.has(announced()); }
 
 uint64_t OpenBatch::seal(Log& log, std::string_view payload, const RecordInfo& info) {

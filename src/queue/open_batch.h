@@ -65,6 +65,10 @@ class OpenBatch {
   // Log::lend). After that, forget() the batch. False: it has to be sealed.
   bool lend(Log& log, std::string_view payload, const RecordInfo& info,
             std::unique_ptr<Safekeeping>& kept);
+  // Where a log notes the sequence that it gives the batch.
+  std::atomic<uint64_t>& announcement();
+  // Returns when the batch, as it is now, survives a loss of power.
+  Result<> sync();
   // Its data no longer counts. Call clear() before it is used again.
   void forget();
   // Starts an empty batch with at least this capacity.

@@ -34,43 +34,50 @@ Result<std::optional<Record>> Reader::next() {
   }
 }
 
-bool Reader::claim(uint64_t sequence, const Counts& counts) {
-  const std::lock_guard lock(log_->mutex_);
-  if (state_->next.sequence != sequence) return false;
-  state_->in_flight[sequence] = state_->next;
-  state_->next = {sequence + 1, state_->next.counted + counts};
-  return true;
-}
-
 void Reader::reuse(std::string buffer) {
   if (buffer.capacity() > spare_bytes_max) return;
+  const MutexLock lock(spare_mutex_);
   const auto place =
       std::ranges::lower_bound(spare_, buffer.capacity(), {}, &std::string::capacity);
   spare_.insert(place, std::move(buffer));
   if (spare_.size() > spare_buffers_max) spare_.erase(spare_.begin());
 }
 
+void Reader::release_buffers() {
+  const MutexLock lock(spare_mutex_);
+  spare_.clear();
+}
+
 std::string Reader::take_buffer() {
+  const MutexLock lock(spare_mutex_);
   if (spare_.empty()) return {};
   std::string buffer = std::move(spare_.back());
   spare_.pop_back();
   return buffer;
 }
 
-std::optional<Record> Reader::take_from_memory() {
-  const std::lock_guard lock(log_->mutex_);
-  const auto& memory = log_->memory_;
-  if (memory.empty() || state_->next.sequence < memory.front().header.sequence ||
-      state_->next.sequence > memory.back().header.sequence) {
-    return std::nullopt;
-  }
-  // Sequences in memory have no holes.
-  const auto& kept = memory[state_->next.sequence - memory.front().header.sequence];
-  state_->in_flight[kept.header.sequence] = state_->next;
-  state_->next = {kept.header.sequence + 1, kept.header.counted_after()};
+// A lent payload is only valid while the log has it.
+Record Reader::copy_of(const Record& unwritten) {
+  if (unwritten.memory) return unwritten;
   std::string payload = take_buffer();
-  payload.assign(kept.bytes());
-  return Record{kept.header, std::move(payload), 0};
+  payload.assign(unwritten.payload);
+  payload += unwritten.shared;
+  return {unwritten.header, std::move(payload)};
+}
+
+std::optional<Record> Reader::take_from_memory() {
+  const MutexLock lock(log_->mutex_);
+  const uint64_t wanted = state_->progress.next().sequence;
+  std::optional<Record> record = std::exchange(log_->just_written_, std::nullopt);
+  if (!record || record->header.sequence != wanted) {
+    if (log_->memory_.empty() || wanted < log_->memory_.front().sequence() ||
+        wanted > log_->memory_.back().sequence())
+      return std::nullopt;
+    // Sequences in memory have no holes.
+    record = copy_of(log_->memory_[wanted - log_->memory_.front().sequence()].record);
+  }
+  state_->progress.hand_out(record->header);
+  return record;
 }
 
 Result<std::optional<Record>> Reader::again(uint64_t sequence, uint64_t offset) {
@@ -78,18 +85,16 @@ Result<std::optional<Record>> Reader::again(uint64_t sequence, uint64_t offset) 
   std::string path;
   uint64_t limit = 0;
   {
-    const std::lock_guard lock(log_->mutex_);
-    const bool is_unread = sequence >= state_->next.sequence && sequence < log_->next_sequence_;
-    if (!is_unread && !state_->in_flight.contains(sequence)) return nothing;
-    const auto& memory = log_->memory_;
-    if (!memory.empty() && sequence >= memory.front().header.sequence) {
-      const auto& kept = memory[sequence - memory.front().header.sequence];
-      return Record{kept.header, std::string(kept.bytes()), 0};
+    const MutexLock lock(log_->mutex_);
+    const bool is_unread =
+        sequence >= state_->progress.next().sequence && sequence < log_->next_sequence_;
+    if (!is_unread && !state_->progress.is_out(sequence)) return nothing;
+    if (!log_->memory_.empty() && sequence >= log_->memory_.front().sequence()) {
+      return copy_of(log_->memory_[sequence - log_->memory_.front().sequence()].record);
     }
-    const auto& segments = log_->segments_;
     const auto after =
-        std::ranges::upper_bound(segments, sequence, {}, &Log::Segment::first_sequence);
-    if (after == segments.begin()) return nothing;
+        std::ranges::upper_bound(log_->segments_, sequence, {}, &Log::Segment::first_sequence);
+    if (after == log_->segments_.begin()) return nothing;
     path = std::prev(after)->path;
     limit = std::prev(after)->bytes;
   }
@@ -118,26 +123,25 @@ Result<std::optional<Record>> Reader::find_again(File& file, uint64_t limit, uin
 }
 
 std::optional<Reader::Place> Reader::find_place() {
-  const std::lock_guard lock(log_->mutex_);
-  const uint64_t wanted = state_->next.sequence;
+  const MutexLock lock(log_->mutex_);
+  const uint64_t wanted = state_->progress.next().sequence;
   if (wanted >= log_->next_sequence_) return std::nullopt;
-  const auto& segments = log_->segments_;
-  auto after = std::ranges::upper_bound(segments, wanted, {}, &Log::Segment::first_sequence);
-  if (after == segments.begin()) {
+  auto after = std::ranges::upper_bound(log_->segments_, wanted, {}, &Log::Segment::first_sequence);
+  if (after == log_->segments_.begin()) {
     // The record is missing because files were lost or because it was never written to disk.
-    const Log::Boundary first = segments.empty()
+    const Log::Boundary first = log_->segments_.empty()
                                     ? log_->boundary_behind_segment(0)
                                     : Log::Boundary{after->first_sequence, after->counted_before};
     log_->skip_to(*state_, first, log_->reason_of_hole_before(0));
-    if (segments.empty()) return std::nullopt;
-    return find_place_in(segments.front(), 0);
+    if (log_->segments_.empty()) return std::nullopt;
+    return find_place_in(log_->segments_.front(), 0);
   }
   --after;
-  return find_place_in(*after, static_cast<size_t>(after - segments.begin()));
+  return find_place_in(*after, static_cast<size_t>(after - log_->segments_.begin()));
 }
 
 Reader::Place Reader::find_place_in(const Log::Segment& segment, size_t index) const {
-  return {.wanted = state_->next.sequence,
+  return {.wanted = state_->progress.next().sequence,
           .path = segment.path,
           .segment = segment.first_sequence,
           .limit = segment.bytes,
@@ -184,26 +188,45 @@ Result<std::optional<Record>> Reader::read_at(const Place& place) {
 
 // False when the record was dropped (and counted) meanwhile.
 bool Reader::hand_out(const RecordHeader& header) {
-  const std::lock_guard lock(log_->mutex_);
-  if (state_->next.sequence != header.sequence) return false;
-  state_->in_flight[header.sequence] = state_->next;
-  state_->next = {header.sequence + 1, header.counted_after()};
+  const MutexLock lock(log_->mutex_);
+  if (state_->progress.next().sequence != header.sequence) return false;
+  state_->progress.hand_out(header);
   return true;
 }
 
 void Reader::skip_to(const Log::Boundary& behind, DropReason reason) {
-  const std::lock_guard lock(log_->mutex_);
-  if (state_->next.sequence >= behind.sequence) return;
+  const Log::Releaser releaser(*log_);
+  const MutexLock lock(log_->mutex_);
+  if (state_->progress.next().sequence >= behind.sequence) return;
   if (reason == DropReason::damaged) ++log_->stats_.damages;
   log_->skip_to(*state_, behind, reason);
   log_->remove_passed();
 }
 
 void Reader::acknowledge(uint64_t sequence) {
-  const std::lock_guard lock(log_->mutex_);
-  if (state_->in_flight.erase(sequence) == 0) return;
+  const Log::Releaser releaser(*log_);
+  const MutexLock lock(log_->mutex_);
+  if (!state_->progress.finish(sequence)) return;
   log_->settle(*state_);
   log_->remove_passed();
+  log_->release_if_finished(sequence);
+}
+
+void Reader::close() {
+  const MutexLock lock(log_->mutex_);
+  state_->progress.rewind();
+  std::vector<Stretch> finished = state_->progress.finished();
+  // The next process gives other records the numbers of those that are only in memory.
+  const uint64_t end = log_->written_end();
+  std::erase_if(finished, [&](const Stretch& each) { return each.end.sequence > end; });
+  if (finished.empty() || state_->removed) return;
+  (void)store_finished(*log_->options_.files, log_->path_of(finished_file_name(state_->key)),
+                       finished);
+}
+
+std::array<Counts, drop_reasons> Reader::dropped() const {
+  const MutexLock lock(log_->mutex_);
+  return state_->dropped;
 }
 
 Task<Wake> Reader::wait(StopToken stop, Duration timeout) {

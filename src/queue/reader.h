@@ -16,17 +16,12 @@ class Reader {
  public:
   // The next record, or empty at the end of the log. Several may be out unacknowledged. Fails when
   // the disk does; trying again later may help, and after a few failures the rest of that segment
-  // is given up as damaged.
+  // is given up as damaged. A record without a payload had been finished when it was written.
   Result<std::optional<Record>> next();
 
-  // Hands out a record whose payload the caller has in memory anyway. False if others come first.
-  bool claim(uint64_t sequence, const Counts& counts);
-
   // Takes memory for the payloads of later records: fresh pages cost more than reading into them.
-  // Not while next() runs.
   void reuse(std::string buffer);
-  std::string take_buffer();
-  void release_buffers() { spare_.clear(); }
+  void release_buffers();
 
   // Returns a record that wasn't acknowledged, whether or not next() has returned it. `offset` is
   // its position, 0 if that isn't known. Empty if the log has dropped it.
@@ -35,9 +30,14 @@ class Reader {
   // This record is done with; the order does not matter. The cursor follows the oldest that is out.
   void acknowledge(uint64_t sequence);
 
+  // Ends the use of this handle. The next one, also that of the next process, gets only the records
+  // that weren't acknowledged.
+  void close();
+
   // Waits until records may have been appended since next() last came back empty.
   Task<Wake> wait(StopToken stop, Duration timeout = Duration::max());
 
+  std::array<Counts, drop_reasons> dropped() const;
   ReaderStats stats() const { return log_->reader_stats(key_); }
   Log& log() { return *log_; }
   const std::string& key() const { return key_; }
@@ -57,9 +57,11 @@ class Reader {
     // The reason why records may be missing before `behind`.
     DropReason hole = DropReason::damaged;
   };
+  std::string take_buffer();
+  Record copy_of(const Record& unwritten);
   std::optional<Record> take_from_memory();
   std::optional<Place> find_place();
-  Place find_place_in(const Log::Segment& segment, size_t index) const;
+  Place find_place_in(const Log::Segment& segment, size_t index) const REQUIRES(log_->mutex_);
   Result<> open_segment(const Place& place);
   Result<std::optional<Record>> read_at(const Place& place);
   Result<std::optional<Record>> find_again(File& file, uint64_t limit, uint64_t sequence,
@@ -71,7 +73,8 @@ class Reader {
   std::shared_ptr<Log> log_;
   std::shared_ptr<Log::ReaderState> state_;  // Guarded by the log's mutex.
   std::string key_;
-  std::vector<std::string> spare_;  // The largest is the last one.
+  Mutex spare_mutex_;
+  std::vector<std::string> spare_ GUARDED_BY(spare_mutex_);  // The largest is the last one.
   // The segment that is open, and where in it to go on.
   std::unique_ptr<File> file_;
   uint64_t segment_ = 0;

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -79,6 +80,9 @@ struct Record {
   RecordHeader header;
   std::string payload;
   uint64_t offset = 0;  // The offset of its header in the segment; 0 if it isn't in a segment.
+  // The rest of the payload, if it is shared with the record's source (Log::share).
+  std::string_view shared = {};
+  std::shared_ptr<std::string> memory = nullptr;  // Keeps `shared` alive.
 };
 
 }  // namespace alloy::queue
