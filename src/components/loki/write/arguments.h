@@ -95,8 +95,11 @@ struct WalArguments {
         optional<&T::max_segment_age>("max_segment_age",
                                       "Maximum age of unsent data; older data is dropped."),
         optional<&T::min_read_frequency>("min_read_frequency",
-                                         "Has no effect: data is sent as soon as it is written."),
-        optional<&T::max_read_frequency>("max_read_frequency", "Has no effect."),
+                                         "Minimum time between two reads of the log.")
+            .ignored("Data is sent as soon as it is written."),
+        optional<&T::max_read_frequency>("max_read_frequency",
+                                         "Maximum time between two reads of the log.")
+            .ignored("Data is sent as soon as it is written."),
         optional<&T::drain_timeout>("drain_timeout",
                                     "How long to keep sending when the program stops."));
   }

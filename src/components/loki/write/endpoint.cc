@@ -69,6 +69,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& endpoint, const Argu
   destination->attempts_max =
       static_cast<uint64_t>(std::max<int64_t>(endpoint.max_backoff_retries.value_or(0), 0));
   destination->retry_on_429 = endpoint.retry_on_http_429;
+  destination->items_name = "entries";
   destination->announces_retries = false;
   destination->lanes_max = plan.settings.lanes;
   plan.destination = std::move(destination);
@@ -98,6 +99,11 @@ bool EndpointObserver::drop_outdated(queue::Record& record) {
   logger_.error("dropped a request whose tenant can't be sent",
                 {{"entries", counts[entries_count]}});
   return true;
+}
+
+std::vector<queue::Record> EndpointObserver::halve(const queue::Record& record,
+                                                   const std::shared_ptr<void>&) const {
+  return halve_request(record);
 }
 
 void EndpointObserver::on_attempt(const queue::Record& record, int status, double seconds) {

@@ -34,6 +34,8 @@ class EndpointObserver final : public outgoing::HttpObserver {
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
   std::string_view tenant(const queue::Record& record) const override;
   bool drop_outdated(queue::Record& record) override;
+  std::vector<queue::Record> halve(const queue::Record& record,
+                                   const std::shared_ptr<void>& progress) const override;
   void on_attempt(const queue::Record& record, int status, double seconds) override;
   void on_sent(const queue::Record& record) override;
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;

@@ -32,8 +32,8 @@ TenantMetrics::TenantMetrics(MetricRegistry& registry, std::string host, std::st
       host_(std::move(host)),
       tenant_(std::move(tenant)),
       sent_bytes_(registry.counter(sent_bytes, "Number of bytes sent.", labels())),
-      sent_entries_(
-          registry.counter(sent_entries, "Number of log entries sent to the ingester.", labels())),
+      sent_entries_(registry.counter(sent_entries, "Number of log entries sent to the ingester.",
+                                     flow::out(flow::logs), labels())),
       retries_(registry.counter(batch_retries, "Number of times batches has had to be retried.",
                                 labels())) {
   for (const std::string_view name : {sent_bytes, sent_entries, batch_retries})
@@ -66,7 +66,7 @@ Counter& TenantMetrics::dropped(std::string_view what, std::string_view reason) 
       fmt::format("Number of {} dropped because failed to be sent to the ingester after all "
                   "retries.",
                   what == "entries" ? "log entries" : what),
-      labels("reason", reason));
+      what == "entries" ? flow::lost(flow::logs) : FlowMeaning(), labels("reason", reason));
 }
 
 void TenantMetrics::add_sent(size_t entries, size_t bytes) {

@@ -14,7 +14,11 @@ namespace alloy::loki::write {
 class Intake final : public outgoing::Intake<LogBatch, Outbox> {
  public:
   Intake(std::string name, MemoryBudget* memory, MetricRegistry& metrics)
-      : outgoing::Intake<LogBatch, Outbox>(std::move(name)), memory_(memory), metrics_(metrics) {}
+      : outgoing::Intake<LogBatch, Outbox>(std::move(name)),
+        memory_(memory),
+        metrics_(metrics),
+        received_(metrics.counter("alloy_writer_received_entries_total",
+                                  "Entries that were taken in.", flow::in(flow::logs))) {}
 
  private:
   // Refuses as long as every queue is full: one that still takes entries is not held up by the
@@ -24,6 +28,7 @@ class Intake final : public outgoing::Intake<LogBatch, Outbox> {
 
   MemoryBudget* memory_;  // Null: never full.
   MetricRegistry& metrics_;
+  Counter& received_;
 };
 
 }  // namespace alloy::loki::write

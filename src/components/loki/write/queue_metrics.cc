@@ -13,11 +13,12 @@ class Collection {
   explicit Collection(MetricFamilies& families) : families_(families) {}
 
   void add(std::string_view name, std::string_view help, MetricType type, double value,
-           MetricLabels labels = {}) {
+           MetricLabels labels = {}, FlowMeaning flow = {}) {
     MetricFamily& family = families_[std::string(name)];
     family.name = name;
     family.help = help;
     family.type = type;
+    family.flow = flow;
     family.samples.push_back({family.name, std::move(labels), value});
   }
 
@@ -50,7 +51,7 @@ void QueueMetrics::State::collect(Collection& out) const {
       pending += log->reader_stats(endpoint.key).pending[entries_count];
     out.add("loki_write_queue_pending_entries",
             "Entries in finished requests that wait for the endpoint or are on their way.",
-            MetricType::gauge, of(pending), {{"id", endpoint.id}});
+            MetricType::gauge, of(pending), {{"id", endpoint.id}}, flow::waiting(flow::logs));
     if (subject.shows_wal) collect_wal(out, endpoint);
   }
   if (!subject.shows_wal) return;

@@ -1,8 +1,12 @@
 #include "components/loki/write/request.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 
+#include <snappy.h>
+
+#include "base/protobuf.h"
 #include "components/shared/outgoing/envelope.h"
 #include "wire/log_snappy.h"
 #include "wire/loki_push.h"
@@ -23,6 +27,14 @@ std::string_view pack(std::string_view tenant, std::string_view request, std::st
   outgoing::write_envelope(tenant, space);
   const size_t size = wire::compress_logs(request, std::span(space).subspan(head)).size();
   return std::string_view(space).substr(0, head + size);
+}
+
+void append_stream(std::string& request, std::string_view labels, std::string_view entries) {
+  const size_t begin = request.size();
+  request.resize(begin + wire::loki_stream_bytes(labels));
+  wire::begin_loki_stream(request.data() + begin, labels);
+  request += entries;
+  wire::end_loki_stream(request.data() + begin, request.data() + request.size());
 }
 
 // The request in these bytes, with the pieces of each stream put together.
@@ -69,6 +81,38 @@ bool finish_open_request(std::span<const char> bytes, queue::RecordInfo& info,
   info.unpacked_bytes = static_cast<uint32_t>(record.body.size());
   info.counts[bytes_count] = static_cast<uint32_t>(parse_record(payload).body.size());
   return true;
+}
+
+std::vector<queue::Record> halve_request(const queue::Record& record) {
+  const RequestRecord whole = parse_record(record.payload);
+  const size_t entries = record.header.info.counts[entries_count];
+  std::string request;
+  if (entries < 2 || !snappy::Uncompress(whole.body.data(), whole.body.size(), &request)) return {};
+  std::array<std::string, 2> requests;
+  std::array<uint32_t, 2> counts = {};
+  for (std::string_view rest = request; !rest.empty();) {
+    const auto stream = wire::take_loki_stream(rest);
+    if (!stream) return {};
+    std::array<std::string, 2> own;
+    for (ProtobufReader entry(stream->entries); entry.next();) {
+      const size_t half = counts[0] < (entries + 1) / 2 ? 0 : 1;
+      own[half] += entry.whole_field();
+      ++counts[half];
+    }
+    for (size_t half = 0; half < own.size(); ++half)
+      if (!own[half].empty()) append_stream(requests[half], stream->labels, own[half]);
+  }
+  if (counts[1] == 0) return {};
+  std::vector<queue::Record> halves;
+  for (size_t half = 0; half < requests.size(); ++half) {
+    std::string space;
+    queue::Record& part = halves.emplace_back(record.header);
+    part.payload = pack(whole.tenant, requests[half], space);
+    part.header.info.counts = {counts[half],
+                               static_cast<uint32_t>(parse_record(part.payload).body.size())};
+    part.header.info.unpacked_bytes = static_cast<uint32_t>(requests[half].size());
+  }
+  return halves;
 }
 
 void PushRequest::start() {

@@ -27,6 +27,9 @@ RequestRecord parse_record(std::string_view payload);
 bool finish_open_request(std::span<const char> bytes, queue::RecordInfo& info,
                          std::string& payload);
 
+// Returns two requests with half of the entries each, in order; none if there is only one entry.
+std::vector<queue::Record> halve_request(const queue::Record& record);
+
 // Entries of one stream that stand together; the same stream may have several pieces.
 struct StreamPiece {
   uint32_t stream;  // Its number in the request.

@@ -44,9 +44,13 @@ class Write final : public ComponentWith<Arguments, Exports>,
   void share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) override;
   void observe(Endpoint& endpoint) override;
   void housekeep() override;
-  void show_outages(std::string problem) override {
-    problem.empty() ? report_healthy("all endpoints take data")
-                    : report_unhealthy(std::move(problem));
+  void count_abandoned(const queue::Counts& counts) override {
+    options()
+        .metrics
+        .counter("alloy_writer_abandoned_entries_total",
+                 "The entries that waited for a removed endpoint.",
+                 flow::lost(flow::logs, "endpoint_removed"))
+        .add(static_cast<double>(counts[entries_count]));
   }
 
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
@@ -73,7 +77,7 @@ Duration drain_time_of(const Arguments& arguments) {
   for (const EndpointArguments& endpoint : arguments.endpoints) {
     if (endpoint.queue) longest = std::max(longest, endpoint.queue->drain_timeout);
   }
-  return longest > 0s ? longest : Fleet::drain_time_default;
+  return longest > 0s ? longest : outgoing::Sender::drain_time_default;
 }
 
 Write::Write(Options options)
@@ -85,7 +89,7 @@ Write::Write(Options options)
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),
-      fleet_(*this, intake_->outboxes(), clock(), sending_) {}
+      fleet_(*this, intake_->outboxes(), this->options(), sending_) {}
 
 Result<> Write::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
@@ -115,11 +119,18 @@ Result<std::vector<EndpointPlan>> Write::plan(const Arguments& arguments) const 
       return fail("changing queue_config requires stability.level flag to be experimental");
     }
     TRY(auto plan, plan_endpoint(endpoint, arguments, identity ? *identity : nobody, sending_));
-    const bool is_double = std::ranges::count(arguments.endpoints, endpoint) > 1;
+    // Grafana Alloy refuses this, but an earlier release took it.
+    const auto first = std::ranges::find(arguments.endpoints, endpoint);
+    if (&*first != &endpoint) {
+      logger().warn("two endpoints are the same, so their server gets everything twice",
+                    {{"url", plan.destination->shown_url}});
+    }
     const bool has_name_of_other =
         !endpoint.name.empty() &&
-        std::ranges::count(arguments.endpoints, endpoint.name, &EndpointArguments::name) > 1;
-    if (is_double || has_name_of_other) {
+        std::ranges::any_of(arguments.endpoints, [&](const EndpointArguments& other) {
+          return other.name == endpoint.name && other != endpoint;
+        });
+    if (has_name_of_other) {
       return fail(fmt::format(
           "failed to create cliens: duplicate endpoint configs are not allowed, found duplicate "
           "for name: {}",
@@ -193,9 +204,10 @@ void Write::show_queues(bool as_wal) {
   for (const auto& endpoint : fleet_.members()) {
     const outgoing::EndpointIdentity& identity = endpoint->plan.identity;
     const std::string key = identity.key();
+    const std::string copy = identity.copy > 0 ? fmt::format("-{}", identity.copy) : "";
     subject.endpoints.push_back(
         {.id = identity.name.empty() ? fmt::format("{:016x}", queue::checksum(key)).substr(0, 6)
-                                     : identity.name,
+                                     : identity.name + copy,
          .key = key});
   }
   queue_metrics_.set(std::move(subject));

@@ -1,10 +1,13 @@
 // loki.write as its users see it.
+#include <thread>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
 #include "base/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "components/loki/write/arguments.h"
+#include "components/shared/outgoing/grace_period.h"
 #include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
 
@@ -165,11 +168,82 @@ TEST_CASE_FIXTURE(Fixture, "who can't deliver for a minute is unhealthy until it
   CHECK(one.count("line") == 1);
 }
 
-TEST_CASE_FIXTURE(Fixture, "an endpoint that stands there twice is refused") {
-  const auto updated = harness.update(endpoint(one.url()) + endpoint(one.url()));
-  REQUIRE(!updated);
-  CHECK(updated.error().message().contains("duplicate endpoint configs are not allowed"));
-  update(endpoint(one.url()) + endpoint(one.url(), "tenant_id = \"other\""));
+TEST_CASE_FIXTURE(Fixture, "an endpoint that stands there twice gets everything twice") {
+  const std::string same = endpoint(one.url(), "name = \"a\"");
+  update(same + same);
+  harness.start();
+  send("line");
+  CHECK(eventually([&] { return one.count("line") == 2; }));
+}
+
+TEST_CASE_FIXTURE(Fixture, "endpoints that all get new URLs keep their data, in their order") {
+  one.set_status(503);
+  const auto both = [&](const std::string& first, const std::string& second) {
+    return endpoint(first, "tenant_id = \"a\"") + endpoint(second, "tenant_id = \"b\"");
+  };
+  update(both(one.url() + "/z", one.url() + "/y"));
+  harness.start();
+  send("line");
+  REQUIRE(eventually([&] { return one.requests() >= 2; }));
+  two.set_answer([](const net::ServerRequest& request) {
+    const bool is_right = request.path.ends_with(request.headers.get("X-Scope-OrgID"));
+    return net::ServerResponse{.status = is_right ? 204 : 400};
+  });
+  update(both(two.url() + "/a", two.url() + "/b"));
+  CHECK(eventually([&] { return two.count("line") == 2; }));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a request that is too large for Loki arrives in halves, in order") {
+  int status = 413;
+  SUBCASE("a proxy limits the size") {}
+  SUBCASE("it is larger than a burst") { status = 429; }
+  one.set_answer([status, count = 0](const net::ServerRequest&) mutable {
+    return net::ServerResponse{.status = ++count <= (status == 413 ? 2 : 6) ? status : 204};
+  });
+  update(endpoint(one.url()));
+  std::vector<std::string> lines;
+  for (int i = 0; i < 8; ++i) {
+    lines.push_back(fmt::format("line {};", i));
+    send(lines.back() + std::string(40'000, 'x'));
+  }
+  harness.start();
+  REQUIRE(eventually([&] { return harness.metric("loki_write_sent_entries_total") == 8; }));
+  CHECK(one.bodies().size() == 3);
+  CHECK(one.count("line ") == 8);
+  CHECK(one.has_in_order(lines));
+}
+
+TEST_CASE_FIXTURE(Fixture, "what waited for an endpoint that is removed is counted") {
+  two.set_status(503);
+  update(endpoint(one.url()) + endpoint(two.url()));
+  harness.start();
+  send("line");
+  update(endpoint(one.url()));
+  CHECK(harness.metric("alloy_writer_abandoned_entries_total") == 1);
+}
+
+TEST_CASE_FIXTURE(Fixture, "in a grace period, a writer that stops waits for its endpoint") {
+  outgoing::GracePeriod grace;
+  ComponentHarness ending{loki_write};
+  ending.services().add<SeriesStore>(series);
+  ending.services().add<outgoing::GracePeriod>(grace);
+  REQUIRE(ending.update(endpoint(one.url(), "min_backoff_period = \"1h\"")));
+  one.set_status(503);
+  ending.start();
+  const Label label{"job", "test"};
+  const SeriesRef labels = series.intern(std::span(&label, 1));
+  const LogEntry entry{.labels = labels.get(), .timestamp_ns = 1, .line = "last words"};
+  REQUIRE(ending.exports<Exports>()->receiver->receive({.entries = {&entry, 1}}));
+  grace.last_until(ending.clock().steady() + 24h);
+  const std::jthread outside([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      if (one.requests() >= 3) one.set_status(204);
+      ending.clock().advance(100ms);
+      std::this_thread::sleep_for(1ms);
+    }
+  });
+  ending.stop();
+  CHECK(one.count("last words") == 1);
 }
 
 TEST_CASE_FIXTURE(Fixture, "what the endpoint refuses is dropped, the rest goes on") {

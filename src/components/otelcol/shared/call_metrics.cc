@@ -16,8 +16,10 @@ std::string upper_snake_case(std::string_view name) {
   return text == "O_K" ? "OK" : text;
 }
 
-void observe(MetricRegistry& metrics, std::string_view side, std::string_view method,
-             const MetricLabels& server, const net::grpc::Status& status, Duration duration) {
+// Returns the labels of the series.
+MetricLabels observe_call(MetricRegistry& metrics, std::string_view side, std::string_view method,
+                          const MetricLabels& server, const net::grpc::Status& status,
+                          Duration duration) {
   while (method.starts_with('/')) method.remove_prefix(1);
   MetricLabels labels = {
       {"rpc_method", std::string(method)},
@@ -25,11 +27,11 @@ void observe(MetricRegistry& metrics, std::string_view side, std::string_view me
       {"rpc_system_name", "grpc"}};
   labels.insert(labels.end(), server.begin(), server.end());
   metrics
-      .histogram(fmt::format("rpc_{}_call_duration_seconds", side),
-                 "How long calls took, in seconds.",
-                 {0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10},
-                 std::move(labels))
+      .histogram(
+          fmt::format("rpc_{}_call_duration_seconds", side), "How long calls took, in seconds.",
+          {0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10}, labels)
       .observe(std::chrono::duration<double>(duration).count());
+  return labels;
 }
 
 Task<net::grpc::Reply> measure(MetricRegistry* metrics,
@@ -38,15 +40,23 @@ Task<net::grpc::Reply> measure(MetricRegistry* metrics,
   const std::string method = call.method;
   const SteadyTime begun = real_clock().steady();
   net::grpc::Reply reply = co_await (*handler)(std::move(call), std::move(message));
-  observe(*metrics, "server", method, {}, reply.status, real_clock().steady() - begun);
+  observe_call(*metrics, "server", method, {}, reply.status, real_clock().steady() - begun);
   co_return reply;
 }
 
 }  // namespace
 
-void observe_call(MetricRegistry& metrics, std::string_view method, const MetricLabels& server,
-                  const net::grpc::Status& status, Duration duration) {
-  observe(metrics, "client", method, server, status, duration);
+void ClientCalls::observe(std::string_view method, const MetricLabels& server,
+                          const net::grpc::Status& status, Duration duration) {
+  const MutexLock lock(mutex_);
+  series_[server].insert(observe_call(metrics_, "client", method, server, status, duration));
+}
+
+void ClientCalls::forget(const MetricLabels& server) {
+  const MutexLock lock(mutex_);
+  for (const MetricLabels& labels : series_[server])
+    metrics_.remove("rpc_client_call_duration_seconds", labels);
+  series_.erase(server);
 }
 
 net::grpc::Method measured(MetricRegistry& metrics, net::grpc::UnaryHandler handler) {

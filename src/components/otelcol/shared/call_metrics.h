@@ -1,18 +1,33 @@
 // Measures the duration of gRPC calls, with the names of OpenTelemetry's semantic conventions.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string_view>
 
 #include "base/duration.h"
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "net/grpc/server.h"
 #include "net/grpc/status.h"
 
 namespace alloy::otelcol {
 
-// For a client. `method` is "/package.Service/Method", `server` the labels of the server.
-void observe_call(MetricRegistry& metrics, std::string_view method, const MetricLabels& server,
-                  const net::grpc::Status& status, Duration duration);
+// The calls of a component to its servers, whose series go when a server does. Thread-safe.
+class ClientCalls {
+ public:
+  explicit ClientCalls(MetricRegistry& metrics) : metrics_(metrics) {}
+
+  // `method` is "/package.Service/Method", `server` the labels of the server.
+  void observe(std::string_view method, const MetricLabels& server, const net::grpc::Status& status,
+               Duration duration);
+  void forget(const MetricLabels& server);
+
+ private:
+  MetricRegistry& metrics_;
+  Mutex mutex_;
+  std::map<MetricLabels, std::set<MetricLabels>> series_ GUARDED_BY(mutex_);  // By server.
+};
 
 // The handler of a server's method, with each of its calls being measured. The metrics must outlive
 // the calls.

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
+#include "base/protobuf.h"
 #include "component/testing/component_harness.h"
 #include "components/prometheus/receive_http/content_type.h"
-#include "components/prometheus/remote_write/protobuf.h"
 #include "net/http/client/http_client.h"
 #include "net/http/server/http_server.h"
 #include "signals/metrics_receiver.h"

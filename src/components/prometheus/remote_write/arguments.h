@@ -61,11 +61,14 @@ struct MetadataArguments {
 
   static constexpr auto schema() {
     using T = MetadataArguments;
-    return fields(optional<&T::send>("send",
-                                     "Has no effect: protocol 1.0 is sent without metadata, and "
-                                     "2.0 includes it with the series."),
-                  optional<&T::send_interval>("send_interval", "Has no effect."),
-                  optional<&T::max_samples_per_send>("max_samples_per_send", "Has no effect."));
+    return fields(
+        optional<&T::send>("send", "Whether to send metadata.")
+            .ignored("Protocol 1.0 is sent without metadata, and 2.0 has it with the series."),
+        optional<&T::send_interval>("send_interval", "Time between two requests with metadata.")
+            .ignored("Protocol 1.0 is sent without metadata, and 2.0 has it with the series."),
+        optional<&T::max_samples_per_send>("max_samples_per_send",
+                                           "Maximum number of metadata entries per request.")
+            .ignored("Protocol 1.0 is sent without metadata, and 2.0 has it with the series."));
   }
   bool operator==(const MetadataArguments&) const = default;
 };

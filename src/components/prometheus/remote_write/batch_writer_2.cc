@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/fetch_text.h"
 #include "components/prometheus/remote_write/histogram_message.h"
-#include "components/prometheus/remote_write/protobuf.h"
 #include "components/prometheus/remote_write/protocol_2.h"
 #include "components/prometheus/remote_write/run_packer.h"
 

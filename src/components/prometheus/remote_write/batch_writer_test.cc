@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/histogram_message.h"
-#include "components/prometheus/remote_write/protobuf.h"
 #include "components/prometheus/remote_write/request_reader.h"
 
 namespace alloy::prometheus::remote_write {

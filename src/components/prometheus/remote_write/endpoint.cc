@@ -117,6 +117,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
   destination->timeout = a.remote_timeout;
   destination->backoff_min = std::max<Duration>(plan.queue.min_backoff, 1ms);
   destination->backoff_max = std::max(plan.queue.max_backoff, destination->backoff_min);
+  destination->items_name = "samples";
   destination->retry_on_429 = plan.queue.retry_on_http_429;
   destination->lanes_max = static_cast<size_t>(std::max<int64_t>(plan.queue.max_shards, 1));
   TRY(destination->preparations, make_preparations(a, executor, clock, identity.user_agent));

@@ -14,14 +14,21 @@ std::string dropped_help(std::string_view kind) {
   return fmt::format("The {} that were not sent on purpose or could not be kept, by reason.", kind);
 }
 
+// Exemplars belong to samples, and aren't in the books by themselves.
+FlowMeaning flow_of_kind(std::string_view kind, FlowMeaning flow) {
+  return kind == "exemplars" ? FlowMeaning() : flow;
+}
+
 }  // namespace
 
 EndpointMetrics::EndpointMetrics(MetricRegistry& registry, std::string name, std::string url,
                                  EndpointReadings readings)
     : registry_(registry), name_(std::move(name)), url_(std::move(url)) {
-  sent_ = make_counters("total", "that the endpoint has accepted");
-  failed_ = make_counters("failed_total", "that the endpoint refused for good");
-  retried_ = make_counters("retried_total", "that were sent again after a failure that may pass");
+  sent_ = make_counters("total", "that the endpoint has accepted", flow::out(flow::metrics));
+  failed_ = make_counters("failed_total", "that the endpoint refused for good",
+                          flow::lost(flow::metrics, "refused"));
+  retried_ = make_counters("retried_total", "that were sent again after a failure that may pass",
+                           FlowMeaning());
   const auto counter = [&](std::string_view suffix, std::string_view help) {
     const std::string full = fmt::format("{}{}", prefix, suffix);
     registered_.emplace_back(full, labels());
@@ -59,29 +66,31 @@ MetricLabels EndpointMetrics::labels(std::string_view reason) const {
 }
 
 EndpointMetrics::PerKind EndpointMetrics::make_counters(std::string_view suffix,
-                                                        std::string_view what) {
+                                                        std::string_view what, FlowMeaning flow) {
   PerKind result;
   for (size_t i = 0; i < result.size(); ++i) {
     const std::string full = fmt::format("{}{}_{}", prefix, kinds[i], suffix);
     registered_.emplace_back(full, labels());
-    result[i] = &registry_.counter(full, fmt::format("The {} {}.", kinds[i], what), labels());
+    result[i] = &registry_.counter(full, fmt::format("The {} {}.", kinds[i], what),
+                                   flow_of_kind(kinds[i], flow), labels());
   }
   return result;
 }
 
 void EndpointMetrics::function(std::string_view name, std::string_view help, MetricType type,
-                               std::function<double()> read) {
+                               std::function<double()> read, FlowMeaning flow) {
   const std::string full = fmt::format("{}{}", prefix, name);
   registered_.emplace_back(full, labels());
-  registry_.function(full, help, type, std::move(read), labels());
+  registry_.function(full, help, type, flow, std::move(read), labels());
 }
 
 void EndpointMetrics::make_functions(const EndpointReadings& readings) {
   for (size_t i = 0; i < std::size(kinds); ++i) {
-    function(fmt::format("{}_pending", kinds[i]),
-             fmt::format("The {} that wait in the queue or are on their way.", kinds[i]),
-             MetricType::gauge,
-             [read = readings.pending, i] { return static_cast<double>(read()[i]); });
+    function(
+        fmt::format("{}_pending", kinds[i]),
+        fmt::format("The {} that wait in the queue or are on their way.", kinds[i]),
+        MetricType::gauge, [read = readings.pending, i] { return static_cast<double>(read()[i]); },
+        flow_of_kind(kinds[i], flow::waiting(flow::metrics)));
   }
   collect_drops(readings);
   const auto gauge = [&](std::string_view name, std::string_view help,
@@ -108,6 +117,7 @@ void EndpointMetrics::collect_drops(const EndpointReadings& readings) {
           MetricFamily& family = families[fmt::format("{}{}_dropped_total", prefix, kind)];
           family.name = fmt::format("{}{}_dropped_total", prefix, kind);
           family.help = dropped_help(kind);
+          family.flow = flow_of_kind(kind, flow::lost(flow::metrics));
           family.type = MetricType::counter;
           MetricLabels own = base;
           own.emplace_back("reason", reason);
@@ -143,7 +153,9 @@ void EndpointMetrics::add_dropped(std::string_view reason, const queue::Counts& 
     const std::string full = fmt::format("{}{}_dropped_total", prefix, kinds[i]);
     const auto known = std::pair(full, labels(reason));
     if (std::ranges::find(registered_, known) == registered_.end()) registered_.push_back(known);
-    registry_.counter(full, dropped_help(kinds[i]), labels(reason))
+    registry_
+        .counter(full, dropped_help(kinds[i]), flow_of_kind(kinds[i], flow::lost(flow::metrics)),
+                 labels(reason))
         .add(static_cast<double>(counts[i]));
   }
 }

@@ -48,11 +48,11 @@ class EndpointMetrics {
   using PerKind = std::array<Counter*, 3>;
 
   static void add(const PerKind& counters, const queue::Counts& counts);
-  PerKind make_counters(std::string_view suffix, std::string_view what);
+  PerKind make_counters(std::string_view suffix, std::string_view what, FlowMeaning flow);
   void make_functions(const EndpointReadings& readings);
   void collect_drops(const EndpointReadings& readings);
   void function(std::string_view name, std::string_view help, MetricType type,
-                std::function<double()> read);
+                std::function<double()> read, FlowMeaning flow = {});
   MetricLabels labels(std::string_view reason = {}) const;
 
   MetricRegistry& registry_;

@@ -8,17 +8,19 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Reads the counts that an endpoint with protocol 2.0 reports as written.
-queue::Counts read_written_counts(const net::Headers& headers) {
+// Reads the counts that an endpoint with protocol 2.0 reports as written; nothing if it has none.
+std::optional<queue::Counts> read_written_counts(const net::Headers& headers) {
   constexpr std::pair<std::string_view, size_t> names[] = {
       {"X-Prometheus-Remote-Write-Samples-Written", samples_count},
       {"X-Prometheus-Remote-Write-Exemplars-Written", exemplars_count},
       {"X-Prometheus-Remote-Write-Histograms-Written", histograms_count},
   };
-  queue::Counts written = {};
+  std::optional<queue::Counts> written;
   for (const auto& [name, kind] : names) {
     const std::string_view text = headers.get(name);
-    std::from_chars(text.data(), text.data() + text.size(), written[kind]);
+    if (text.empty()) continue;
+    if (!written) written = queue::Counts{};
+    std::from_chars(text.data(), text.data() + text.size(), (*written)[kind]);
   }
   return written;
 }
@@ -66,10 +68,13 @@ outgoing::Review EndpointObserver::review(queue::Record& record, const net::Resp
   using Verdict = outgoing::Review::Verdict;
   queue::RecordInfo& info = record.header.info;
   if (protocol_of(info) == Protocol::v1) return {};
-  const queue::Counts written = read_written_counts(response.headers);
+  const auto reported = read_written_counts(response.headers);
+  const queue::Counts written = reported.value_or(queue::Counts{});
+  // Mimir answers like this to the replica of a pair that isn't elected: it doesn't need the data.
+  if (response.status == 202 && reported == queue::Counts{}) return {};
   // A receiver of 1.0 finds nothing in a request of 2.0, but may not mind.
   const bool understood_nothing =
-      response.is_success() && written == queue::Counts{} && info.total() != queue::Counts{};
+      response.is_success() && !reported && info.total() != queue::Counts{};
   if (response.status == 415 || understood_nothing) {
     if (!rewrite_as_v1(record)) {
       return {Verdict::refused, "the endpoint does not speak remote write 2.0"};
@@ -119,6 +124,18 @@ bool EndpointObserver::drop_outdated(queue::Record& record) {
   }
   metrics_->add_dropped("too_old", dropped);
   return info.total() == queue::Counts{};
+}
+
+std::vector<queue::Record> EndpointObserver::halve(const queue::Record& record,
+                                                   const std::shared_ptr<void>&) const {
+  const queue::RecordInfo& info = record.header.info;
+  std::vector<queue::Record> halves;
+  for (const FilteredRequest& half :
+       halve_request(open_envelope(record.payload, info).request, info)) {
+    replace_request(halves.emplace_back(record), half.compressed);
+    halves.back().header.info = half.info;
+  }
+  return halves;
 }
 
 void EndpointObserver::on_attempt(const queue::Record&, int, double seconds) {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "components/prometheus/remote_write/protobuf.h"
+#include "base/protobuf.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {

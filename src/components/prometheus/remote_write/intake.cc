@@ -6,12 +6,13 @@ namespace alloy::prometheus::remote_write {
 
 Intake::Counters::Counters(MetricRegistry& own, MetricRegistry* program)
     : samples(own.counter("prometheus_remote_write_wal_samples_appended_total",
-                          "The samples that were taken in.")),
+                          "The samples that were taken in.", flow::in(flow::metrics))),
       exemplars(own.counter("prometheus_remote_write_wal_exemplars_appended_total",
                             "The exemplars that were taken in.")),
       too_old(own.counter("prometheus_remote_write_samples_too_old_total",
                           "The samples left out because their target dates them more than an hour "
-                          "before the start of the program.")),
+                          "before the start of the program.",
+                          flow::lost(flow::metrics, "too_old"))),
       newest_timestamp(own.gauge("prometheus_remote_storage_highest_timestamp_in_seconds",
                                  "The newest timestamp that was taken in.")) {
   if (program == nullptr) return;
@@ -47,7 +48,8 @@ Intake::Intake(std::string name, SeriesStore& store, MetricRegistry& own, Metric
 Result<> Intake::take(const MetricBatch& batch) {
   if (observer_) observer_(batch);
   NewsFilter::Copies copies;
-  const MetricBatch news = news_.filter(batch, copies);
+  MetricBatch news = news_.filter(batch, copies);
+  news.delivery = batch.delivery;
   outboxes().use([&](const auto& outboxes) {
     for (const auto& outbox : outboxes) outbox->receive(news);
   });

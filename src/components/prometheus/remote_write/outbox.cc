@@ -228,7 +228,7 @@ void Outbox::receive(const MetricBatch& batch) {
   // Several threads can do this at the same time, so as much as possible is done here.
   std::optional<Encoded> encoded;
   if (has_runs(batch)) encoded.emplace(encode(batch));
-  take(nullptr, [&] {
+  take(batch.delivery, [&] {
     if (settings_.protocol == Protocol::v2) {
       metadata_.learn(batch.metadata);
       extras_.begin(batch, metadata_,

@@ -394,8 +394,7 @@ TEST_CASE("in a hurry nothing is tried twice, and what is left stays in the queu
   f.destination->backoff_min = f.destination->backoff_max = 1h;
   f.start();
   for (int i = 0; i < 6; ++i) f.receive(fmt::format("m_{}", i));
-  f.sender->set_hurry();
-  CHECK(f.endpoint.wait_until([&] { return f.sender->is_done(); }));
+  f.executor.run(outgoing::Sender::drain(f.sender, 1h));
   CHECK(f.sender->pending()[samples_count] == 6);
 }
 

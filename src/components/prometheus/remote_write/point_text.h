@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "components/prometheus/remote_write/protobuf.h"
+#include "base/protobuf.h"
 
 namespace alloy::prometheus::remote_write {
 

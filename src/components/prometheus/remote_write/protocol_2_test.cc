@@ -130,6 +130,40 @@ TEST_CASE("who takes a request of 2.0 without finding anything in it gets it in 
   CHECK(request.series().size() == 1);
 }
 
+TEST_CASE("the replica of a pair that isn't elected stays with 2.0, and loses nothing") {
+  Fixture f;
+  f.endpoint.set_answer([](const net::ServerRequest&) {
+    return net::ServerResponse{.status = 202,
+                               .headers = {{"X-Prometheus-Remote-Write-Samples-Written", "0"}}};
+  });
+  f.start();
+  f.receive("metric");
+  REQUIRE(f.eventually(
+      [&] { return f.harness.metric("prometheus_remote_storage_samples_total") == 1; }));
+  CHECK(f.endpoint.requests() == 1);
+  CHECK(f.harness.metric("prometheus_remote_storage_samples_failed_total") == 0);
+}
+
+TEST_CASE("a request that is too large for a proxy arrives in halves") {
+  Fixture f;
+  f.endpoint.set_answer([is_first = true](const net::ServerRequest& request) mutable {
+    return std::exchange(is_first, false) ? net::ServerResponse{.status = 413}
+                                          : taking("100")(request);
+  });
+  f.start();
+  std::vector<Sample> samples;
+  for (int i = 0; i < 200; ++i) samples.push_back({&f.series(fmt::format("m_{}", i)), time_ms, 1});
+  f.receive({.samples = samples});
+  REQUIRE(f.eventually(
+      [&] { return f.harness.metric("prometheus_remote_storage_samples_total") == 200; }));
+  REQUIRE(f.endpoint.bodies().size() == 2);
+  for (const std::string& body : f.endpoint.bodies()) {
+    wire::WriteRequest request;
+    REQUIRE(request.parse(body, Protocol::v2));
+    CHECK(request.series().size() == 100);
+  }
+}
+
 TEST_CASE("what an endpoint says it left out counts as failed") {
   Fixture f;
   f.endpoint.set_answer([](const net::ServerRequest&) {

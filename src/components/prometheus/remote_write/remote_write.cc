@@ -11,6 +11,7 @@
 #include "components/prometheus/remote_write/endpoint_observer.h"
 #include "components/prometheus/remote_write/intake.h"
 #include "components/prometheus/remote_write/queue_metrics.h"
+#include "components/prometheus/remote_write/request_reader.h"
 #include "components/prometheus/remote_write/shards.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/outgoing/fleet.h"
@@ -41,9 +42,13 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   std::shared_ptr<Outbox> make_outbox(const EndpointPlan& plan,
                                       std::shared_ptr<queue::Log> log) override;
   void observe(Endpoint& endpoint) override;
-  void show_outages(std::string problem) override {
-    problem.empty() ? report_healthy("all endpoints take data")
-                    : report_unhealthy(std::move(problem));
+  void count_abandoned(const queue::Counts& counts) override {
+    options()
+        .metrics
+        .counter("alloy_writer_abandoned_samples_total",
+                 "The samples that waited for a removed endpoint.",
+                 flow::lost(flow::metrics, "endpoint_removed"))
+        .add(static_cast<double>(counts[samples_count] + counts[histograms_count]));
   }
 
   Task<> adjust_shards(StopToken stop);
@@ -76,7 +81,7 @@ RemoteWrite::RemoteWrite(Options options)
                                        this->options().services.find<MetricRegistry>())),
       queue_metrics_(this->options().metrics, intake_),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
-      fleet_(*this, intake_->outboxes(), clock(), sending_.any()) {
+      fleet_(*this, intake_->outboxes(), this->options(), sending_.any()) {
   intake_->set_observer([live = LiveMetrics(this->options(), series_)](const MetricBatch& batch) {
     live.show(batch);
   });
@@ -144,11 +149,11 @@ Result<std::vector<EndpointPlan>> RemoteWrite::plan(const Arguments& arguments) 
   const Identity* identity = options().services.find<Identity>();
   std::vector<EndpointPlan> plans;
   for (const EndpointArguments& endpoint : arguments.endpoints) {
-    // One that was copied by mistake would get everything twice.
-    if (std::ranges::count(arguments.endpoints, endpoint) > 1)
-      return fail(
-          fmt::format("duplicate remote write configs are not allowed, found duplicate for URL: {}",
-                      redacted(endpoint.url)));
+    // Grafana Alloy refuses this, but an earlier release took it.
+    if (&*std::ranges::find(arguments.endpoints, endpoint) != &endpoint) {
+      logger().warn("two endpoints are the same, so their server gets everything twice",
+                    {{"url", redacted(endpoint.url)}});
+    }
     TRY(auto plan, plan_endpoint(endpoint, arguments.external_labels, identity ? *identity : nobody,
                                  options().stability_min, sending_, clock()));
     plan.identity.copy = outgoing::count_copies(plans, plan.identity);

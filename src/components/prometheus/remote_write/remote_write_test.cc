@@ -263,15 +263,10 @@ TEST_CASE("stopping does not wait for an endpoint that fails") {
   CHECK(std::chrono::steady_clock::now() - begin < 3s);
 }
 
-TEST_CASE("an endpoint that stands there twice is refused, one with another setting is not") {
+TEST_CASE("an endpoint that stands there twice loads, as with an earlier release") {
   Fixture f;
   const std::string endpoint = Fixture::endpoint("http://user:secret@h/", "name = \"a\"");
-  const auto updated = f.harness.update(endpoint + endpoint);
-  REQUIRE(!updated);
-  CHECK(updated.error().message() ==
-        "duplicate remote write configs are not allowed, found duplicate for URL: "
-        "http://user:xxxxx@h/");
-  f.update(endpoint + Fixture::endpoint("http://user:secret@h/", "remote_timeout = \"7s\""));
+  CHECK(f.harness.update(endpoint + endpoint));
 }
 
 TEST_CASE("what can't be honoured or makes no sense is refused") {

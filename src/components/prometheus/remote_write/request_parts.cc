@@ -6,7 +6,7 @@
 
 #include <snappy.h>
 
-#include "components/prometheus/remote_write/protobuf.h"
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/protocol_2.h"
 #include "components/prometheus/remote_write/snappy_writer.h"
 

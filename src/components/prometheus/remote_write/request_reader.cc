@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cstring>
+#include <functional>
 
 #include <snappy.h>
 
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/histogram_message.h"
-#include "components/prometheus/remote_write/protobuf.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -147,17 +148,17 @@ std::optional<queue::Counts> count_items(std::string_view compressed, Protocol p
   return counts;
 }
 
-std::optional<FilteredRequest> drop_older(std::string_view compressed,
-                                          const queue::RecordInfo& info, int64_t time_min_ms) {
-  const auto request = unpack(compressed);
-  if (!request) return std::nullopt;
+// Returns the request with the series for whose items `keeps` is true; empty if it is damaged.
+static std::optional<FilteredRequest> filter_series(
+    std::string_view request, const queue::RecordInfo& info,
+    const std::function<bool(const Items&)>& keeps) {
   const Protocol protocol = protocol_of(info);
   FilteredRequest result{.info = info};
   result.info.counts = {};
   result.info.time_min = INT64_MAX;
   result.info.time_max = INT64_MIN;
   std::string kept;
-  Fields fields(*request);
+  Fields fields(request);
   while (fields.next()) {
     if (fields.field() != series_field(protocol)) {
       kept += fields.whole();  // A symbol.
@@ -165,7 +166,7 @@ std::optional<FilteredRequest> drop_older(std::string_view compressed,
     }
     const auto items = read_items(fields.content(), protocol);
     if (!items) return std::nullopt;
-    if (items->time_max_ms < time_min_ms) {
+    if (!keeps(*items)) {
       result.dropped = result.dropped + items->counts;
       continue;
     }
@@ -180,6 +181,33 @@ std::optional<FilteredRequest> drop_older(std::string_view compressed,
   result.info.unpacked_bytes = static_cast<uint32_t>(kept.size());
   snappy::Compress(kept.data(), kept.size(), &result.compressed);
   return result;
+}
+
+std::optional<FilteredRequest> drop_older(std::string_view compressed,
+                                          const queue::RecordInfo& info, int64_t time_min_ms) {
+  const auto request = unpack(compressed);
+  if (!request) return std::nullopt;
+  return filter_series(*request, info,
+                       [&](const Items& items) { return items.time_max_ms >= time_min_ms; });
+}
+
+std::vector<FilteredRequest> halve_request(std::string_view compressed,
+                                           const queue::RecordInfo& info) {
+  const auto request = unpack(compressed);
+  if (!request) return {};
+  size_t series = 0;
+  for (Fields fields(*request); fields.next();)
+    if (fields.field() == series_field(protocol_of(info))) ++series;
+  if (series < 2) return {};
+  std::vector<FilteredRequest> halves;
+  for (const bool is_first : {true, false}) {
+    size_t seen = 0;
+    auto half = filter_series(*request, info,
+                              [&](const Items&) { return (seen++ < series / 2) == is_first; });
+    if (!half) return {};
+    halves.push_back(*std::move(half));
+  }
+  return halves;
 }
 
 Protocol protocol_of(const queue::RecordInfo& info) {

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "components/prometheus/remote_write/request_writer.h"
 #include "components/shared/outgoing/envelope.h"
@@ -45,6 +46,11 @@ struct FilteredRequest {
 // The request without what is older than `time_min_ms`; empty if it is damaged.
 std::optional<FilteredRequest> drop_older(std::string_view compressed,
                                           const queue::RecordInfo& info, int64_t time_min_ms);
+
+// Returns two requests with half of the series each, in order; none if there is only one, or if the
+// request is damaged.
+std::vector<FilteredRequest> halve_request(std::string_view compressed,
+                                           const queue::RecordInfo& info);
 
 // The same request in protocol 1.0, without what that can't carry (histograms with custom buckets);
 // empty if it is damaged.

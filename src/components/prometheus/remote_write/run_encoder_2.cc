@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/batch_writer_2.h"
-#include "components/prometheus/remote_write/protobuf.h"
 #include "components/prometheus/remote_write/protocol_2.h"
 #include "components/prometheus/remote_write/run_packer.h"
 

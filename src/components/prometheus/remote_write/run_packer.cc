@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "components/prometheus/remote_write/protobuf.h"
+#include "base/protobuf.h"
 #include "components/prometheus/remote_write/protocol_2.h"
 
 namespace alloy::prometheus::remote_write {

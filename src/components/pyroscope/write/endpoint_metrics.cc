@@ -5,10 +5,10 @@
 namespace alloy::pyroscope::write {
 
 void EndpointMetrics::add(CounterSlot& slot, std::string_view name, std::string_view help,
-                          uint64_t value) {
+                          uint64_t value, FlowMeaning flow) {
   Counter* counter = slot;
   if (counter == nullptr) {
-    counter = &registry_.counter(fmt::format("pyroscope_write_{}_total", name), help,
+    counter = &registry_.counter(fmt::format("pyroscope_write_{}_total", name), help, flow,
                                  {{"endpoint", url_}});
     slot = counter;
   }
@@ -17,14 +17,15 @@ void EndpointMetrics::add(CounterSlot& slot, std::string_view name, std::string_
 
 void EndpointMetrics::add_sent(uint64_t profiles, uint64_t bytes) {
   add(sent_bytes_, "sent_bytes", "Total number of compressed bytes sent to Pyroscope.", bytes);
-  add(sent_profiles_, "sent_profiles", "Total number of profiles sent to Pyroscope.", profiles);
+  add(sent_profiles_, "sent_profiles", "Total number of profiles sent to Pyroscope.", profiles,
+      flow::out(flow::profiles));
 }
 
 void EndpointMetrics::add_dropped(uint64_t profiles, uint64_t bytes) {
   add(dropped_bytes_, "dropped_bytes", "Total number of compressed bytes dropped by Pyroscope.",
       bytes);
   add(dropped_profiles_, "dropped_profiles", "Total number of profiles dropped by Pyroscope.",
-      profiles);
+      profiles, flow::lost(flow::profiles));
 }
 
 void EndpointMetrics::add_retry() {

@@ -20,14 +20,14 @@ class EndpointMetrics {
   void add_retry();
   enum class Kind : unsigned char { push, ingest };
   void observe(Kind kind, double seconds);
-  const std::string& url() const { return url_; }
 
  private:
   // Null until the series begins. Looking it up takes longer than counting.
   using CounterSlot = std::atomic<Counter*>;
   using HistogramSlot = std::atomic<Histogram*>;
 
-  void add(CounterSlot& slot, std::string_view name, std::string_view help, uint64_t value);
+  void add(CounterSlot& slot, std::string_view name, std::string_view help, uint64_t value,
+           FlowMeaning flow = {});
 
   MetricRegistry& registry_;
   const std::string url_;

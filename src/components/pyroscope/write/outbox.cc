@@ -14,19 +14,6 @@ namespace {
 constexpr Duration patience = 15s;
 constexpr Duration look_interval = 1s;
 
-// While the disk refuses, a record is only in memory: its sender hears of it once it is safe.
-class KeptDelivery final : public queue::Safekeeping {
- public:
-  explicit KeptDelivery(DeliveryPointer delivery) : delivery_(std::move(delivery)) {}
-  ~KeptDelivery() override {
-    if (delivery_) delivery_->fail();
-  }
-  void done() override { delivery_.reset(); }
-
- private:
-  DeliveryPointer delivery_;
-};
-
 StatusCode code_of(int status) {
   switch (status) {
     case 400:
@@ -46,6 +33,16 @@ StatusCode code_of(int status) {
 
 }  // namespace
 
+Outbox::Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
+               std::map<std::string, std::string> external_labels, AnyExecutor executor)
+    : log_(std::move(log)),
+      clock_(clock),
+      external_labels_(std::move(external_labels)),
+      executor_(std::move(executor)),
+      direct_(std::make_shared<outgoing::Direct>(log_, clock)) {
+  direct_->set_limit(requests_max);
+}
+
 // Unique also beside what an earlier process left: the time, and later than the last one.
 int64_t Outbox::next_id() {
   last_id_ = std::max<int64_t>(last_id_ + 1, clock_.wall().time_since_epoch().count());
@@ -59,30 +56,25 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
   for (const std::string_view part : parts) size += part.size();
   if (size > queue::record_payload_bytes_max)
     return fail(fmt::format("a profile of {} bytes is too large", size), ErrorKind::invalid);
-  bool has_endpoints = false;
   {
     const std::lock_guard lock(mutex_);
     record.info.time_min = record.info.time_max = next_id();
-    has_endpoints = !endpoints_.empty();
     // Before the record is there: it may be sent at once.
-    if (batch.delivery && has_endpoints) {
+    if (batch.delivery && !endpoints_.empty()) {
       waiting_.emplace(record.info.time_min, Waiting{.delivery = batch.delivery,
                                                      .refusal_status = batch.refusal_status,
                                                      .endpoints = endpoints_.size(),
                                                      .until = clock_.steady() + patience});
     }
   }
-  if (!has_endpoints || !send_directly(record.info, parts, size))
-    append(record.info, parts, batch.delivery);
+  direct_->add({.info = record.info,
+                .head = {},
+                .body = parts,
+                .memory = nullptr,
+                .delivery = batch.delivery,
+                .wait = outgoing::Direct::Wait::briefly});
+  if (batch.delivery) somebody_waits_.notify();
   return {};
-}
-
-void Outbox::append(const queue::RecordInfo& info, std::span<const std::string_view> parts,
-                    const DeliveryPointer& delivery) {
-  const uint64_t sequence = log_->append(info, parts);
-  if (!delivery) return;
-  somebody_waits_.notify();
-  if (!log_->has(sequence)) log_->keep(sequence, std::make_unique<KeptDelivery>(delivery));
 }
 
 bool Outbox::is_full() const {
@@ -100,7 +92,6 @@ bool Outbox::is_full() const {
 void Outbox::set_endpoints(std::vector<std::string> keys) {
   const std::lock_guard lock(mutex_);
   endpoints_ = std::move(keys);
-  routes_.clear();
 }
 
 // Writers that share a status may refuse in any order, and it must not depend on that.
@@ -132,7 +123,6 @@ void Outbox::settle(const queue::Record& record, const outgoing::Answer* refusal
 bool Outbox::release_overdue() {
   std::vector<Waiting> overdue;
   const std::lock_guard lock(mutex_);
-  store_slow_ones();
   const SteadyTime now = clock_.steady();
   while (!waiting_.empty() && waiting_.begin()->second.until <= now) {
     overdue.push_back(std::move(waiting_.begin()->second));
@@ -143,12 +133,13 @@ bool Outbox::release_overdue() {
 
 // No coroutine, so that profiles can be sent directly from the call on.
 Task<> Outbox::run(std::shared_ptr<Outbox> self, StopToken stop) {
-  self->set_running(true);
-  return serve(std::move(self), std::move(stop));
+  Task<> direct = outgoing::Direct::run(self->direct_, stop);
+  return serve(std::move(self), std::move(direct), std::move(stop));
 }
 
-Task<> Outbox::serve(std::shared_ptr<Outbox> self, StopToken stop) {
-  self->requests_->tasks.spawn(watch_slow_ones(self, stop));
+Task<> Outbox::serve(std::shared_ptr<Outbox> self, Task<> direct, StopToken stop) {
+  TaskGroup beside(self->executor_);
+  beside.spawn(std::move(direct));
   while (!stop.stop_requested()) {
     if (self->release_overdue()) {
       co_await self->clock_.sleep(look_interval, stop);
@@ -156,8 +147,7 @@ Task<> Outbox::serve(std::shared_ptr<Outbox> self, StopToken stop) {
       co_await self->somebody_waits_.wait(stop);
     }
   }
-  self->set_running(false);
-  self->seal();
+  co_await beside.join();
   // The remaining profiles are safe on disk.
   std::map<int64_t, Waiting> rest;
   const std::lock_guard lock(self->mutex_);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/connect_error.h"
 #include "net/http/client/retry_after.h"
 #include "text/hex.h"
@@ -25,6 +26,10 @@ bool may_pass(std::string_view code) {
   return std::ranges::find(codes, code) != std::end(codes);
 }
 
+OutgoingProfile profile_in(const queue::Record& record) {
+  return parse_record(record.shared.empty() ? record.payload : record.shared);
+}
+
 // The hexadecimal ids of a trace and a span. None of them may be zero.
 constexpr size_t trace_id_digits = 32;
 std::string make_trace_ids() {
@@ -37,7 +42,7 @@ std::string make_trace_ids() {
 
 void EndpointObserver::on_attempt(const queue::Record& record, int, double seconds) {
   using Kind = EndpointMetrics::Kind;
-  metrics_->observe(parse_record(record.payload).is_ingest ? Kind::ingest : Kind::push, seconds);
+  metrics_->observe(profile_in(record).is_ingest ? Kind::ingest : Kind::push, seconds);
 }
 
 void EndpointObserver::on_sent(const queue::Record& record) {
@@ -60,16 +65,29 @@ void EndpointObserver::on_dropped(queue::DropReason reason, const queue::Counts&
                 {{"reason", queue::name_of(reason)}, {"profiles", counts[profiles_count]}});
 }
 
+void PushTransport::set_url(net::Url endpoint) {
+  while (endpoint.path.ends_with('/')) endpoint.path.pop_back();
+  while (endpoint.raw_path.ends_with('/')) endpoint.raw_path.pop_back();
+  endpoint.fragment.clear();
+  const std::string query = endpoint.has_query ? "?" + endpoint.query : "";
+  endpoint.has_query = false;
+  endpoint.query.clear();
+  url = endpoint.to_string();
+  push_url = fmt::format("{}{}{}", url, push_path, query);
+  ingest_url = url + "/ingest";
+}
+
 net::Request PushTransport::make_request(const OutgoingProfile& profile) const {
-  net::Request request{
-      .method = "POST", .url = url, .headers = headers, .body = profile.body, .timeout = timeout};
+  net::Request request{.method = "POST",
+                       .url = push_url,
+                       .headers = headers,
+                       .body = profile.body,
+                       .timeout = timeout};
   if (profile.is_ingest) {
-    request.url += "/ingest?";
-    request.url += profile.query;
+    request.url = fmt::format("{}?{}", ingest_url, profile.query);
     if (!profile.content_type.empty())
       request.headers.set("Content-Type", std::string(profile.content_type));
   } else {
-    request.url += push_path;
     request.headers.set("Content-Type", std::string(push_type));
     request.headers.set("Connect-Protocol-Version", "1");
   }
@@ -82,13 +100,7 @@ net::Request PushTransport::make_request(const OutgoingProfile& profile) const {
 }
 
 Task<Answer> PushTransport::send(Attempt attempt, StopToken stop) const {
-  const queue::RecordHeader& header = attempt.record->header;
-  const bool is_queued = header.sequence > 0;
-  if (is_queued && attempt.number == 0) {
-    auto answer = co_await observer->early().take_answer(header.info.time_min, stop);
-    if (answer) co_return *std::move(answer);
-  }
-  const OutgoingProfile profile = parse_record(attempt.record->payload);
+  const OutgoingProfile profile = profile_in(*attempt.record);
   if (attempt.number > 0) observer->repeat();
   const SteadyTime begin = attempt.clock->steady();
   const auto response = co_await client->fetch(make_request(profile), stop);
@@ -98,11 +110,14 @@ Task<Answer> PushTransport::send(Attempt attempt, StopToken stop) const {
   observer->on_attempt(*attempt.record, response ? response->status : -1,
                        std::chrono::duration<double>(attempt.clock->steady() - begin).count());
   if (!response) co_return Answer{.error = response.error().message()};
+  if (const auto arrived = outgoing::check_not_diverted(*response); !arrived)
+    co_return Answer{.status = response->body_lost_at, .error = arrived.error().message()};
   co_return judge(*response, profile.is_ingest, attempt.clock->wall());
 }
 
 Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallTime now) const {
   Answer answer{.verdict = Verdict::refused, .status = response.status};
+  answer.is_too_large = response.status == 413;
   bool is_retried = false;
   if (is_ingest) {
     if (response.status == 200) return {.verdict = Verdict::delivered, .status = 200};
@@ -120,6 +135,8 @@ Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallT
     answer.error = error.to_string();
     // As in Grafana Alloy, the setting is about what Pyroscope itself says.
     is_retried = may_pass(error.code) && (error.code != "resource_exhausted" || retry_on_429);
+    // A proxy's 413 has no code of Connect. The same profile would never get through.
+    if (response.status == 413) is_retried = false;
   }
   if (!is_retried) return answer;
   answer.verdict = Verdict::try_again;

@@ -5,12 +5,12 @@
 #include <memory>
 #include <string>
 
-#include "components/pyroscope/write/early_requests.h"
 #include "components/pyroscope/write/endpoint_metrics.h"
 #include "components/pyroscope/write/outbox.h"
 #include "components/pyroscope/write/record.h"
 #include "components/shared/outgoing/transport.h"
 #include "net/http/client/http_client.h"
+#include "net/url.h"
 
 namespace alloy::pyroscope::write {
 
@@ -18,27 +18,19 @@ namespace alloy::pyroscope::write {
 class EndpointObserver final : public outgoing::SendObserver {
  public:
   EndpointObserver(std::shared_ptr<EndpointMetrics> metrics, std::shared_ptr<Outbox> outbox,
-                   std::shared_ptr<EarlyRequests> early, Logger logger)
-      : metrics_(std::move(metrics)),
-        outbox_(std::move(outbox)),
-        early_(std::move(early)),
-        logger_(std::move(logger)) {}
+                   Logger logger)
+      : metrics_(std::move(metrics)), outbox_(std::move(outbox)), logger_(std::move(logger)) {}
 
-  bool drop_outdated(queue::Record& record) override {
-    return early_->take_settled(record.header.info.time_min);
-  }
   void on_attempt(const queue::Record& record, int status, double seconds) override;
   void on_sent(const queue::Record& record) override;
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;
   void on_retry(const queue::Record&) override {}
   void on_dropped(queue::DropReason reason, const queue::Counts& counts) override;
   void repeat() { metrics_->add_retry(); }
-  EarlyRequests& early() const { return *early_; }
 
  private:
   const std::shared_ptr<EndpointMetrics> metrics_;
   const std::shared_ptr<Outbox> outbox_;
-  const std::shared_ptr<EarlyRequests> early_;
   const Logger logger_;
 };
 
@@ -47,8 +39,14 @@ class PushTransport final : public outgoing::Transport {
   Task<outgoing::Answer> send(Attempt attempt, StopToken stop) const override;
   outgoing::SendObserver& listener() const override { return *observer; }
 
+  // Sets the three URLs. The endpoint's query stays for pushes; on /ingest, the profile's replaces
+  // it.
+  void set_url(net::Url endpoint);
+
   std::shared_ptr<net::HttpClient> client;
   std::string url;  // Without a slash at its end.
+  std::string push_url;
+  std::string ingest_url;  // Without a query.
   net::Headers headers;
   Duration timeout = 10s;
   bool retry_on_429 = true;

@@ -23,7 +23,6 @@ namespace {
 constexpr Duration age_max = 24h;
 // About as long as the default number of attempts takes.
 constexpr Duration trial_max = 5min;
-constexpr size_t requests_max = 16;  // The maximum number of parallel requests to an endpoint.
 
 // Decides which endpoints can share a queue: all that get the same labels, so all of them.
 struct Settings {
@@ -46,7 +45,6 @@ struct EndpointPlan {
 
 struct Endpoint : outgoing::FleetMember<EndpointPlan, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
-  std::shared_ptr<EarlyRequests> early = std::make_shared<EarlyRequests>();
 };
 using Fleet = outgoing::Fleet<Endpoint>;
 
@@ -72,7 +70,10 @@ Result<> check_labels(std::span<const Label> labels) {
 
 class Intake final : public outgoing::Intake<ProfileBatch, Outbox>, public HasDebugInfoEndpoint {
  public:
-  using outgoing::Intake<ProfileBatch, Outbox>::Intake;
+  Intake(std::string name, MetricRegistry& metrics)
+      : outgoing::Intake<ProfileBatch, Outbox>(std::move(name)),
+        received_(metrics.counter("alloy_writer_received_profiles_total",
+                                  "Profiles that were taken in.", flow::in(flow::profiles))) {}
 
   void set_debug_info_endpoint(std::optional<DebugInfoEndpoint> endpoint) {
     const std::lock_guard lock(mutex_);
@@ -92,10 +93,12 @@ class Intake final : public outgoing::Intake<ProfileBatch, Outbox>, public HasDe
           std::ranges::any_of(outboxes, [](const auto& o) { return o->is_full(); });
       if (is_full) return fail("the queue of " + name() + " is full", ErrorKind::full);
       for (const auto& outbox : outboxes) TRY(outbox->receive(batch));
+      received_.add(static_cast<double>(batch.profiles.size()));
       return {};
     });
   }
 
+  Counter& received_;
   mutable std::mutex mutex_;  // Guards everything below.
   std::optional<DebugInfoEndpoint> endpoint_;
 };
@@ -108,15 +111,14 @@ class Write final : public ComponentWith<Arguments, Exports>,
  public:
   explicit Write(Options options)
       : ComponentWith(std::move(options)),
-        intake_(std::make_shared<Intake>(this->options().global_id() + ".receiver")),
+        intake_(std::make_shared<Intake>(this->options().global_id() + ".receiver",
+                                         this->options().metrics)),
         sending_(profiles_executor(this->options().services, this->options().executor).any()),
-        requests_(std::make_shared<DirectRequests>(
-            profiles_executor(this->options().services, this->options().executor).strand())),
-        fleet_(*this, intake_->outboxes(), clock(), sending_) {}
+        fleet_(*this, intake_->outboxes(), this->options(), sending_) {}
   ~Write() override { intake_->close(); }
 
   Result<> update(Arguments arguments) override;
-  Task<> run(StopToken stop) override;
+  Task<> run(StopToken stop) override { return fleet_.run(std::move(stop)); }
 
  private:
   void fill_in(Arguments& arguments) const override;
@@ -127,17 +129,22 @@ class Write final : public ComponentWith<Arguments, Exports>,
   std::shared_ptr<Outbox> make_outbox(const EndpointPlan& plan,
                                       std::shared_ptr<queue::Log> log) override {
     return std::make_shared<Outbox>(std::move(log), clock(), plan.settings.external_labels,
-                                    requests_);
+                                    sending_);
   }
+  void housekeep() override;
+  void show_pending();
   void share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) override;
   void observe(Endpoint& endpoint) override {
     endpoint.plan.destination->observer = std::make_shared<EndpointObserver>(
-        endpoint.metrics, endpoint.outbox, endpoint.early, logger_of(endpoint.plan));
-    endpoint.outbox->add_route({.transport = endpoint.plan.destination, .early = endpoint.early});
+        endpoint.metrics, endpoint.outbox, logger_of(endpoint.plan));
   }
-  void show_outages(std::string problem) override {
-    problem.empty() ? report_healthy("all endpoints take data")
-                    : report_unhealthy(std::move(problem));
+  void count_abandoned(const queue::Counts& counts) override {
+    options()
+        .metrics
+        .counter("alloy_writer_abandoned_profiles_total",
+                 "The profiles that waited for a removed endpoint.",
+                 flow::lost(flow::profiles, "endpoint_removed"))
+        .add(static_cast<double>(counts[profiles_count]));
   }
 
   Result<EndpointPlan> plan(const EndpointArguments& endpoint, const Arguments& arguments) const;
@@ -149,14 +156,31 @@ class Write final : public ComponentWith<Arguments, Exports>,
 
   const std::shared_ptr<Intake> intake_;
   const AnyExecutor sending_;
-  const std::shared_ptr<DirectRequests> requests_;
+  std::map<std::string, std::shared_ptr<EndpointMetrics>> metrics_;  // The key is the URL.
   Fleet fleet_;
 };
 
-Task<> Write::run(StopToken stop) {
-  co_await fleet_.run(std::move(stop));
-  requests_->stop.request_stop();
-  co_await requests_->tasks.join();
+// The series of a URL go when no endpoint and no request has it any more.
+void Write::housekeep() {
+  std::erase_if(metrics_, [&](const auto& each) {
+    if (each.second.use_count() > 1) return false;
+    options().metrics.remove_all_with({"endpoint", each.first});
+    return true;
+  });
+}
+
+void Write::show_pending() {
+  const auto pending = [store = fleet_.store()] {
+    uint64_t profiles = 0;
+    for (const auto& log : store->logs()) {
+      for (const std::string& key : log->reader_keys())
+        profiles += log->reader_stats(key).pending[profiles_count];
+    }
+    return static_cast<double>(profiles);
+  };
+  options().metrics.function("alloy_writer_pending_profiles",
+                             "Profiles that wait, once for each endpoint that they wait for.",
+                             MetricType::gauge, flow::waiting(flow::profiles), pending);
 }
 
 Result<> Write::update(Arguments arguments) {
@@ -171,6 +195,7 @@ Result<> Write::update(Arguments arguments) {
                          .clock = clock(),
                          .logger = logger(),
                          .finish = finish_nothing}));
+  show_pending();
   std::optional<DebugInfoEndpoint> first;
   if (!plans.empty()) {
     const PushTransport& transport = *plans.front().destination;
@@ -195,8 +220,8 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   PushTransport& transport = *plan.destination;
   TRY(auto client, net::HttpClient::create(sending_, endpoint.http.options(identity().user_agent)));
   transport.client = std::move(client);
-  transport.url = endpoint.url;
-  while (transport.url.ends_with('/')) transport.url.pop_back();
+  transport.set_url(url);
+  transport.items_name = "profiles";
   transport.shown_url = url.redacted();
   if (!identity().uid.empty()) transport.headers.set("X-Alloy-Id", identity().uid);
   for (const auto& [name, value] : endpoint.headers) transport.headers.set(name, value);
@@ -206,7 +231,7 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   transport.names_trace_context = arguments.tracing.trace_context_propagator;
   transport.backoff_min = std::max<Duration>(endpoint.min_backoff_period, 1ms);
   transport.backoff_max = std::max(endpoint.max_backoff_period, transport.backoff_min);
-  transport.lanes_max = requests_max;
+  transport.lanes_max = Outbox::requests_max;
   if (endpoint.max_backoff_retries == EndpointArguments::retries_default) {
     transport.trial_max = trial_max;
     transport.spares_outages = true;
@@ -227,8 +252,9 @@ void Write::fill_in(Arguments& arguments) const {
 void Write::adopt(Endpoint& endpoint, EndpointPlan plan) {
   endpoint.plan = std::move(plan);
   const std::string& url = endpoint.plan.destination->shown_url;
-  if (!endpoint.metrics || endpoint.metrics->url() != url)
-    endpoint.metrics = std::make_shared<EndpointMetrics>(options().metrics, url);
+  auto& metrics = metrics_[url];
+  if (!metrics) metrics = std::make_shared<EndpointMetrics>(options().metrics, url);
+  endpoint.metrics = metrics;
 }
 
 void Write::share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) {

@@ -92,6 +92,18 @@ TEST_CASE_FIXTURE(Fixture, "what came to /ingest goes there, under the name of i
   CHECK(backend.requests()[0].body == "x 1");
 }
 
+TEST_CASE_FIXTURE(Fixture, "paths are joined to that of an endpoint with a query") {
+  REQUIRE(harness.update(fmt::format("endpoint {{\nurl = \"{}/x/?a=1\"\n}}", backend.url())));
+  harness.start();
+  const IngestDetails ingest{.parameters = {}, .content_type = "text/plain"};
+  send({{"__name__", "cpu"}}, "x 1", &ingest);
+  REQUIRE(eventually([&] { return backend.requests().size() == 1; }));
+  send({{"__name__", "cpu"}}, "RAW");
+  REQUIRE(eventually([&] { return backend.requests().size() == 2; }));
+  CHECK(backend.requests()[0].target == "/x/ingest?name=cpu%7B%7D");
+  CHECK(backend.requests()[1].target == "/x/push.v1.PusherService/Push?a=1");
+}
+
 TEST_CASE_FIXTURE(Fixture, "a profile outlasts an outage, and its sender hears that it is safe") {
   backend.set_answer({.status = 503});
   start();

@@ -63,9 +63,8 @@ class FleetOwner {
   virtual void observe(Member& member) = 0;
   // Every few seconds.
   virtual void housekeep() {}
-  // Reports endpoints that accept nothing for the component's health, or "" if all of them work.
-  // Thread-safe.
-  virtual void show_outages(std::string problem) = 0;
+  // Counts what waited for an endpoint that is gone.
+  virtual void count_abandoned(const queue::Counts& counts) = 0;
 };
 
 template <class Member>
@@ -76,8 +75,14 @@ class Fleet {
   using Members = std::vector<std::unique_ptr<Member>>;
 
   // `outboxes` are those that batches are handed to. The owner outlives the fleet.
-  Fleet(FleetOwner<Member>& owner, OutboxList<Outbox>& outboxes, Clock& clock, AnyExecutor executor)
-      : owner_(owner), outboxes_(outboxes), clock_(clock), executor_(std::move(executor)) {}
+  Fleet(FleetOwner<Member>& owner, OutboxList<Outbox>& outboxes, const Options& component,
+        AnyExecutor executor)
+      : owner_(owner),
+        outboxes_(outboxes),
+        clock_(component.clock),
+        grace_(component.services.find<GracePeriod>()),
+        executor_(std::move(executor)),
+        outages_(Outages::of(component)) {}
 
   // Opens the queues the first time; later, only their age changes.
   Result<> open_store(QueueStore::Options options) {
@@ -127,8 +132,6 @@ class Fleet {
   }
   void set_drain_time(Duration duration) { drain_time_ = duration; }
 
-  static constexpr Duration drain_time_default = 5s;
-
  private:
   struct RunningOutbox {
     std::shared_ptr<Outbox> outbox;
@@ -144,7 +147,9 @@ class Fleet {
       keys.push_back(plan.identity.key());
     }
     const std::vector<std::string> old_keys = match_identities(identities, store_->reader_keys());
-    store_->rename_readers(old_keys, keys);
+    seal_all();
+    const queue::Counts abandoned = store_->rename_readers(old_keys, keys);
+    if (abandoned != queue::Counts{}) owner_.count_abandoned(abandoned);
     Members members;
     for (size_t i = 0; i < plans.size(); ++i) {
       const auto found = std::ranges::find_if(members_, [&](const auto& member) {
@@ -157,7 +162,8 @@ class Fleet {
             std::make_shared<Sender>(Sender::Options{.clock = clock_,
                                                      .logger = owner_.logger_of(member->plan),
                                                      .executor = executor_,
-                                                     .outages = outages_},
+                                                     .outages = outages_,
+                                                     .grace = grace_},
                                      keys[i]);
       }
       member->sender->set_key(keys[i]);
@@ -230,28 +236,23 @@ class Fleet {
 
   Task<> drain() {
     seal_all();
-    for (const auto& member : members_) member->sender->set_hurry();
-    for (Duration waited = 0s; waited < drain_time_; waited += drain_poll) {
-      const bool done = std::ranges::all_of(
-          members_, [](const auto& member) { return member->sender->is_done(); });
-      if (done) break;
-      co_await sleep_for(drain_poll, {});
-    }
+    TaskGroup draining(executor_);
+    for (const auto& member : members_) draining.spawn(Sender::drain(member->sender, drain_time_));
+    co_await draining.join();
   }
 
   static constexpr Duration tidy_interval = 5s;
-  static constexpr Duration drain_poll = 20ms;
 
   FleetOwner<Member>& owner_;
   OutboxList<Outbox>& outboxes_;
   Clock& clock_;
+  const GracePeriod* grace_;
   AnyExecutor executor_;
   std::shared_ptr<QueueStore> store_;
-  std::shared_ptr<Outages> outages_ = std::make_shared<Outages>(
-      [this](std::string problem) { owner_.show_outages(std::move(problem)); });
+  std::shared_ptr<Outages> outages_;
   Members members_;
   std::vector<RunningOutbox> running_;
-  Duration drain_time_ = drain_time_default;
+  Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
 };
 

@@ -19,6 +19,15 @@ std::string first_line(std::string_view body) {
 
 }  // namespace
 
+Result<> check_not_diverted(const net::Response& response) {
+  // A server may also take the data and then redirect to an empty confirmation.
+  if (response.body_lost_at == 0 || (response.is_success() && response.body.empty())) return {};
+  return fail(
+      fmt::format("server returned HTTP status {}, which redirects to a page that takes "
+                  "no data ({})",
+                  response.body_lost_at, response.status_line));
+}
+
 Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
   queue::Record& record = *attempt.record;
   net::Request request{.method = "POST", .url = url, .headers = headers, .timeout = timeout};
@@ -40,6 +49,8 @@ Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
   observer->on_attempt(record, response ? response->status : -1,
                        std::chrono::duration<double>(took).count());
   if (!response) co_return Answer{.error = response.error().message()};
+  if (const auto arrived = check_not_diverted(*response); !arrived)
+    co_return Answer{.status = response->body_lost_at, .error = arrived.error().message()};
   Review review = observer->review(record, *response);
   switch (review.verdict) {
     case Review::Verdict::as_usual:
@@ -60,6 +71,7 @@ Answer Destination::judge(const net::Response& response, WallTime now) const {
                 .status = response.status,
                 .error = fmt::format("server returned HTTP status {}: {}", response.status_line,
                                      first_line(response.body))};
+  answer.is_too_large = response.status == 413;
   answer.is_limited = response.status == 429 && retry_on_429;
   if (response.status / 100 == 5 || answer.is_limited) {
     answer.verdict = Verdict::try_again;

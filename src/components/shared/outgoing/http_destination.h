@@ -11,6 +11,10 @@
 
 namespace alloy::outgoing {
 
+// Returns an error that may pass if the request has lost its body to a redirect, as to the login
+// page of a proxy. Whatever the status is then, the endpoint hasn't seen the data.
+Result<> check_not_diverted(const net::Response& response);
+
 // The meaning of a response beyond its status code.
 struct Review {
   enum class Verdict : unsigned char {

@@ -1,21 +1,43 @@
 #include "components/shared/outgoing/outages.h"
 
+#include <utility>
+
 #include <fmt/format.h>
 
 namespace alloy::outgoing {
 
+std::shared_ptr<Outages> Outages::of(const Options& component) {
+  const auto report = [&host = component.host](std::string problem) {
+    problem.empty() ? host.set_health(HealthState::healthy, "all endpoints take data")
+                    : host.set_health(HealthState::unhealthy, std::move(problem));
+  };
+  return std::make_shared<Outages>(report, component.logger);
+}
+
 void Outages::failed(const void* endpoint, std::string_view url, std::string_view error,
-                     SteadyTime now) {
-  const std::lock_guard lock(mutex_);
+                     SteadyTime now, std::string_view waiting) {
+  const MutexLock lock(mutex_);
   Outage& outage =
       outages_.try_emplace(endpoint, Outage{.begin = now, .problem = {}}).first->second;
-  if (now - outage.begin < patience || !outage.problem.empty()) return;
+  const bool has_changed = !waiting.empty() && waiting != outage.waiting;
+  if (has_changed) outage.waiting = waiting;
+  const bool is_news = outage.problem.empty();
+  if (now - outage.begin < patience || (!is_news && !has_changed)) return;
   outage.problem = fmt::format("cannot deliver to {}: {}", url, error);
+  if (!outage.waiting.empty()) outage.problem += fmt::format(" (waiting: {})", outage.waiting);
+  if (is_news) logger_.warn("nothing was delivered for a minute", {{"err", outage.problem}});
+  report();
+}
+
+void Outages::broken(const void* part, std::string problem) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(outages_[part].problem, problem) == problem) return;
+  logger_.error(problem);
   report();
 }
 
 void Outages::ended(const void* endpoint) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = outages_.find(endpoint);
   if (found == outages_.end()) return;
   const bool was_reported = !found->second.problem.empty();

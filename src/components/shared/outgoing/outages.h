@@ -4,11 +4,14 @@
 
 #include <functional>
 #include <map>
-#include <mutex>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "base/clock.h"
+#include "base/log.h"
+#include "base/mutex.h"
+#include "component/component.h"
 
 namespace alloy::outgoing {
 
@@ -19,10 +22,17 @@ class Outages {
 
   // `report` gets what is wrong, "" once all endpoints take data again. From any thread, never two
   // at a time.
-  explicit Outages(std::function<void(std::string problem)> report) : report_(std::move(report)) {}
+  explicit Outages(std::function<void(std::string problem)> report, Logger logger = {})
+      : report_(std::move(report)), logger_(std::move(logger)) {}
+  // Reports to the health and the log of a component.
+  static std::shared_ptr<Outages> of(const Options& component);
 
-  // An attempt has failed, and there will be another one. `endpoint` tells endpoints apart.
-  void failed(const void* endpoint, std::string_view url, std::string_view error, SteadyTime now);
+  // An attempt has failed. `endpoint` tells endpoints apart. `waiting` is the amount of data, if it
+  // is known: "12 spans".
+  void failed(const void* endpoint, std::string_view url, std::string_view error, SteadyTime now,
+              std::string_view waiting = {});
+  // Reports at once a problem that won't pass by itself, until ended() is called.
+  void broken(const void* part, std::string problem);
   // The endpoint answers, or is no concern any more.
   void ended(const void* endpoint);
 
@@ -30,12 +40,14 @@ class Outages {
   struct Outage {
     SteadyTime begin;
     std::string problem;  // Empty while it is short.
+    std::string waiting = {};
   };
-  void report();
+  void report() REQUIRES(mutex_);
 
   const std::function<void(std::string problem)> report_;
-  std::mutex mutex_;  // Guards everything below.
-  std::map<const void*, Outage> outages_;
+  const Logger logger_;
+  Mutex mutex_;
+  std::map<const void*, Outage> outages_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing

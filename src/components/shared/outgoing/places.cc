@@ -8,7 +8,7 @@ namespace alloy::outgoing {
 
 void Places::set_limit(size_t limit) {
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     limit_ = limit;
     admit_returning();
   }
@@ -16,18 +16,12 @@ void Places::set_limit(size_t limit) {
 }
 
 size_t Places::taken() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return taken_;
 }
 
-bool Places::has_room(size_t more) const {
-  const std::lock_guard lock(mutex_);
-  // A free place belongs to the one that waits for it.
-  return !is_new_one_waiting_ && taken_ + more < limit_;
-}
-
 bool Places::enter() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   is_new_one_waiting_ = taken_ >= limit_ || (!returning_.empty() && !is_new_ones_turn_);
   if (is_new_one_waiting_) return false;
   ++taken_;
@@ -37,14 +31,15 @@ bool Places::enter() {
 }
 
 void Places::enter_at_once() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   ++taken_;
 }
 
 void Places::leave() {
   bool is_awaited = false;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
+    ASSERT(taken_ > 0);
     --taken_;
     admit_returning();
     is_awaited = is_new_one_waiting_;
@@ -52,7 +47,7 @@ void Places::leave() {
   if (is_awaited) freed_.notify();
 }
 
-// New requests and those that come back take turns, if there are both. Needs the lock.
+// New requests and those that come back take turns, if there are both.
 void Places::admit_returning() {
   while (!returning_.empty() && taken_ < limit_ && !(is_new_one_waiting_ && is_new_ones_turn_)) {
     ++taken_;
@@ -66,20 +61,20 @@ void Places::admit_returning() {
 Task<> Places::pause(Clock& clock, SteadyTime until, StopToken stop) {
   StopToken is_over;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     ++pausing_;
     is_over = pause_over_.get_token();
   }
   const EitherStop either(is_over, stop);
   co_await clock.sleep_until(until, either.token());
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   --pausing_;
 }
 
 void Places::note_delivery() {
   StopSource over(std::nostopstate);
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (pausing_ == 0) return;
     over = std::exchange(pause_over_, StopSource());
   }
@@ -89,13 +84,13 @@ void Places::note_delivery() {
 Task<bool> Places::come_back(StopToken stop) {
   Returning self;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     returning_.push_back(&self);
     admit_returning();
   }
   for (;;) {
     const Wake wake = co_await self.entered.wait(stop);
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     if (self.has_place) co_return true;
     if (wake != Wake::stopped) continue;
     std::erase(returning_, &self);

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <deque>
-#include <mutex>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "base/task.h"
 
 namespace alloy::outgoing {
@@ -20,8 +20,6 @@ class Places {
 
   void set_limit(size_t limit);
   size_t taken() const;
-  // Tells whether there is a place, and this many more.
-  bool has_room(size_t more = 0) const;
 
   // Takes a place for a new request. If there is none, the request gets its turn before a second
   // one of those that come back.
@@ -43,17 +41,18 @@ class Places {
     Event entered;
     bool has_place = false;
   };
-  void admit_returning();
+  void admit_returning() REQUIRES(mutex_);
 
   Event& freed_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  size_t limit_ = 1;
-  size_t taken_ = 0;
-  std::deque<Returning*> returning_;  // Each is owned by its call of come_back().
-  bool is_new_one_waiting_ = false;
-  bool is_new_ones_turn_ = true;
-  size_t pausing_ = 0;
-  StopSource pause_over_;
+  mutable Mutex mutex_;
+  size_t limit_ GUARDED_BY(mutex_) = 1;
+  size_t taken_ GUARDED_BY(mutex_) = 0;
+  // Each is owned by its call of come_back().
+  std::deque<Returning*> returning_ GUARDED_BY(mutex_);
+  bool is_new_one_waiting_ GUARDED_BY(mutex_) = false;
+  bool is_new_ones_turn_ GUARDED_BY(mutex_) = true;
+  size_t pausing_ GUARDED_BY(mutex_) = 0;
+  StopSource pause_over_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::outgoing

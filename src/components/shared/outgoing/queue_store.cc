@@ -15,6 +15,13 @@ namespace {
 constexpr uint64_t bytes_max_upper = 16ull << 30;
 constexpr uint64_t bytes_max_lower = 64ull << 20;
 
+// This file has a line for each endpoint, in the order of the configuration.
+constexpr const char* order_file = "/endpoints";
+constexpr size_t order_bytes_max = 16 << 10;
+std::string order_line(const std::string& key) {
+  return fmt::format("{:016x}\n", queue::checksum(key));
+}
+
 std::optional<std::pair<uint64_t, uint64_t>> parse_folder_name(std::string_view name) {
   const size_t dash = name.find('-');
   if (dash == std::string_view::npos) return std::nullopt;
@@ -93,8 +100,7 @@ std::vector<std::string> match_identities(const std::vector<EndpointIdentity>& i
     return without_secrets(a.url) == without_secrets(b.url);
   });
   match_by([](const Identity& a, const Identity& b) { return place_of(a.url) == place_of(b.url); });
-  const bool one_is_left = std::ranges::count(matches, "") == 1 && old_keys.size() == 1;
-  if (one_is_left) match_by([](const Identity&, const Identity&) { return true; });
+  match_by([](const Identity&, const Identity&) { return true; });
   return matches;
 }
 
@@ -114,19 +120,20 @@ Result<std::unique_ptr<QueueStore>> QueueStore::open(Options options) {
   return store;
 }
 
-// Half of what the disk could give, within bounds.
-queue::LogLimits QueueStore::limits() const {
-  queue::LogLimits limits{.age_max = options_.age_max};
-  const auto free = options_.files->free_bytes(options_.folder);
-  limits.bytes_max =
-      std::clamp(free.value_or(bytes_max_upper) / 2, bytes_max_lower, bytes_max_upper);
-  return limits;
+uint64_t queue_bytes_max(queue::FileSystem& files, const std::string& folder, uint64_t bytes) {
+  const uint64_t free = files.free_bytes(folder).value_or(2 * bytes_max_upper);
+  return std::clamp(free / 2 + bytes / 2, bytes_max_lower, bytes_max_upper);
+}
+
+queue::LogLimits QueueStore::limits(uint64_t bytes) const {
+  return {.bytes_max = queue_bytes_max(*options_.files, options_.folder, bytes),
+          .age_max = options_.age_max};
 }
 
 Result<QueueStore::Entry*> QueueStore::add(uint64_t number, uint64_t settings) {
   TRY(auto log, queue::Log::open(
                     {.folder = fmt::format("{}/{:08}-{:016x}", options_.folder, number, settings),
-                     .limits = limits(),
+                     .limits = limits(0),
                      .files = options_.files,
                      .clock = &options_.clock,
                      .logger = options_.logger}));
@@ -142,15 +149,40 @@ std::vector<std::string> QueueStore::reader_keys() const {
       if (!contains(keys, key)) keys.push_back(std::move(key));
     }
   }
+  std::string order(order_bytes_max, '\0');
+  const auto file = options_.files->open(options_.folder + order_file, queue::OpenMode::read_only);
+  order.resize(file ? (*file)->read_at(0, order).value_or(0) : 0);
+  std::ranges::sort(keys, {},
+                    [&](const auto& key) { return std::pair(order.find(order_line(key)), key); });
   return keys;
 }
 
-void QueueStore::rename_readers(const std::vector<std::string>& from,
-                                const std::vector<std::string>& to) {
+// The order only helps to guess which endpoint has become which, so a failure does no harm.
+void QueueStore::store_order(const std::vector<std::string>& keys) const {
+  const std::string path = options_.folder + order_file;
+  (void)options_.files->remove(path);
+  if (keys.size() < 2) return;
+  std::string order;
+  for (const std::string& key : keys) order += order_line(key);
+  const std::string_view parts[] = {order};
+  if (const auto file = options_.files->open(path, queue::OpenMode::create))
+    (void)(*file)->write_at(0, parts);
+}
+
+queue::Counts QueueStore::rename_readers(const std::vector<std::string>& from,
+                                         const std::vector<std::string>& to) {
   const std::lock_guard lock(mutex_);
+  queue::Counts abandoned = {};
   for (const Entry& entry : entries_) {
     for (const std::string& key : entry.log->reader_keys()) {
-      if (!contains(from, key)) entry.log->remove_reader(key);
+      if (contains(from, key)) continue;
+      const queue::ReaderStats left = entry.log->reader_stats(key);
+      entry.log->remove_reader(key);
+      if (left.records_pending == 0) continue;
+      abandoned = abandoned + left.pending;
+      options_.logger.warn(
+          "an endpoint was removed; the data that waited for it is dropped",
+          {{"url", place_of(EndpointIdentity::parse(key).url)}, {"items", left.pending[0]}});
     }
     // In two steps, because names may be swapped.
     for (size_t i = 0; i < from.size(); ++i) {
@@ -159,6 +191,8 @@ void QueueStore::rename_readers(const std::vector<std::string>& from,
     }
     for (const std::string& key : to) entry.log->rename_reader(fmt::format("\n{}", key), key);
   }
+  store_order(to);
+  return abandoned;
 }
 
 bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys) const {
@@ -238,12 +272,7 @@ void QueueStore::tidy() {
     log->tidy();
   }
   const std::lock_guard lock(mutex_);
-  for (const Entry& entry : entries_) {
-    // The disk's room changes; what the queue has already is its own.
-    queue::LogLimits fresh = limits();
-    fresh.bytes_max = std::min(bytes_max_upper, fresh.bytes_max + entry.log->stats().bytes / 2);
-    entry.log->set_limits(fresh);
-  }
+  for (const Entry& entry : entries_) entry.log->set_limits(limits(entry.log->stats().bytes));
 }
 
 std::vector<std::shared_ptr<queue::Log>> QueueStore::logs() const {

@@ -28,10 +28,14 @@ struct EndpointIdentity {
 };
 
 // For each new identity the old key that goes on as this one, or "" for a new endpoint: the equal
-// one, else one of the same name, else one of the same URL or host and path, else the only one left
+// one, else one of the same name, else one of the same URL or host and path, else the next one left
 // over. Keys of older releases have URLs with everything in them.
 std::vector<std::string> match_identities(const std::vector<EndpointIdentity>& identities,
                                           std::vector<std::string> old_keys);
+
+// Returns the size that a queue in this folder may have, if it has this size now: half of what the
+// disk could give, within bounds.
+uint64_t queue_bytes_max(queue::FileSystem& files, const std::string& folder, uint64_t bytes);
 
 class QueueStore {
  public:
@@ -48,10 +52,12 @@ class QueueStore {
   // Opens every queue that is there, and seals what was left open in them.
   static Result<std::unique_ptr<QueueStore>> open(Options options);
 
-  // Returns the keys of all readers with a cursor in any queue.
+  // Returns the keys of all readers with a cursor in any queue, in the order of their endpoints.
   std::vector<std::string> reader_keys() const;
-  // Renames readers in all queues. Those that have no new name in `to` are forgotten.
-  void rename_readers(const std::vector<std::string>& from, const std::vector<std::string>& to);
+  // Renames readers in all queues. Those that have no new name in `to` are forgotten; returns what
+  // waited for them.
+  queue::Counts rename_readers(const std::vector<std::string>& from,
+                               const std::vector<std::string>& to);
 
   // The queue for endpoints of these settings: the present one if it is theirs alone and the newest
   // for each of them; otherwise a new one. Every endpoint gets its reader there.
@@ -77,7 +83,8 @@ class QueueStore {
   };
 
   explicit QueueStore(Options options) : options_(std::move(options)) {}
-  queue::LogLimits limits() const;
+  queue::LogLimits limits(uint64_t bytes) const;
+  void store_order(const std::vector<std::string>& keys) const;
   Result<Entry*> add(uint64_t number, uint64_t settings);
   void remove_orphans();
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const;

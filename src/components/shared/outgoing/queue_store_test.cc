@@ -33,7 +33,7 @@ std::vector<std::string> match(const std::vector<EndpointIdentity>& identities, 
   return match_identities(identities, std::move(old));
 }
 
-TEST_CASE("an endpoint is recognised by name and URL, by name, by URL, or as the only one left") {
+TEST_CASE("an endpoint is recognised by name and URL, by name, by URL, or by its order") {
   const EndpointIdentity a{"a", "http://a"};
   const EndpointIdentity b{"", "http://b"};
   CHECK(match({b, a}, {a.key(), b.key()}) == Keys{b.key(), a.key()});
@@ -44,7 +44,8 @@ TEST_CASE("an endpoint is recognised by name and URL, by name, by URL, or as the
   const EndpointIdentity other{"", "http://other"};
   CHECK(match({a, other}, {a.key(), b.key()}) == Keys{a.key(), b.key()});
   const EndpointIdentity third{"", "http://third"};
-  CHECK(match({third, other}, {b.key()}) == Keys{"", ""});
+  CHECK(match({third, other}, {b.key()}) == Keys{b.key(), ""});
+  CHECK(match({third, other}, {b.key(), a.key()}) == Keys{b.key(), a.key()});
 }
 
 TEST_CASE("the name of a reader has no secret and tells endpoints apart all the same") {

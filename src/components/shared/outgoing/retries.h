@@ -9,6 +9,9 @@ namespace alloy::outgoing {
 
 class Retries {
  public:
+  // An endpoint that asks for a longer pause is tried again after this one.
+  static constexpr Duration asked_pause_max = 5min;
+
   explicit Retries(SteadyTime begin) : failed_at_(begin) {}
 
   // An attempt has failed in a way that may pass: the pause before the next one, or none: it was

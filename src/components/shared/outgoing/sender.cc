@@ -1,348 +1,322 @@
-// Sending with retries.
 #include "components/shared/outgoing/sender.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "services/stop_either.h"
+#include <fmt/format.h>
 
 namespace alloy::outgoing {
 namespace {
 
-using Verdict = Answer::Verdict;
-
 constexpr Duration unreadable_pause = 1s;
-// Tenants keep an old queue until they have finished, which is checked this often.
-constexpr Duration set_aside_pause = 1s;
+constexpr Duration drain_poll = 20ms;
+// A sender that has nothing to do for this long gives its buffers back.
+constexpr Duration idle_time = 5s;
+// Reading past the records of a limited tenant lets other tasks run after this many.
+constexpr int reads_in_a_row_max = 64;
 
 }  // namespace
 
 Sender::Sender(Options options, std::string key)
     : options_(std::move(options)),
-      lanes_(options_.executor),
-      limited_(options_.executor),
-      key_(std::move(key)) {
-  if (!options_.outages) options_.outages = std::make_shared<Outages>([](const std::string&) {});
-}
+      link_(options_.clock, options_.logger, options_.outages),
+      tasks_(options_.executor),
+      key_(std::move(key)) {}
 
 void Sender::set_destination(std::shared_ptr<const Transport> destination) {
-  places_.set_limit(destination->lanes_max);
-  {
-    const std::lock_guard lock(mutex_);
-    // The old one goes outside the lock: its metrics take the registry's.
-    std::swap(destination_, destination);
-    failing_ = false;
-  }
-  options_.outages->ended(this);
-  interrupt();
+  slots_.set_limit(destination->lanes_max);
+  link_.set_transport(std::move(destination));
 }
 
 void Sender::set_store(std::shared_ptr<QueueStore> store) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   store_ = std::move(store);
 }
 
-void Sender::set_queues(std::vector<std::shared_ptr<queue::Log>> queues) {
-  {
-    const std::lock_guard lock(mutex_);
-    std::swap(queues_, queues);
+void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) {
+  std::vector<QueuePointer> next;
+  const MutexLock lock(mutex_);
+  for (const auto& log : queues) {
+    const auto known = std::ranges::find(queues_, log, &SentQueue::log);
+    next.push_back(known != queues_.end() ? *known : std::make_shared<SentQueue>(log));
   }
-  interrupt();
+  queues_.swap(next);
+  changed_->notify();
 }
 
 void Sender::set_key(std::string key) {
-  {
-    const std::lock_guard lock(mutex_);
-    key_ = std::move(key);
+  const MutexLock lock(mutex_);
+  key_ = std::move(key);
+  changed_->notify();
+}
+
+void Sender::send_unqueued(queue::Record record) {
+  auto request = std::make_shared<Request>();
+  request->record = std::move(record);
+  const MutexLock lock(mutex_);
+  ++unqueued_stats_.records_pending;
+  unqueued_stats_.pending = unqueued_stats_.pending + request->record.header.info.total();
+  unqueued_.push_back(std::move(request));
+  changed_->notify();
+}
+
+queue::ReaderStats Sender::stats() const {
+  const MutexLock lock(mutex_);
+  queue::ReaderStats sum = unqueued_stats_;
+  for (const QueuePointer& source : queues_) {
+    const queue::ReaderStats own = source->log->reader_stats(key_);
+    sum.pending = sum.pending + own.pending;
+    sum.records_pending += own.records_pending;
   }
-  interrupt();
-}
-
-std::string Sender::key() const {
-  const std::lock_guard lock(mutex_);
-  return key_;
-}
-
-void Sender::set_hurry() {
-  {
-    const std::lock_guard lock(mutex_);
-    hurry_ = true;
-  }
-  interrupt();
-}
-
-void Sender::interrupt() {
-  StopSource asked;
-  {
-    const std::lock_guard lock(mutex_);
-    asked = std::exchange(interrupt_, StopSource());
-  }
-  asked.request_stop();
-}
-
-bool Sender::is_hopeless() const {
-  const std::lock_guard lock(mutex_);
-  return hurry_ && failing_;
-}
-
-bool Sender::is_failing() const {
-  const std::lock_guard lock(mutex_);
-  return failing_;
-}
-
-SteadyTime Sender::delivered_at() const {
-  const std::lock_guard lock(mutex_);
-  return delivered_at_;
-}
-
-// A request under way may still arrive, and would be sent again by the next run. When the program
-// stops, it doesn't wait for limited tenants.
-bool Sender::is_done() const {
-  const uint64_t pending = records_pending();
-  const std::lock_guard lock(mutex_);
-  if (hurry_ && failing_) return requests_under_way_ == 0 || pending == 0;
-  return pending <= (hurry_ ? aside_.records() : 0);
-}
-
-queue::Counts Sender::pending() const {
-  const std::lock_guard lock(mutex_);
-  queue::Counts sum = {};
-  for (const auto& log : queues_) sum = sum + log->reader_stats(key_).pending;
   return sum;
 }
 
-uint64_t Sender::records_pending() const {
-  const std::lock_guard lock(mutex_);
-  uint64_t sum = 0;
-  for (const auto& log : queues_) sum += log->reader_stats(key_).records_pending;
-  return sum;
-}
-
-Sender::Work Sender::work() const {
-  const std::lock_guard lock(mutex_);
-  Work work{.key = key_, .interrupt = interrupt_.get_token()};
-  const auto next = std::ranges::find_if(
-      queues_, [&](const auto& log) { return std::ranges::find(read_, log) == read_.end(); });
-  if (next == queues_.end()) return work;
-  work.log = *next;
-  work.is_last = *next == queues_.back();
-  return work;
-}
-
-std::shared_ptr<const Transport> Sender::destination() const {
-  const std::lock_guard lock(mutex_);
-  return destination_;
+uint64_t Sender::records_set_aside() const {
+  const MutexLock lock(mutex_);
+  return turns_.limited_requests();
 }
 
 Task<> Sender::run(std::shared_ptr<Sender> self, StopToken stop) {
-  co_await self->send_all(std::move(stop));
-  self->options_.outages->ended(self.get());
+  const auto waiting = [sender = self.get()]() -> std::optional<uint64_t> {
+    const queue::ReaderStats open = sender->stats();
+    return open.records_pending > 0 ? std::optional(open.pending[0]) : std::nullopt;
+  };
+  self->tasks_.spawn(self->link_.watch(waiting, stop));
+  co_await self->dispatch(stop);
+  co_await self->tasks_.join();
+  self->end_run();
 }
 
-Task<> Sender::send_all(StopToken stop) {
+Task<> Sender::dispatch(StopToken stop) {
+  Duration timeout = Duration::max();
   while (!stop.stop_requested()) {
-    Work next = work();
-    if (next.log == nullptr || is_hopeless()) {
-      co_await pause(Duration::max(), next.interrupt, stop);
-    } else {
-      co_await send_queue(std::move(next), stop);
+    Result<bool> has_read = true;
+    for (int i = 0; i < reads_in_a_row_max && has_read.value_or(false); ++i) {
+      start_ready(stop);
+      has_read = read_next();
     }
-  }
-  co_await lanes_.join();
-}
-
-void Sender::finish_queue(const std::shared_ptr<queue::Log>& log) {
-  std::shared_ptr<QueueStore> store;
-  std::string key;
-  {
-    const std::lock_guard lock(mutex_);
-    if (!queues_.empty() && queues_.back() != log) std::erase(queues_, log);
-    std::erase(read_, log);
-    store = store_;
-    key = key_;
-  }
-  if (store) store->finish(log, key);
-}
-
-// Sends one queue until it is through or there is something else to do.
-Task<> Sender::send_queue(Work current, StopToken stop) {
-  const auto reader = current.log->reader(current.key);
-  const auto independents = std::make_shared<Independents>(Independents{.log = current.log});
-  while (!stop.stop_requested() && !is_hopeless()) {
-    Work now = work();
-    if (now.log != current.log || now.key != current.key) break;
-    if (!co_await send_next(reader, independents, std::move(now), stop)) break;
-  }
-  // A new handle would hand out again what is still on its way.
-  co_await wait_for_lanes(0, 0, {});
-  co_await end_independent(independents);
-  co_await give_up_set_aside();
-}
-
-Task<bool> Sender::send_next(std::shared_ptr<queue::Reader> reader,
-                             std::shared_ptr<Independents> independents, Work now, StopToken stop) {
-  auto record = reader->next();
-  count_queue_drops(*reader);
-  if (!record) {
-    options_.logger.error("cannot read the queue", {{"err", record.error()}});
-    co_await pause(unreadable_pause, now.interrupt, stop);
-    co_return true;
-  }
-  if (!*record) {
-    if (!now.is_last) {
-      co_await wait_for_lanes(0, 0, stop);
-      if (records_set_aside() > 0) {
-        co_await lane_freed_.wait(stop, set_aside_pause);
-        co_return true;
-      }
-      if (!stop.stop_requested() && !leave_last_ones(*independents)) finish_queue(now.log);
-      co_return false;
+    count_drops();
+    if (!has_read) {
+      options_.logger.error("cannot read the queue", {{"err", has_read.error()}});
+      co_await options_.clock.sleep(unreadable_pause, stop);
+      continue;
     }
-    const EitherStop either(now.interrupt, stop);
-    co_await reader->wait(either.token());
-    co_return true;
+    if (*has_read) changed_->notify();
+    const Wake wake = co_await changed_->wait(stop, timeout);
+    timeout = wake == Wake::elapsed ? Duration::max() : idle_time;
+    if (wake != Wake::elapsed) continue;
+    const MutexLock lock(mutex_);
+    for (const QueuePointer& source : queues_)
+      if (source->reader) source->reader->release_buffers();
   }
-  const queue::RecordInfo info = (*record)->header.info;
-  Batch batch{.reader = reader, .record = *std::move(*record)};
-  if (co_await follow_set_aside(&batch, stop)) co_return true;
-  if (info.lanes == 1) {
-    co_await wait_for_lanes(0, 0, stop);
-    co_await deliver(&batch, stop);
-    co_return true;
-  }
-  if (info.lanes == 0) {
-    batch.others = std::move(independents);
-    co_return co_await start_independent(std::move(batch), stop);
-  }
-  co_await wait_for_lanes(uint64_t{info.kind} << 16 | info.lanes, info.lane, stop);
-  if (stop.stop_requested()) co_return false;
-  lanes_.spawn(deliver_in_lane(std::move(batch), info.lane, stop));
-  co_return true;
 }
 
-bool Sender::enter_lane(uint64_t formation, uint16_t lane) {
-  const std::lock_guard lock(mutex_);
-  if (formation != formation_ && !busy_lanes_.empty()) return false;
-  if (formation != 0 && std::ranges::find(busy_lanes_, lane) != busy_lanes_.end()) return false;
-  if (formation == 0 && !busy_lanes_.empty()) return false;
-  if (formation != 0 && busy_lanes_.size() >= destination_->lanes_max) return false;
-  formation_ = formation;
-  if (formation != 0) busy_lanes_.push_back(lane);
+void Sender::start_ready(const StopToken& stop) {
+  const bool has_given_up = link_.has_given_up();
+  const auto start = [&](RequestPointer request) {
+    request->become(Request::State::sending);
+    tasks_.spawn(deliver(std::move(request), stop));
+  };
+  const MutexLock lock(mutex_);
+  for (RequestPointer& request : std::exchange(unqueued_, {})) {
+    slots_.enter_at_once();
+    start(std::move(request));
+  }
+  while (!has_given_up && repeated_ == 0 && turns_.has_ready() && slots_.enter())
+    start(turns_.take_ready());
+}
+
+// Returns false if there is nothing to read for now.
+Result<bool> Sender::read_next() {
+  for (size_t i = 0;; ++i) {
+    MutexLock lock(mutex_);
+    if (i >= queues_.size() || !turns_.wants_more()) return false;
+    const QueuePointer source = queues_[i];
+    const bool is_last = i + 1 == queues_.size();
+    if (!source->reader) {
+      // The reader has been renamed or removed just now; the sender is about to hear of it.
+      if (!source->log->has_reader(key_)) continue;
+      source->reader = source->log->reader(key_, changed_);
+    }
+    lock.unlock();
+    TRY(const bool has_read, read_from(source));
+    if (has_read) return true;
+    if (!is_last) finish_if_sent(source);
+  }
+}
+
+Result<bool> Sender::read_from(const QueuePointer& source) {
+  const std::shared_ptr<queue::Reader> reader = source->reader;  // Only this task sets it.
+  TRY(auto record, reader->next());
+  if (!record) return false;
+  if (record->header.payload_bytes == 0) {
+    reader->acknowledge(record->header.sequence);
+    link_.way().transport->listener().on_settled(record->header.sequence);
+    return true;
+  }
+  const auto transport = link_.way().transport;
+  auto request = std::make_shared<Request>();
+  request->source = source;
+  request->reader = reader;
+  request->record = *std::move(record);
+  request->tenant = transport->listener().tenant(request->record);
+  request->is_ordered = transport->keeps_order && request->record.header.info.lanes > 0;
+  const MutexLock lock(mutex_);
+  ++source->requests;
+  turns_.add(std::move(request));
   return true;
 }
 
-// Takes the lane as soon as it is free and no other set of lanes is on its way; formation 0: waits
-// until nothing is on its way.
-Task<> Sender::wait_for_lanes(uint64_t formation, uint16_t lane, StopToken stop) {
-  while (!stop.stop_requested() && !enter_lane(formation, lane)) co_await lane_freed_.wait(stop);
-}
-
-Task<> Sender::deliver_in_lane(Batch batch, uint16_t lane, StopToken stop) {
-  co_await deliver(&batch, stop);
-  {
-    const std::lock_guard lock(mutex_);
-    std::erase(busy_lanes_, lane);
+// A queue also drops records while the sender is stuck and reads nothing.
+void Sender::count_drops() {
+  std::array<queue::Counts, queue::drop_reasons> fresh = {};
+  MutexLock lock(mutex_);
+  for (const QueuePointer& source : queues_) {
+    if (!source->reader) continue;
+    const auto counted = std::exchange(source->counted_drops, source->reader->dropped());
+    for (size_t i = 0; i < fresh.size(); ++i)
+      fresh[i] = fresh[i] + (source->counted_drops[i] - counted[i]);
   }
-  lane_freed_.notify();
-}
-
-// Tries until the endpoint has taken or refused the batch, and acknowledges it then.
-Task<> Sender::deliver(Batch* batch, StopToken stop) {
-  queue::Record& record = batch->record;
-  const uint64_t sequence = record.header.sequence;
-  Retries retries(options_.clock.steady());
-  for (uint64_t number = 0; !stop.stop_requested() && !is_hopeless(); ++number) {
-    const StopToken interrupt = work().interrupt;
-    const auto current = destination();
-    if (current->listener().drop_outdated(record)) {
-      batch->reader->acknowledge(sequence);
-      co_return;
-    }
-    Answer result = co_await attempt(&record, current, number, stop);
-    if (result.verdict == Verdict::stopped) co_return;
-    if (result.verdict == Verdict::again_at_once) continue;
-    std::optional<Duration> wait;
-    if (result.verdict == Verdict::try_again) {
-      wait = retries.next(result, *current, options_.clock.steady(), delivered_at());
-      if (!wait) {
-        current->listener().on_retry(record);
-        result.verdict = Verdict::refused;
-      }
-    }
-    if (is_limited(result, record, *current) && set_aside(*batch, result.wait, stop)) co_return;
-    note(result, record, *current);
-    if (result.verdict != Verdict::try_again) {
-      batch->reader->acknowledge(sequence);
-      co_return;
-    }
-    if (is_hopeless()) co_return;
-    if (!co_await wait_for_next_attempt(batch, *wait, interrupt, stop)) co_return;
-  }
-}
-
-Task<Answer> Sender::attempt(queue::Record* record, std::shared_ptr<const Transport> destination,
-                             uint64_t number, StopToken stop) {
-  ++requests_under_way_;
-  Answer answer = co_await destination->send(
-      {.record = record, .number = number, .clock = &options_.clock}, std::move(stop));
-  --requests_under_way_;
-  co_return answer;
-}
-
-void Sender::note(const Answer& answer, const queue::Record& record, const Transport& destination) {
-  const bool failed = answer.verdict == Verdict::try_again;
-  bool is_news;
-  {
-    const std::lock_guard lock(mutex_);
-    is_news = failing_ != failed;
-    failing_ = failed;
-    if (answer.verdict == Verdict::delivered) delivered_at_ = options_.clock.steady();
-  }
-  if (failed) {
-    options_.outages->failed(this, destination.shown_url, answer.error, options_.clock.steady());
-  } else {
-    options_.outages->ended(this);
-  }
-  switch (answer.verdict) {
-    case Verdict::delivered:
-      destination.listener().on_sent(record);
-      if (is_news)
-        options_.logger.info("the endpoint takes data again", {{"url", destination.shown_url}});
-      break;
-    case Verdict::refused:
-      destination.listener().on_refused(record, answer);
-      break;
-    default:
-      destination.listener().on_retry(record);
-      // Once at the start of an outage; afterwards only for who wants to know.
-      options_.logger.log(is_news ? LogLevel::warn : LogLevel::debug,
-                          "Failed to send batch, retrying",
-                          {{"url", destination.shown_url}, {"err", answer.error}});
-  }
-}
-
-Task<> Sender::pause(Duration duration, StopToken interrupt, StopToken stop) {
-  const EitherStop either(interrupt, stop);
-  co_await options_.clock.sleep(duration, either.token());
-}
-
-void Sender::count_queue_drops(const queue::Reader& reader) {
-  const queue::ReaderStats stats = reader.stats();
-  const auto current = destination();
+  lock.unlock();
   for (size_t i = 0; i < queue::drop_reasons; ++i) {
-    queue::Counts fresh;
-    {
-      const std::lock_guard lock(mutex_);
-      if (drops_of_ != &const_cast<queue::Reader&>(reader).log()) {
-        drops_of_ = &const_cast<queue::Reader&>(reader).log();
-        counted_drops_ = {};
-      }
-      fresh = stats.dropped[i] - counted_drops_[i];
-      counted_drops_[i] = stats.dropped[i];
-    }
-    if (fresh != queue::Counts{}) {
-      current->listener().on_dropped(static_cast<queue::DropReason>(i), fresh);
-    }
+    if (fresh[i] == queue::Counts{}) continue;
+    link_.way().transport->listener().on_dropped(static_cast<queue::DropReason>(i), fresh[i]);
   }
+}
+
+// Called for a queue that takes no more records and has been read to its end.
+void Sender::finish_if_sent(const QueuePointer& source) {
+  count_drops();
+  MutexLock lock(mutex_);
+  if (source->requests > 0 || source == queues_.back() || std::erase(queues_, source) == 0) return;
+  const auto store = store_;
+  const std::string key = key_;
+  lock.unlock();
+  if (store) store->finish(source->log, key);
+  changed_->notify();  // The next queue has moved up.
+}
+
+Task<> Sender::deliver(RequestPointer request, StopToken stop) {
+  const queue::Counts counts = request->record.header.info.total();
+  Courier courier({options_.clock, options_.logger, link_, slots_, *this}, *request);
+  const bool is_settled = co_await courier.run(std::move(stop));
+  const bool has_slot = request->has_slot();
+  if (is_settled) {
+    settle(*request);
+  } else if (!request->source) {
+    abandon_unqueued(*request);
+  }
+  if (!request->source) {
+    const MutexLock lock(mutex_);
+    ASSERT(unqueued_stats_.records_pending > 0);
+    --unqueued_stats_.records_pending;
+    unqueued_stats_.pending = unqueued_stats_.pending - counts;
+  }
+  if (has_slot) slots_.leave();
+  request_ended_.notify();
+}
+
+void Sender::settle(Request& request) {
+  request.become(Request::State::settled);
+  const uint64_t sequence = request.record.header.sequence;
+  // The source of a shared payload looks whether it can use the memory again when it is told.
+  request.record.memory.reset();
+  request.progress.reset();
+  if (request.source) {
+    if (request.record.shared.empty()) request.reader->reuse(std::move(request.record.payload));
+    request.reader->acknowledge(sequence);
+    const MutexLock lock(mutex_);
+    ASSERT(request.source->requests > 0);
+    --request.source->requests;
+    if (request.is_repeated) --repeated_;
+    turns_.let_pass(request);
+    if (turns_.has_ready() || request.is_ordered || queues_.size() > 1) changed_->notify();
+  }
+  link_.way().transport->listener().on_settled(sequence);
+}
+
+void Sender::abandon_unqueued(Request& request) {
+  const auto transport = link_.way().transport;
+  const Answer answer{.verdict = Answer::Verdict::stopped, .error = "the component has stopped"};
+  transport->listener().on_refused(request.record, answer);
+  for (const queue::Record& part : request.later_parts)
+    transport->listener().on_refused(part, answer);
+  transport->listener().on_settled(request.record.header.sequence);
+}
+
+void Sender::let_pass(Request& request) {
+  const MutexLock lock(mutex_);
+  turns_.let_pass(request);
+  if (turns_.has_ready()) changed_->notify();
+}
+
+void Sender::hold_back_for(Request& request) {
+  const MutexLock lock(mutex_);
+  if (!std::exchange(request.is_repeated, true)) ++repeated_;
+}
+
+bool Sender::limit_tenant(const Request& request, Duration wait) {
+  MutexLock lock(mutex_);
+  const Turns::Limit limit = turns_.limit(request.tenant);
+  lock.unlock();
+  if (limit == Turns::Limit::begins) {
+    options_.logger.warn("The endpoint limits a tenant, whose data waits",
+                         {{"url", link_.way().transport->shown_url},
+                          {"tenant", request.tenant},
+                          {"retry_after", wait}});
+    changed_->notify();
+  }
+  return limit != Turns::Limit::no_room;
+}
+
+// A request under way may still arrive, and would be sent again by the next run.
+bool Sender::is_drained(bool waits_for_tenants) const {
+  if (link_.has_given_up()) return slots_.taken() == 0;
+  const uint64_t open = records_pending();
+  return open == 0 || (!waits_for_tenants && open <= records_set_aside() && slots_.taken() == 0);
+}
+
+Task<> Sender::drain(std::shared_ptr<Sender> self, Duration time) {
+  Clock& clock = self->options_.clock;
+  const SteadyTime patient_until =
+      self->options_.grace != nullptr ? self->options_.grace->end() : SteadyTime::min();
+  const SteadyTime begin = clock.steady();
+  const SteadyTime end = std::max(begin + time, patient_until);
+  // The time also runs out beside a clock that stands still.
+  const SteadyTime real_end = real_clock().steady() + (end - begin);
+  self->link_.hurry(patient_until);
+  while (clock.steady() < end && real_clock().steady() < real_end &&
+         !self->is_drained(clock.steady() < patient_until)) {
+    co_await self->request_ended_.wait({}, drain_poll);
+  }
+  if (const queue::ReaderStats left = self->stats(); left.records_pending > 0) {
+    const auto transport = self->link_.way().transport;
+    self->options_.logger.warn(
+        "stopping with unsent data, which the next start sends if the storage folder is kept",
+        {{"url", transport->shown_url},
+         {"waiting", fmt::format("{} {}", left.pending[0], transport->items_name)}});
+  }
+}
+
+void Sender::end_run() {
+  count_drops();
+  MutexLock lock(mutex_);
+  const auto unqueued = std::exchange(unqueued_, {});
+  const std::vector<QueuePointer> queues = queues_;
+  const Turns left = std::exchange(turns_, {});
+  unqueued_stats_ = {};
+  repeated_ = 0;
+  lock.unlock();
+  for (const RequestPointer& request : unqueued) abandon_unqueued(*request);
+  for (const QueuePointer& source : queues) {
+    source->log->write_lent();
+    if (!source->reader) continue;
+    source->reader->close();
+    const MutexLock again(mutex_);
+    source->reader.reset();
+    source->requests = 0;
+  }
+  link_.reset();
 }
 
 }  // namespace alloy::outgoing

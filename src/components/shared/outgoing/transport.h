@@ -1,9 +1,11 @@
 // The way of a record to its endpoint: what a sender knows of the protocol.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/task.h"
@@ -27,6 +29,8 @@ struct Answer {
   int status = -1;          // As in SendObserver::on_attempt().
   Duration wait = 0s;       // The delay that the endpoint requests; 0 means none.
   std::string error;
+  bool is_too_large = false;                 // It was refused, but its halves may be taken.
+  std::shared_ptr<void> progress = nullptr;  // For on_refused(); see Transport::Attempt.
 };
 
 // Follows the records of one endpoint: its metrics and logs, and what may happen to records before
@@ -41,6 +45,11 @@ class SendObserver {
   // Before each attempt: takes out (and counts) what has become too old, and changes what the
   // endpoint would not take. True: nothing is left.
   virtual bool drop_outdated(queue::Record&) { return false; }
+  // Cuts a record into smaller ones with the same lane, in order. Returns none if it can't.
+  virtual std::vector<queue::Record> halve(const queue::Record&,
+                                           const std::shared_ptr<void>& /*progress*/) const {
+    return {};
+  }
 
   // An attempt was answered, with a status of the protocol, or failed (-1).
   virtual void on_attempt(const queue::Record& record, int status, double seconds) = 0;
@@ -51,6 +60,8 @@ class SendObserver {
   virtual void on_retry(const queue::Record& record) = 0;
   // The queue had to let go of these before they could be sent.
   virtual void on_dropped(queue::DropReason reason, const queue::Counts& counts) = 0;
+  // All parts of the record are sent or lost, and the queue has let go of it.
+  virtual void on_settled(uint64_t /*sequence*/) {}
 };
 
 // Limits for retrying a failed record.
@@ -66,6 +77,7 @@ struct RetryPolicy {
   // Applies the limit only if the endpoint has accepted other records meanwhile, so that an outage
   // loses nothing.
   bool spares_outages = false;
+  bool keeps_backoff = false;  // The endpoint can ask for a longer pause, but not a shorter one.
 };
 
 // Reaches one endpoint; from any thread, several records at a time.
@@ -75,6 +87,10 @@ class Transport : public RetryPolicy {
     queue::Record* record = nullptr;
     uint64_t number = 0;  // The number of previous attempts for this record.
     Clock* clock = nullptr;
+    // Is kept from one attempt with this transport to the next, for whatever it has to remember.
+    std::shared_ptr<void>* progress = nullptr;
+    // May be called, if it is set, once the next record can't overtake this one any more.
+    std::function<void()> taken = nullptr;
   };
 
   virtual ~Transport() = default;
@@ -82,8 +98,14 @@ class Transport : public RetryPolicy {
   virtual Task<Answer> send(Attempt attempt, StopToken stop) const = 0;
   virtual SendObserver& listener() const = 0;
 
-  std::string shown_url;  // Without a password.
-  size_t lanes_max = 50;  // Requests on their way at once.
+  std::string shown_url;    // Without a password.
+  size_t lanes_max = 50;    // Requests on their way at once.
+  bool keeps_order = true;  // Otherwise, the lanes of records are ignored.
+  // A failed record that isn't in a lane lets others have its slot, but only after this time.
+  Duration keeps_slot_for = 0s;
+  // These are literals for messages. The name is that of the first count in a record.
+  std::string_view items_name = "items";
+  std::string_view retry_message = "Failed to send batch, retrying";
 };
 
 }  // namespace alloy::outgoing

@@ -62,7 +62,7 @@ struct HeaderRule {
     using T = HeaderRule;
     return fields(
         required<&T::key>("key", "Name of the header."),
-        optional<&T::value>("value", "Value of the label."),
+        optional<&T::value>("value", "Value of the header.").hidden(),
         optional<&T::from_context>("from_context",
                                    "Copies the value from this header of the incoming request."),
         optional<&T::from_attribute>(
@@ -93,16 +93,24 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(blocks<&T::headers>("header", "Headers to change, in order."),
-                  block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+                  block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
   bool operator==(const Arguments&) const = default;
 };
 
-class Handler final : public AuthHandler {
+class Handler final : public AuthHandler, public otlp::ReadsClient {
  public:
   explicit Handler(Arguments arguments) : arguments_(std::move(arguments)) {}
 
   bool serves_clients() const override { return true; }
+  otlp::ClientKeys client_keys() const override {
+    otlp::ClientKeys keys;
+    for (const HeaderRule& rule : arguments_.headers) {
+      if (rule.from_context) keys.add_header(*rule.from_context);
+      if (rule.from_attribute) keys.attributes.insert(*rule.from_attribute);
+    }
+    return keys;
+  }
 
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest request, StopToken) override {
     for (const HeaderRule& rule : arguments_.headers) {

@@ -48,6 +48,8 @@ class FaroSender final : public RequestSender {
     co_return std::nullopt;
   }
 
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
  private:
   // Nothing if the collector took it.
   Task<std::optional<Refusal>> post(const std::string* payload, const otlp::ClientContext* client,

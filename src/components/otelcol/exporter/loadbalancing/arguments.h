@@ -77,7 +77,8 @@ struct KubernetesArguments {
                               "that of this pod, or else `default`."),
         optional<&T::ports>("ports",
                             "Ports of the backends; each port of each endpoint is a backend."),
-        optional<&T::timeout>("timeout", "Has no effect: watches are renewed automatically."),
+        optional<&T::timeout>("timeout", "Timeout for a watch.")
+            .ignored("Watches are renewed automatically."),
         optional<&T::return_hostnames>("return_hostnames",
                                        "Whether to address the pods of a StatefulSet by name, "
                                        "which stays the same when the address changes."));

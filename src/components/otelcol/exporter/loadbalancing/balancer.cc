@@ -56,7 +56,8 @@ Refusal unavailable(StatusCode code, std::string message) {
 
 }  // namespace
 
-Balancer::Balancer(const Options& options) : options_(options), serving_(options.executor.any()) {}
+Balancer::Balancer(const Options& options, std::shared_ptr<outgoing::Outages> outages)
+    : options_(options), outages_(std::move(outages)), serving_(options.executor.any()) {}
 
 std::shared_ptr<const Balancer::Routes> Balancer::routes() const {
   const std::lock_guard lock(mutex_);
@@ -69,6 +70,7 @@ Result<> Balancer::configure(const Arguments& arguments) {
   TRY(make_grpc_sender({.endpoint = "localhost:4317", .client = otlp.client}, options_));
   const std::lock_guard lock(mutex_);
   otlp_ = otlp;
+  client_keys_ = std::make_shared<const otlp::ClientKeys>(otlp::client_keys_of(otlp.client.auth));
   timeout_ = arguments.timeout;
   auto next = std::make_shared<Routes>(*routes_);
   next->key = *routing_key_by_name(arguments.routing_key);
@@ -80,8 +82,11 @@ Result<> Balancer::configure(const Arguments& arguments) {
 }
 
 SignalQueue::Settings Balancer::settings_for(const std::string& name) const {
-  auto sender = make_grpc_sender(
-      {.endpoint = with_port(name), .client = otlp_.client, .timeout = otlp_.timeout}, options_);
+  auto sender = make_grpc_sender({.endpoint = with_port(name),
+                                  .client = otlp_.client,
+                                  .timeout = otlp_.timeout,
+                                  .calls = calls_},
+                                 options_);
   if (!sender) {
     options_.logger.error("can't reach a backend",
                           {{"endpoint", name}, {"err", sender.error().message()}});
@@ -89,7 +94,8 @@ SignalQueue::Settings Balancer::settings_for(const std::string& name) const {
   }
   return {.queue = otlp_.queue.value_or(SendingQueueArguments()),
           .retry = otlp_.retry.value_or(RetryArguments()),
-          .sender = *std::move(sender)};
+          .sender = *std::move(sender),
+          .endpoint = with_port(name)};
 }
 
 // A backend may come back while the queues that it had are still being emptied.
@@ -111,7 +117,7 @@ Balancer::BackendPointer Balancer::add_backend(std::string name, std::string fol
   const auto backend = std::make_shared<Backend>();
   backend->name = std::move(name);
   backend->folder = std::move(folder);
-  backend->input = std::make_shared<ExporterInput>(options, "otlp_grpc");
+  backend->input = std::make_shared<ExporterInput>(options, "otlp_grpc", outages_);
   for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
     backend->input->metrics().set_server(signal, server_labels_of(with_port(backend->name)));
   }
@@ -163,13 +169,17 @@ void Balancer::retire(Backend& backend) {
   {
     const std::lock_guard lock(mutex_);
     settings.queue = otlp_.queue.value_or(SendingQueueArguments());
-    settings.retry = otlp_.retry.value_or(RetryArguments());
   }
+  settings.retry = {
+      .initial_interval = handover_pause, .max_interval = handover_pause, .max_elapsed_time = 0s};
+  settings.endpoint = "the remaining backends";
   // The backend belongs to this.
   settings.sender = std::shared_ptr<RequestSender>(std::shared_ptr<void>(), this);
   backend.input->configure(settings);
+  const std::lock_guard lock(outcomes_mutex_);
   backend.is_retired = true;
-  backend.stop.request_stop();
+  backend.retired.notify();
+  options_.metrics.remove_all_with({"endpoint", backend.name});
 }
 
 void Balancer::take_up_leftovers() {
@@ -187,21 +197,24 @@ void Balancer::take_up_leftovers() {
 }
 
 Task<> Balancer::serve(BackendPointer backend) {
-  const StopToken over = over_.get_token();
+  serving_.spawn(stop_when_handed_over(backend));
   co_await backend->input->run(backend->stop.get_token());
-  while (backend->is_retired && !over.stop_requested()) {
-    if (backend->input->is_empty()) {
-      backend->input->discard();
-      std::error_code ignored;
-      std::filesystem::remove_all(
-          fmt::format("{}/backends/{}", options_.data_path, backend->folder), ignored);
-      const std::lock_guard lock(mutex_);
-      folders_.erase(backend->folder);
-      co_return;
-    }
-    if (co_await options_.clock.sleep(handover_pause, over) == Wake::stopped) co_return;
-    co_await backend->input->run(backend->stop.get_token());
-  }
+  if (!backend->is_retired || !backend->input->is_empty()) co_return;
+  backend->input->discard();
+  calls_->forget(server_labels_of(with_port(backend->name)));
+  std::error_code ignored;
+  std::filesystem::remove_all(fmt::format("{}/backends/{}", options_.data_path, backend->folder),
+                              ignored);
+  const std::lock_guard lock(mutex_);
+  folders_.erase(backend->folder);
+}
+
+Task<> Balancer::stop_when_handed_over(BackendPointer backend) {
+  const StopToken over = over_.get_token();
+  co_await backend->retired.wait(over);
+  while (!over.stop_requested() && !backend->input->is_empty())
+    co_await options_.clock.sleep(handover_pause, over);
+  backend->stop.request_stop();
 }
 
 Task<> Balancer::run(StopToken stop) {
@@ -215,11 +228,13 @@ Task<> Balancer::run(StopToken stop) {
   Event never;
   co_await never.wait(std::move(stop));
   over_.request_stop();
-  for (const BackendPointer& backend : routes()->backends) backend->stop.request_stop();
   co_await serving_.join();
 }
 
-void Balancer::note_outcome(const std::string& endpoint, Duration latency, bool is_success) {
+void Balancer::note_outcome(const Backend& backend, Duration latency, bool is_success) {
+  const std::lock_guard lock(outcomes_mutex_);
+  if (backend.is_retired) return;
+  const std::string& endpoint = backend.name;
   options_.metrics
       .histogram("otelcol_loadbalancer_backend_latency_milliseconds",
                  "Response latency in ms for the backends.",
@@ -261,11 +276,12 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
       continue;
     }
     const SteadyTime begun = options_.clock.steady();
-    const DeliveryPointer delivery =
-        Delivery::create([this, whole, parts, key, begun,
-                          endpoint = backend.name](const Delivery::Settlement& settlement) {
+    const DeliveryPointer delivery = Delivery::create(
+        [this, whole, parts, key, begun, owner = std::weak_ptr(routes->backends[part.owner])](
+            const Delivery::Settlement& settlement) {
           const bool is_success = settlement.outcome == Delivery::Outcome::delivered;
-          note_outcome(endpoint, options_.clock.steady() - begun, is_success);
+          if (const auto known = owner.lock())
+            note_outcome(*known, options_.clock.steady() - begun, is_success);
           is_success ? parts->add_taken(key) : whole->fail(settlement.refusal);
         });
     const auto taken = backend.input->receive({.signal = request.signal,

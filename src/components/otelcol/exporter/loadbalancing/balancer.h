@@ -12,13 +12,14 @@
 
 #include "components/otelcol/exporter/loadbalancing/arguments.h"
 #include "components/otelcol/exporter/loadbalancing/taken_parts.h"
+#include "components/otelcol/shared/call_metrics.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 
 namespace alloy::otelcol::loadbalancing {
 
 class Balancer final : public RequestSender {
  public:
-  explicit Balancer(const Options& options);
+  Balancer(const Options& options, std::shared_ptr<outgoing::Outages> outages);
 
   // Fails for settings that no client can have.
   Result<> configure(const Arguments& arguments);
@@ -26,6 +27,7 @@ class Balancer final : public RequestSender {
   void set_backends(std::vector<std::string> names, std::string_view resolver);
   // Takes what is on disk or sent as soon as the queues of all parts have it.
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
+  otlp::ClientKeys client_keys() const override { return *client_keys_.load(); }
   Task<> run(StopToken stop);
 
  private:
@@ -35,6 +37,7 @@ class Balancer final : public RequestSender {
     std::shared_ptr<ExporterInput> input;
     StopSource stop;
     std::atomic<bool> is_retired = false;
+    Event retired;
   };
   using BackendPointer = std::shared_ptr<Backend>;
   struct Routes {
@@ -50,11 +53,19 @@ class Balancer final : public RequestSender {
   void retire(Backend& backend);
   void take_up_leftovers();
   Task<> serve(BackendPointer backend);
+  Task<> stop_when_handed_over(BackendPointer backend);
   std::shared_ptr<const Routes> routes() const;
-  void note_outcome(const std::string& endpoint, Duration latency, bool is_success);
+  void note_outcome(const Backend& backend, Duration latency, bool is_success);
 
   const Options options_;
   const std::shared_ptr<TakenParts> taken_parts_ = std::make_shared<TakenParts>();
+  const std::shared_ptr<outgoing::Outages> outages_;
+  // Queues ask for these while the lock below is held.
+  std::atomic<std::shared_ptr<const otlp::ClientKeys>> client_keys_ =
+      std::make_shared<const otlp::ClientKeys>();
+  // Is held while the series of a backend are used, because they are removed with it.
+  std::mutex outcomes_mutex_;
+  const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options_.metrics);
   TaskGroup serving_;
   StopSource over_;
   mutable std::mutex mutex_;  // Guards everything below.

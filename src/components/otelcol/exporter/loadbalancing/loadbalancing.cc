@@ -10,7 +10,7 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
  public:
   explicit LoadBalancingExporter(Options options)
       : ExporterComponent(std::move(options), "load_balancing"),
-        balancer_(std::make_shared<Balancer>(this->options())) {}
+        balancer_(std::make_shared<Balancer>(this->options(), input().outages())) {}
 
  private:
   Result<> check(const Arguments& arguments) const override {

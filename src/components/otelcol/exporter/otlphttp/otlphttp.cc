@@ -83,11 +83,11 @@ class HttpSender final : public RequestSender {
     const auto response = co_await poster_->send(std::move(post), std::move(stop));
     if (!response) co_return refusal_of(response.error());
     if (!response->is_success()) co_return refusal_of(*response, url, clock_.wall());
-    if (response->headers.get("Content-Type").starts_with("application/x-protobuf")) {
-      note_partial_success(request.signal, response->body, logger_);
-    }
+    note_partial_success(request.signal, *response, logger_);
     co_return std::nullopt;
   }
+
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
 
  private:
   const std::unique_ptr<HttpPoster> poster_;

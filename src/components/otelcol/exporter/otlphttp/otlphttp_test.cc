@@ -7,6 +7,7 @@
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
+#include "components/otelcol/shared/testing/test_vendor.h"
 #include "components/shared/testing/test_endpoint.h"
 #include "services/identity.h"
 
@@ -24,12 +25,15 @@ struct Fixture {
 
   Fixture() { exporter.services().add<Identity>(identity); }
   void start(std::string_view more = {}) {
+    update(more);
+    exporter.start();
+  }
+  void update(std::string_view more) {
     const auto updated = exporter.update(fmt::format(
         "client {{\n endpoint = \"{0}\"\n compression = \"snappy\"\n }}\nlogs_endpoint = "
         "\"{0}\"\n{1}",
         endpoint.url(), more));
     REQUIRE_MESSAGE(updated, updated.error().message());
-    exporter.start();
   }
   Result<> send(std::string_view text, DeliveryPointer delivery = nullptr) {
     const std::string encoded = encode_log(text);
@@ -202,6 +206,63 @@ TEST_CASE("senders wait for a full queue if they are to, but not any number of t
     return fixture.endpoint.bodies().size() == 8;
   }));
   CHECK(fixture.send("again"));
+}
+
+TEST_CASE("an exporter that can't deliver for a minute is unhealthy, and says why and how much") {
+  Fixture fixture;
+  fixture.endpoint.set_answer([](const net::ServerRequest&) {
+    return net::ServerResponse{.status = 429, .headers = {{"Retry-After", "3600"}}};
+  });
+  fixture.start();
+  REQUIRE(fixture.send("one"));
+  REQUIRE(fixture.send("two"));
+  REQUIRE(fixture.endpoint.wait_until([&] {
+    fixture.exporter.clock().advance(5s);
+    return fixture.exporter.health().message.ends_with("(waiting: 2 log records)");
+  }));
+  CHECK(fixture.exporter.health().state == HealthState::unhealthy);
+  CHECK(fixture.exporter.health().message.contains("429"));
+  CHECK(fixture.exporter.metric("alloy_exporter_pending_log_records") == 2);
+  // New arguments end the pause, although no time passes.
+  fixture.endpoint.set_status(200);
+  fixture.update("retry_on_failure {\n max_interval = \"1m\"\n }");
+  CHECK(fixture.endpoint.wait_until([&] { return fixture.endpoint.bodies().size() == 2; }));
+  CHECK(fixture.exporter.health().state == HealthState::healthy);
+}
+
+TEST_CASE("an answer from something between the exporter and the backend loses nothing") {
+  Fixture fixture;
+  TestVendor proxy(fixture.exporter.executor());
+  SUBCASE("Cloudflare can't reach the backend") { proxy.answer_next({.status = 522}); }
+  SUBCASE("a proxy asks for a login") {
+    proxy.answer_next({.status = 302, .headers = {{"Location", "/login"}}});
+    proxy.answer_next({.status = 200, .body = "<html>Please log in</html>"});
+  }
+  REQUIRE(fixture.exporter.update(fmt::format("client {{\n endpoint = \"{}\"\n }}", proxy.url())));
+  fixture.exporter.start();
+  REQUIRE(fixture.send("one"));
+  REQUIRE(fixture.endpoint.wait_until([&] {
+    fixture.exporter.clock().advance(1s);
+    return fixture.exporter.metric("otelcol_exporter_sent_log_records_total") == 1;
+  }));
+  CHECK(proxy.count() > 1);
+  CHECK(proxy.taken().back().body.contains("one"));
+  fixture.exporter.stop();
+}
+
+TEST_CASE("an exporter whose queue can't be opened sends from memory, and is unhealthy") {
+  Fixture fixture;
+  fixture.exporter.variables().set(
+      "storage", encapsulate<StorageHandler>(std::make_shared<StorageHandler>("/dev/null")));
+  fixture.start("sending_queue {\n storage = storage\n }");
+  std::atomic<bool> is_delivered = false;
+  REQUIRE(fixture.send("one", Delivery::create([&](Delivery::Outcome outcome) {
+                         is_delivered = outcome == Delivery::Outcome::delivered;
+                       })));
+  REQUIRE(fixture.endpoint.wait_until([&] { return is_delivered.load(); }));
+  CHECK(fixture.endpoint.count("one") == 1);
+  CHECK(fixture.exporter.health().state == HealthState::unhealthy);
+  CHECK(fixture.exporter.health().message.starts_with("can't open the sending queue"));
 }
 
 }  // namespace otelcol

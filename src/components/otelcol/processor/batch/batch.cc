@@ -1,13 +1,17 @@
 // otelcol.processor.batch joins telemetry into fewer, larger requests. What it was given survives
 // the process: senders are answered at once, and nothing is lost that waits for its batch to fill.
 #include <algorithm>
-#include <filesystem>
+#include <map>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/receiving/joining_consumer.h"
+#include "components/shared/outgoing/grace_period.h"
+#include "components/shared/outgoing/outages.h"
+#include "components/shared/outgoing/sync_demand.h"
 
 namespace alloy::otelcol::processor_batch {
 namespace {
@@ -51,17 +55,18 @@ struct Arguments {
 constexpr int64_t requests_max = 10'000;
 // More than an exporter sends side by side by default: its queue gets what is beyond.
 constexpr int64_t sends_at_once = 16;
+constexpr size_t groups_counted_max = 100'000;
 
-// Sends by passing on.
+// Sends by passing on to one of the next components.
 class OutputSender final : public RequestSender {
  public:
-  explicit OutputSender(Outputs& outputs) : outputs_(outputs) {}
+  explicit OutputSender(ConsumerPointer next) : next_(std::move(next)) {}
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     std::shared_ptr<const otlp::ClientContext> client;
     if (request.client != nullptr) {
       client = std::make_shared<const otlp::ClientContext>(*request.client);
     }
-    return deliver(outputs_,
+    return deliver(next_,
                    otlp::Batch{.signal = request.signal,
                                .encoded = request.encoded,
                                .items = request.items,
@@ -69,18 +74,32 @@ class OutputSender final : public RequestSender {
                                .client = std::move(client),
                                .is_stored = true,
                                .memory = request.memory},
-                   std::move(stop), request.kept);
+                   std::move(stop), request.kept, std::move(request.taken));
   }
 
  private:
-  Outputs& outputs_;
+  const ConsumerPointer next_;
 };
+
+// An output that is listed twice gets everything twice, so it needs two names.
+std::vector<SignalQueue::Output> outputs_of(const std::vector<ConsumerPointer>& consumers) {
+  std::vector<SignalQueue::Output> outputs;
+  std::map<std::string, int> seen;
+  for (const ConsumerPointer& consumer : consumers) {
+    if (!consumer) continue;
+    std::string name = consumer->capsule_display();
+    if (const int count = ++seen[name]; count > 1 || name.empty())
+      name += fmt::format("#{}", count);
+    outputs.push_back({std::move(name), std::make_shared<OutputSender>(consumer)});
+  }
+  return outputs;
+}
 
 // The processor's own metrics, under the names of Grafana Alloy.
 class BatchMetrics final : public SendingObserver {
  public:
-  BatchMetrics(MetricRegistry& registry, std::string processor)
-      : registry_(registry), labels_{{"processor", std::move(processor)}} {}
+  BatchMetrics(MetricRegistry& registry, std::string processor, const Outputs& outputs)
+      : registry_(registry), outputs_(outputs), labels_{{"processor", std::move(processor)}} {}
 
   // Batches of this size weren't sent because of the timeout.
   void set_full_size(uint32_t items) { full_size_ = items; }
@@ -92,6 +111,7 @@ class BatchMetrics final : public SendingObserver {
         .set(static_cast<double>(combinations));
   }
 
+  void show(const otlp::Batch& batch) override { outputs_.show(batch); }
   void sending(otlp::Signal, size_t items, size_t bytes) override {
     const bool is_full = items >= full_size_;
     registry_
@@ -115,171 +135,152 @@ class BatchMetrics final : public SendingObserver {
         .observe(static_cast<double>(bytes));
   }
 
+  void sent(otlp::Signal signal, size_t items) override {
+    registry_
+        .counter(fmt::format("alloy_batch_passed_{}_total", otlp::items_name_of(signal)),
+                 "Items that the next components took, once for each of them.",
+                 flow::out(flow_of(signal)), labels_)
+        .add(static_cast<double>(items));
+  }
   void failed(otlp::Signal signal, size_t items, const Refusal&) override {
+    dropped(signal, items, "refused");
+  }
+  void dropped(otlp::Signal signal, size_t items, std::string_view reason) override {
+    MetricLabels labels = labels_;
+    labels.emplace_back("reason", reason);
     registry_
         .counter(
             fmt::format("otelcol_processor_batch_dropped_{}_total", otlp::items_name_of(signal)),
-            "Items that the next components refused for good.", labels_)
+            "Items that a next component refused for good or never got.",
+            flow::lost(flow_of(signal)), std::move(labels))
         .add(static_cast<double>(items));
+  }
+  void not_queued(otlp::Signal signal, size_t items) override {
+    registry_
+        .counter(fmt::format("alloy_batch_refused_{}_total", otlp::items_name_of(signal)),
+                 "Items that were refused because the queue was full.",
+                 flow::refused(flow_of(signal), "queue_is_full"), labels_)
+        .add(static_cast<double>(items));
+  }
+  void watch_queue(otlp::Signal signal, QueueReadings readings) override {
+    registry_.function(fmt::format("alloy_batch_pending_{}", otlp::items_name_of(signal)),
+                       "Items that wait, once for each next component that they wait for.",
+                       MetricType::gauge, flow::waiting(flow_of(signal)), std::move(readings.items),
+                       labels_);
   }
 
  private:
   MetricRegistry& registry_;
+  const Outputs& outputs_;
   const MetricLabels labels_;
   std::atomic<uint32_t> full_size_ = 0;
 };
 
-class Batcher final : public Processor<Arguments> {
+// Earlier releases had a queue for each combination of metadata: "logs-<hash>".
+std::vector<std::string> folders_of_groups(const std::string& folder, otlp::Signal signal) {
+  std::vector<std::string> folders;
+  for (const std::string& name :
+       queue::real_file_system().list(folder).value_or(std::vector<std::string>())) {
+    if (name.starts_with(fmt::format("{}-", otlp::name_of(signal))))
+      folders.push_back(fmt::format("{}/{}", folder, name));
+  }
+  return folders;
+}
+
+class BatchProcessor final : public Processor<Arguments> {
  public:
-  explicit Batcher(const Options& options)
-      : Processor(options),
-        metrics_(options.metrics, "batch/" + options.id),
-        sender_(std::make_shared<OutputSender>(outputs())),
-        tasks_(options.executor.any()) {}
+  explicit BatchProcessor(const Options& options)
+      : Processor(options), metrics_(options.metrics, "batch/" + options.id, outputs()) {
+    const std::string folder = options.data_path + "/batch";
+    const auto outages = outgoing::Outages::of(options);
+    for (size_t i = 0; i < queues_.size(); ++i) {
+      const auto signal = static_cast<otlp::Signal>(i);
+      queues_[i] = std::make_unique<SignalQueue>(
+          SignalQueue::Options{.signal = signal,
+                               .folder = fmt::format("{}/{}", folder, otlp::name_of(signal)),
+                               .storage_name = "",
+                               .clock = options.clock,
+                               .logger = options.logger,
+                               .executor = options.executor.any(),
+                               .observer = metrics_,
+                               .former_folders = folders_of_groups(folder, signal),
+                               .outages = outages,
+                               .grace = options.services.find<outgoing::GracePeriod>(),
+                               .sync_demand = options.services.find<outgoing::SyncDemand>()});
+    }
+  }
 
   Result<> configure(const Arguments& arguments) override {
-    const std::lock_guard lock(mutex_);
-    arguments_ = arguments;
-    has_groups_ = !arguments.metadata_keys.empty();
-    metrics_.set_full_size(arguments.send_batch_size);
-    metrics_.set_cardinality(arguments.metadata_keys.empty() ? 1 : groups_.size());
-    for (std::string& key : arguments_.metadata_keys) {
-      std::ranges::transform(key, key.begin(),
-                             [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    SignalQueue::Settings settings{
+        .queue = {.num_consumers = sends_at_once,
+                  .queue_size = requests_max,
+                  .batch = QueueBatchArguments{.flush_timeout = arguments.timeout,
+                                               .min_size = arguments.send_batch_size,
+                                               .max_size = arguments.send_batch_max_size}},
+        .retry = {.initial_interval = 20ms, .max_interval = 1s, .max_elapsed_time = 0s},
+        .sender = nullptr};
+    for (const std::string& key : arguments.metadata_keys) settings.client_keys.add_header(key);
+    {
+      const MutexLock lock(mutex_);
+      if (std::exchange(keys_, settings.client_keys) != keys_) groups_.clear();
+      groups_max_ = arguments.metadata_cardinality_limit;
+      has_groups_ = !keys_.headers.empty();
+      metrics_.set_cardinality(has_groups_ ? groups_.size() : 1);
     }
-    for (auto& [name, queue] : queues_) queue->configure(settings());
-    if (queues_.empty()) take_up_leftovers();
+    metrics_.set_full_size(arguments.send_batch_size);
+    const OutputArguments& output = arguments.output;
+    const std::array consumers = {&output.traces, &output.metrics, &output.logs};
+    for (size_t i = 0; i < queues_.size(); ++i) {
+      settings.outputs = outputs_of(*consumers[i]);
+      queues_[i]->configure(settings);
+    }
     return {};
   }
 
   Task<> run(StopToken stop) override {
-    {
-      const std::lock_guard lock(mutex_);
-      stop_ = stop;
-      is_running_ = true;
-      for (auto& [name, queue] : queues_) tasks_.spawn(queue->run(stop));
-    }
-    Event never;
-    co_await never.wait(stop);
-    {
-      const std::lock_guard lock(mutex_);
-      is_running_ = false;
-    }
-    co_await tasks_.join();
+    TaskGroup tasks(options().executor.any());
+    for (const auto& queue : queues_) tasks.spawn(queue->run(stop));
+    co_await tasks.join();
   }
 
   bool joins_all() const { return !has_groups_; }
+  otlp::ClientKeys grouping_keys() const { return queues_.front()->client_keys(); }
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    SignalQueue* queue = nullptr;
-    {
-      const std::lock_guard lock(mutex_);
-      const std::string group = group_of(batch.client.get());
-      if (!groups_.contains(group)) {
-        const uint32_t limit = arguments_.metadata_cardinality_limit;
-        if (!group.empty() && limit > 0 && groups_.size() >= limit) {
-          const Refusal refusal{.code = StatusCode::internal,
-                                .message =
-                                    "Permanent error: too many batcher metadata-value "
-                                    "combinations",
-                                .retry_after = std::nullopt,
-                                .is_permanent = true};
-          metrics_.failed(batch.signal, batch.items, refusal);
-          if (batch.delivery) batch.delivery->fail(refusal);
-          return {};
-        }
-        if (!group.empty()) {
-          groups_.insert(group);
-          metrics_.set_cardinality(groups_.size());
-        }
-      }
-      queue = queue_of(batch.signal, group);
+    if (batch.empty()) return {};
+    if (!has_groups_ || admit_group(batch.client.get()))
+      return queues_[static_cast<size_t>(batch.signal)]->take(batch);
+    metrics_.dropped(batch.signal, batch.items, "too_many_groups");
+    if (batch.delivery) {
+      batch.delivery->fail(
+          {.code = StatusCode::internal,
+           .message = "Permanent error: too many batcher metadata-value combinations",
+           .retry_after = std::nullopt,
+           .is_permanent = true});
     }
-    otlp::Batch kept = batch;
-    if (arguments_.metadata_keys.empty()) kept.client = nullptr;
-    return queue->take(kept);
+    return {};
   }
 
-  SignalQueue::Settings settings() const {
-    const int64_t max = arguments_.send_batch_max_size;
-    return {.queue = {.num_consumers = sends_at_once,
-                      .queue_size = requests_max,
-                      .batch = QueueBatchArguments{.flush_timeout = arguments_.timeout,
-                                                   .min_size = arguments_.send_batch_size,
-                                                   .max_size = max}},
-            .retry = {.initial_interval = 100ms, .max_interval = 5s, .max_elapsed_time = 0s},
-            .sender = sender_};
+  // Tells whether the values of the headers that keep telemetry apart are within the limit.
+  bool admit_group(const otlp::ClientContext* client) {
+    const MutexLock lock(mutex_);
+    const size_t group = std::hash<std::string>()(otlp::encode_client(client, keys_));
+    if (groups_.contains(group)) return true;
+    if (groups_max_ > 0 && groups_.size() >= groups_max_) return false;
+    // Without a limit, they are only remembered for the metric.
+    if (groups_max_ > 0 || groups_.size() < groups_counted_max) groups_.insert(group);
+    metrics_.set_cardinality(groups_.size());
+    return true;
   }
-
-  // The values of the headers that keep telemetry apart.
-  std::string group_of(const otlp::ClientContext* client) const {
-    std::string group;
-    if (arguments_.metadata_keys.empty()) return group;
-    for (const std::string& key : arguments_.metadata_keys) {
-      group += key + "=";
-      const auto* values = client ? client->find(key) : nullptr;
-      if (values != nullptr) {
-        for (const std::string& value : *values) group += value + "\n";
-      }
-      group += '\0';
-    }
-    return group;
-  }
-
-  // Batches of the previous run are sent, whoever their senders were and however they were kept
-  // apart. Called once, with the lock.
-  void take_up_leftovers() {
-    std::error_code ignored;
-    for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
-      const std::string own_name(otlp::name_of(signal));
-      queue_named(signal, own_name);
-      for (const auto& entry : std::filesystem::directory_iterator(folder(), ignored)) {
-        const std::string name = entry.path().filename();
-        if (!name.starts_with(own_name + "-")) continue;
-        SignalQueue* queue = queue_named(signal, name);
-        if (!queue->is_empty()) continue;
-        queue->discard();
-        queues_.erase(name);
-      }
-    }
-  }
-
-  // With the lock.
-  SignalQueue* queue_of(otlp::Signal signal, const std::string& group) {
-    std::string name(otlp::name_of(signal));
-    if (!group.empty()) name += fmt::format("-{:x}", std::hash<std::string>()(group));
-    return queue_named(signal, name);
-  }
-
-  // With the lock.
-  SignalQueue* queue_named(otlp::Signal signal, const std::string& name) {
-    auto& queue = queues_[name];
-    if (queue) return queue.get();
-    queue = std::make_shared<SignalQueue>(
-        SignalQueue::Options{.signal = signal,
-                             .folder = fmt::format("{}/{}", folder(), name),
-                             .storage_name = "",
-                             .clock = options().clock,
-                             .logger = options().logger,
-                             .executor = options().executor.any(),
-                             .observer = metrics_});
-    queue->configure(settings());
-    if (is_running_) tasks_.spawn(queue->run(stop_));
-    return queue.get();
-  }
-  std::string folder() const { return options().data_path + "/batch"; }
 
   BatchMetrics metrics_;
-  const std::shared_ptr<OutputSender> sender_;
-  TaskGroup tasks_;
+  std::array<std::unique_ptr<SignalQueue>, otlp::signal_count> queues_;
   std::atomic<bool> has_groups_ = false;
-  std::mutex mutex_;  // Guards everything below.
-  Arguments arguments_;
-  std::map<std::string, std::shared_ptr<SignalQueue>> queues_;
-  std::set<std::string> groups_;
-  StopToken stop_;
-  bool is_running_ = false;
+  Mutex mutex_;
+  otlp::ClientKeys keys_ GUARDED_BY(mutex_);
+  std::set<size_t> groups_ GUARDED_BY(mutex_);  // Their hashes.
+  size_t groups_max_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace
@@ -289,17 +290,19 @@ namespace alloy::otelcol {
 
 // Also tells receivers that they may join what they pass on.
 template <>
-class ProcessorInput<processor_batch::Batcher> final : public JoiningConsumer {
+class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningConsumer,
+                                                              public otlp::ReadsClient {
  public:
-  explicit ProcessorInput(std::shared_ptr<processor_batch::Batcher> processor)
+  explicit ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor)
       : processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
+  otlp::ClientKeys client_keys() const override { return processor_->grouping_keys(); }
   bool joins_all() const override { return processor_->joins_all(); }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }
 
  private:
-  const std::shared_ptr<processor_batch::Batcher> processor_;
+  const std::shared_ptr<processor_batch::BatchProcessor> processor_;
 };
 
 }  // namespace alloy::otelcol
@@ -313,7 +316,7 @@ extern constexpr ComponentType otelcol_processor_batch = {
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::processor_batch::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
-    .create = create<otelcol::ProcessorComponent<otelcol::processor_batch::Batcher>>,
+    .create = create<otelcol::ProcessorComponent<otelcol::processor_batch::BatchProcessor>>,
 };
 
 }  // namespace alloy

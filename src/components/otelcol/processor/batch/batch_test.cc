@@ -1,4 +1,5 @@
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
@@ -7,29 +8,186 @@ namespace alloy {
 
 extern const ComponentType otelcol_processor_batch;
 
-namespace otelcol {
+namespace otelcol::processor_batch {
+namespace {
 
-TEST_CASE("otelcol.processor.batch joins what comes before its size or time is reached") {
-  ComponentHarness batch(otelcol_processor_batch);
-  const auto consumer = std::make_shared<TestConsumer>();
-  use_as_output(batch.variables(), consumer);
-  const auto updated = batch.update(
-      "timeout = \"1h\"\nsend_batch_size = 3\nsend_batch_max_size = 0\noutput {\n logs = [test]\n "
-      "}");
-  REQUIRE_MESSAGE(updated, updated.error().message());
-  batch.start();
-  const auto input = batch.exports<ConsumerExports>()->input;
-  for (const std::string_view text : {"one", "two", "three"}) {
-    const std::string encoded = encode_log(text);
-    REQUIRE(input->receive(
-        {.signal = otlp::Signal::logs, .encoded = encoded, .items = 1, .delivery = nullptr}));
+// Passes on to two consumers, as any processor does.
+class Fork final : public Consumer {
+ public:
+  explicit Fork(const Options& options) : outputs(options) {}
+  Result<> receive(const otlp::Batch& batch) override { return outputs.receive(batch); }
+  Outputs outputs;
+};
+
+struct ForkArguments {
+  OutputArguments output;
+  static constexpr auto schema() {
+    return fields(required_block<&ForkArguments::output>("output", "The consumers."));
   }
-  REQUIRE(batch.wait_until([&] { return consumer->items() == 3; }));
-  const auto taken = consumer->take();
-  REQUIRE(taken.size() == 1);
-  CHECK(taken[0].find("one") < taken[0].find("two"));
-  CHECK(taken[0].find("two") < taken[0].find("three"));
+  bool operator==(const ForkArguments&) const = default;
+};
+
+class ForkComponent final : public ComponentWith<ForkArguments, ConsumerExports> {
+ public:
+  using ComponentWith::ComponentWith;
+  Result<> update(ForkArguments arguments) override {
+    const auto fork = std::make_shared<Fork>(options());
+    fork->outputs.set(arguments.output);
+    set_exports({.input = fork});
+    return {};
+  }
+};
+
+constexpr ComponentType fork_type = {.name = "test.fork",
+                                     .doc = "Passes on.",
+                                     .arguments = &schema_of<ForkArguments>,
+                                     .exports = &schema_of<ConsumerExports>,
+                                     .create = create<ForkComponent>};
+
+// Counts how often it is offered a batch, and refuses each in the way that it is told to.
+struct Refuser final : Consumer {
+  Result<> receive(const otlp::Batch& batch) override {
+    ++offers;
+    if (kind) return fail("refused", *kind);
+    batch.delivery->fail();
+    return {};
+  }
+  std::optional<ErrorKind> kind;  // Without one, it takes the batch and fails the delivery.
+  std::atomic<int> offers = 0;
+};
+
+struct BatchFixture {
+  BatchFixture() {
+    name("first", first);
+    name("second", second);
+    name("refuser", refuser);
+  }
+  void name(const std::string& variable, const ConsumerPointer& consumer) {
+    batch.variables().set(variable, encapsulate<Consumer>(consumer));
+  }
+  void update(std::string_view arguments, std::string_view outputs) {
+    const auto updated =
+        batch.update(fmt::format("{}\noutput {{\n logs = [{}]\n }}", arguments, outputs));
+    REQUIRE_MESSAGE(updated, updated.error().message());
+  }
+  void start(std::string_view arguments, std::string_view outputs = "first") {
+    update(arguments, outputs);
+    batch.start();
+  }
+  // Sends the records "<begin>;" up to "<end - 1>;" as one request.
+  Result<> send(int begin, int end, size_t padding = 0) {
+    std::string encoded;
+    for (int i = begin; i < end; ++i)
+      encoded += encode_log(fmt::format("{}#{};", std::string(padding, 'x'), i));
+    return batch.exports<ConsumerExports>()->input->receive(
+        {.signal = otlp::Signal::logs, .encoded = encoded, .items = size_t(end - begin)});
+  }
+  bool eventually(const std::function<bool()>& condition) {
+    return batch.wait_until([&] {
+      batch.clock().advance(1s);
+      return condition();
+    });
+  }
+  // Returns the numbers that a consumer has got since the last call, with "|" after each batch.
+  static std::string numbers(TestConsumer& consumer) {
+    std::string text;
+    for (const std::string& json : consumer.take()) {
+      for (size_t at = json.find('#'); at != std::string::npos; at = json.find('#', at + 1))
+        text += json.substr(at + 1, json.find(';', at) - at - 1) + " ";
+      text += "|";
+    }
+    return text;
+  }
+
+  ComponentHarness batch{otelcol_processor_batch};
+  std::shared_ptr<TestConsumer> first = std::make_shared<TestConsumer>();
+  std::shared_ptr<TestConsumer> second = std::make_shared<TestConsumer>();
+  std::shared_ptr<Refuser> refuser = std::make_shared<Refuser>();
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(BatchFixture, "batch joins what comes before its size or time is reached") {
+  start("timeout = \"1h\"\nsend_batch_size = 3\nsend_batch_max_size = 0");
+  for (int i = 0; i < 3; ++i) REQUIRE(send(i, i + 1));
+  REQUIRE(batch.wait_until([&] { return first->items() == 3; }));
+  CHECK(numbers(*first) == "0 1 2 |");
 }
 
-}  // namespace otelcol
+TEST_CASE_FIXTURE(BatchFixture, "batch fills the open batch first, and the rest waits its time") {
+  start("timeout = \"1m\"\nsend_batch_size = 3\nsend_batch_max_size = 3");
+  REQUIRE(send(0, 1));
+  REQUIRE(send(1, 8));
+  REQUIRE(batch.wait_until([&] { return first->items() == 6; }));
+  REQUIRE(eventually([&] { return first->items() == 8; }));
+  CHECK(numbers(*first) == "0 1 2 |3 4 5 |6 7 |");
+}
+
+TEST_CASE_FIXTURE(BatchFixture, "batch closes a batch at a number of bytes") {
+  start("timeout = \"1s\"");
+  for (int i = 0; i < 3; ++i) REQUIRE(send(i, i + 1, 6 << 20));
+  REQUIRE(eventually([&] { return first->items() == 3; }));
+  CHECK(numbers(*first) == "0 1 |2 |");
+}
+
+TEST_CASE_FIXTURE(BatchFixture, "batches keep their order, also while one of them is refused") {
+  first->set_full(true);
+  start("send_batch_size = 1");
+  std::string expected;
+  for (int i = 0; i < 100; ++i) {
+    REQUIRE(send(i, i + 1));
+    expected += fmt::format("{} |", i);
+    batch.clock().advance(100ms);
+    if (i == 50) first->set_full(false);
+  }
+  REQUIRE(eventually([&] { return first->items() == 100; }));
+  CHECK(numbers(*first) == expected);
+}
+
+TEST_CASE_FIXTURE(BatchFixture, "an output that takes nothing doesn't stop the one beside it") {
+  second->set_full(true);
+  start("send_batch_size = 1", "first, second");
+  constexpr int beyond_capacity = 10'100;
+  for (int i = 0; i < beyond_capacity; ++i) {
+    REQUIRE(send(i, i + 1));
+    if (i % 1000 == 0) REQUIRE(batch.wait_until([&] { return first->items() == size_t(i + 1); }));
+  }
+  REQUIRE(batch.wait_until([&] { return first->items() == beyond_capacity; }));
+  REQUIRE(eventually([&] { return batch.health().message.ends_with("10100 log records)"); }));
+  CHECK(batch.health().state == HealthState::unhealthy);
+  update("send_batch_size = 1", "first");
+  CHECK(batch.metric("otelcol_processor_batch_dropped_log_records_total") == beyond_capacity);
+  CHECK(batch.wait_until([&] { return batch.health().state == HealthState::healthy; }));
+}
+
+TEST_CASE_FIXTURE(BatchFixture,
+                  "an output that fails a batch later is the only one to get it again") {
+  ComponentHarness fork(fork_type);
+  SUBCASE("it is an output of the batch processor") {
+    start("send_batch_size = 1", "first, refuser");
+  }
+  SUBCASE("another processor stands between them") {
+    fork.variables().set("first", encapsulate<Consumer>(first));
+    fork.variables().set("refuser", encapsulate<Consumer>(refuser));
+    REQUIRE(fork.update("output {\n logs = [first, refuser]\n }"));
+    name("fork", fork.exports<ConsumerExports>()->input);
+    start("send_batch_size = 1", "fork");
+  }
+  REQUIRE(send(0, 1));
+  REQUIRE(eventually([&] { return refuser->offers >= 4 && first->items() > 0; }));
+  batch.stop();
+  CHECK(numbers(*first) == "0 |");
+}
+
+TEST_CASE_FIXTURE(BatchFixture, "a batch that fails because of its data is dropped and counted") {
+  refuser->kind = ErrorKind::invalid;
+  start("send_batch_size = 2", "refuser");
+  REQUIRE(send(0, 2));
+  REQUIRE(batch.wait_until(
+      [&] { return batch.metric("otelcol_processor_batch_dropped_log_records_total") == 2; }));
+  batch.stop();
+  CHECK(refuser->offers == 1);
+}
+
+}  // namespace otelcol::processor_batch
 }  // namespace alloy

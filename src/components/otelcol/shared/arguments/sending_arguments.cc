@@ -51,8 +51,10 @@ outgoing::RetryPolicy RetryArguments::policy() const {
           .backoff_max = std::max(first, max_interval),
           .backoff_growth = multiplier,
           .backoff_jitter = std::min(randomization_factor, 1.0),
+          .attempts_max = enabled ? 0U : 1U,
           .trial_max = std::max<Duration>(max_elapsed_time, 0s),
-          .spares_outages = max_elapsed_time == max_elapsed_time_default};
+          .spares_outages = max_elapsed_time == max_elapsed_time_default,
+          .keeps_backoff = true};
 }
 
 }  // namespace alloy::otelcol

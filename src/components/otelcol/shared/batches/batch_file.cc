@@ -11,22 +11,15 @@
 namespace alloy::otelcol {
 namespace {
 
-// The head of a log's record goes in front of the telemetry when the batch gets into the log.
+// A file has this much that isn't used, then the client, then the telemetry. The `kind` of its
+// description is the size of the client.
 constexpr size_t head_bytes = 16;
-// Larger batches would hardly fit into a record of the log.
-constexpr size_t telemetry_bytes_max = size_t{64} << 20;
 // A file's size is a multiple of this.
 constexpr size_t step_bytes = size_t{64} << 10;
 // Batches that are being sent have a file each. After a backlog, most of these go, and large ones
 // always do.
 constexpr size_t spare_max = 2;
 constexpr size_t spare_bytes_max = size_t{16} << 20;
-
-queue::RecordInfo info_of(size_t items, size_t bytes) {
-  return {.counts = {static_cast<uint32_t>(items), static_cast<uint32_t>(bytes)},
-          .unpacked_bytes = static_cast<uint32_t>(bytes),
-          .format = queue_record_format};
-}
 
 size_t rounded(size_t bytes) { return (bytes + step_bytes - 1) / step_bytes * step_bytes; }
 
@@ -38,130 +31,125 @@ struct FileKeeper {
 
 }  // namespace
 
-BatchFile::BatchFile(std::string folder, size_t number, size_t bytes, Logger logger)
-    : folder_(std::move(folder)),
+BatchFile::BatchFile(Place place, size_t number, size_t bytes)
+    : place_(std::move(place)),
       number_(number),
-      logger_(std::move(logger)),
       batch_(options_of(number, rounded(head_bytes + bytes))) {}
 
 queue::OpenBatch::Options BatchFile::options_of(size_t number, size_t capacity) const {
-  return {.path = fmt::format("{}/{}", folder_, queue::OpenBatch::file_name(number)),
+  return {.path = fmt::format("{}/{}", place_.folder, queue::OpenBatch::file_name(number)),
           .capacity = capacity,
-          .logger = logger_};
+          .files = place_.files,
+          .logger = place_.logger};
 }
 
-bool BatchFile::start(size_t bytes) {
-  batch_.clear(rounded(head_bytes + bytes));
-  telemetry_ = batch_.bytes().data() + head_bytes;
-  size_ = 0;
-  items_ = 0;
-  return batch_.is_durable();
+size_t BatchFile::offset() const { return head_bytes + client_bytes_; }
+
+queue::RecordInfo BatchFile::info() const { return queue_record_info(items_, size_, requests_); }
+
+void BatchFile::commit(queue::OpenBatch& batch) const {
+  queue::RecordInfo described = info();
+  described.kind = static_cast<uint32_t>(client_bytes_);
+  batch.commit(offset() + size_, described);
+}
+
+// A disk writes the pages of a file in any order, so bytes are synced before they are committed.
+bool BatchFile::sync(queue::OpenBatch& batch, bool is_new) const {
+  if (safety_ == Safety::from_kill) return batch.is_durable();
+  return batch.sync() && (!is_new || place_.files->sync_folder(place_.folder));
+}
+
+void BatchFile::start(std::string_view client, size_t bytes, Safety safety) {
+  safety_ = safety;
+  client_bytes_ = client.size();
+  size_ = items_ = requests_ = 0;
+  batch_.clear(rounded(offset() + bytes));
+  is_safe_ = sync(batch_, true);  // The former batch is forgotten before it is overwritten.
+  client.copy(batch_.bytes().data() + head_bytes, client.size());
+  telemetry_ = batch_.bytes().data() + offset();
 }
 
 // Moves to a larger file. Should the process die before the first one is gone, both are sent.
 bool BatchFile::grow(size_t capacity) {
   queue::OpenBatch larger(options_of(number_ ^ 1, capacity));
-  if (!larger.is_durable()) return false;
-  bytes().copy(larger.bytes().data() + head_bytes, size_);
-  larger.commit(head_bytes + size_, info_of(items_, size_));
+  std::ranges::copy(batch_.bytes().first(offset() + size_), larger.bytes().begin());
+  const bool is_written = sync(larger, false);
+  commit(larger);
+  if (!(is_written && sync(larger, true)) && batch_.is_durable()) {
+    larger.remove();
+    return false;
+  }
   batch_.remove();
   batch_ = std::move(larger);
   number_ ^= 1;
-  telemetry_ = batch_.bytes().data() + head_bytes;
+  telemetry_ = batch_.bytes().data() + offset();
   return true;
 }
 
 bool BatchFile::add(std::string_view encoded, size_t items) {
-  const size_t size = size_ + encoded.size();
-  if (size > telemetry_bytes_max) return false;
-  if (head_bytes + size > capacity() && !grow(rounded(std::max(head_bytes + size, 2 * capacity()))))
-    return false;
-  encoded.copy(batch_.bytes().data() + head_bytes + size_, encoded.size());
-  size_ = size;
+  const size_t end = offset() + size_ + encoded.size();
+  if (end > capacity() && !grow(rounded(std::max(end, 2 * capacity())))) return false;
+  encoded.copy(batch_.bytes().data() + offset() + size_, encoded.size());
+  size_ += encoded.size();
   items_ += items;
-  batch_.commit(head_bytes + size_, info_of(items_, size_));
+  ++requests_;
+  is_safe_ = sync(batch_, false) && is_safe_;
+  commit(batch_);
+  is_safe_ = sync(batch_, false) && is_safe_;
   return true;
 }
 
 void BatchFile::settle() {
   batch_.commit(0, {});
-  items_ = 0;
-}
-
-void BatchFile::store(queue::Log& log) {
-  const std::string head = queue_record_head(size_, nullptr);
-  ASSERT(head.size() <= head_bytes);
-  const std::span<char> payload =
-      batch_.bytes().subspan(head_bytes - head.size(), head.size() + size_);
-  head.copy(payload.data(), head.size());
-  batch_.seal(log, {payload.data(), payload.size()}, info_of(items_, size_));
-  items_ = 0;
+  requests_ = 0;
 }
 
 BatchFiles::~BatchFiles() { release(); }
 
 std::shared_ptr<BatchFile> BatchFiles::take(size_t bytes) {
   std::unique_ptr<BatchFile> file;
-  {
-    const std::lock_guard lock(mutex_);
-    if (!spare_.empty()) {
-      file = std::move(spare_.back());
-      spare_.pop_back();
-    } else {
-      // Requests may still have files of an earlier component with this folder. A file that grows
-      // needs two numbers.
-      static std::atomic<size_t> next_number = 0;
-      file = std::make_unique<BatchFile>(folder_, next_number.fetch_add(2), bytes, logger_);
-    }
+  if (const MutexLock lock(mutex_); !spare_.empty()) {
+    file = std::move(spare_.back());
+    spare_.pop_back();
   }
-  const bool is_durable = file->start(bytes);
-  std::shared_ptr<BatchFile> shared(
-      file.release(), [self = shared_from_this()](BatchFile* given) { self->put_back(given); });
-  return is_durable ? shared : nullptr;
+  // Requests may still have files of an earlier component with this folder. A file that grows needs
+  // two numbers.
+  static std::atomic<size_t> next_number = 0;
+  if (!file) file = std::make_unique<BatchFile>(place_, next_number.fetch_add(2), bytes);
+  return {file.release(), [self = shared_from_this()](BatchFile* given) { self->put_back(given); }};
 }
 
 void BatchFiles::put_back(BatchFile* file) {
   std::unique_ptr<BatchFile> own(file);
-  const std::lock_guard lock(mutex_);
-  if (!own->is_empty()) {
-    unsettled_.push_back(std::move(own));
-  } else if (spare_.size() < spare_max && own->capacity() <= spare_bytes_max) {
+  if (!own->is_settled()) return;
+  const MutexLock lock(mutex_);
+  if (spare_.size() < spare_max && own->capacity() <= spare_bytes_max) {
     spare_.push_back(std::move(own));
   } else {
     own->remove();
   }
 }
 
-size_t BatchFiles::store_unsettled(queue::Log& log) {
-  std::vector<std::unique_ptr<BatchFile>> files;
-  {
-    const std::lock_guard lock(mutex_);
-    files.swap(unsettled_);
-  }
-  for (const auto& file : files) {
-    file->store(log);
-    file->remove();
-  }
-  return files.size();
-}
-
 void BatchFiles::release() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& file : std::exchange(spare_, {})) file->remove();
 }
 
-void recover_batch_files(queue::Log& log, otlp::Signal signal, const Logger& logger) {
+void recover_batch_files(queue::Log& log, queue::FileSystem& files, otlp::Signal signal,
+                         const Logger& logger) {
   queue::recover_open_batches(
-      log, queue::real_file_system(), logger,
+      log, files, logger,
       [signal](std::span<const char> bytes, queue::RecordInfo& info, std::string& payload) {
-        if (bytes.size() <= head_bytes) return false;
-        const std::string_view telemetry(bytes.data() + head_bytes, bytes.size() - head_bytes);
+        if (bytes.size() <= head_bytes + info.kind) return false;
+        const std::string_view all(bytes.data() + head_bytes, bytes.size() - head_bytes);
+        const QueueRecord content{all.substr(0, info.kind), all.substr(info.kind)};
         // The end of the machine may have left anything.
-        const auto items = otlp::check_and_count(signal, telemetry);
+        const auto items = otlp::check_and_count(signal, content.encoded);
         if (!items) return false;
-        info = info_of(*items, telemetry.size());
-        payload = queue_record_head(telemetry.size(), nullptr);
-        payload += telemetry;
+        const size_t joined = std::min<size_t>(info.counts[record_joined_count], *items);
+        info = queue_record_info(*items, content.encoded.size(), joined + 1);
+        payload = queue_record_head(content);
+        payload += content.encoded;
         return true;
       });
 }

@@ -4,12 +4,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "queue/open_batch.h"
 #include "signals/otlp/batch.h"
 
@@ -17,66 +16,78 @@ namespace alloy::otelcol {
 
 class BatchFile {
  public:
-  // Its files are open-<number>.batch and open-<number + 1>.batch.
-  BatchFile(std::string folder, size_t number, size_t bytes, Logger logger);
+  struct Place {
+    queue::FileSystem* files;
+    std::string folder;
+    Logger logger;
+  };
+  enum class Safety : unsigned char { from_kill, from_power_loss };
 
-  // Begins an empty batch with room for this much telemetry. False if it wouldn't survive the
-  // process.
-  bool start(size_t bytes);
-  // Adds a message. False if there is no room for it.
+  // Its files are open-<number>.batch and open-<number + 1>.batch.
+  BatchFile(Place place, size_t number, size_t bytes);
+
+  // Begins an empty batch of this client, with room for this much telemetry.
+  void start(std::string_view client, size_t bytes, Safety safety);
+  // Adds a message. False if the disk has no room for it; never for the first one.
   bool add(std::string_view encoded, size_t items);
+  // Tells whether all that was added is as safe as it should be. On a full disk, it is in memory.
+  bool is_safe() const { return is_safe_; }
   // All messages together, which are one; valid until the next call of add() or start().
   std::string_view bytes() const { return {telemetry_, size_}; }
-  bool is_empty() const { return items_ == 0; }
+  size_t items() const { return items_; }
+  queue::RecordInfo info() const;
   size_t capacity() { return batch_.bytes().size(); }
-  // What is in it has been sent, or given up: the next process doesn't need it. The bytes stay.
+  std::atomic<uint64_t>& announcement() { return batch_.announcement(); }
+  // What is in it is in the log, or sent: the next process doesn't need it. The bytes stay.
   void settle();
-  // Adds the batch to the log, as one record, and settles it.
-  void store(queue::Log& log);
+  bool is_settled() const { return requests_ == 0; }
   void remove() { batch_.remove(); }
 
  private:
   queue::OpenBatch::Options options_of(size_t number, size_t capacity) const;
+  size_t offset() const;
+  void commit(queue::OpenBatch& batch) const;
+  bool sync(queue::OpenBatch& batch, bool is_new) const;
   bool grow(size_t capacity);
 
-  const std::string folder_;
+  const Place place_;
   size_t number_;
-  const Logger logger_;
   queue::OpenBatch batch_;
+  Safety safety_ = Safety::from_kill;
+  bool is_safe_ = false;
   const char* telemetry_ = nullptr;  // In the memory of the batch.
+  size_t client_bytes_ = 0;
   size_t size_ = 0;
   size_t items_ = 0;
+  size_t requests_ = 0;
 };
 
 // The files of one queue, which are used again and again: new ones would cost more than filling
 // them. Thread-safe; calls nobody who has a lock of their own.
 class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
  public:
-  BatchFiles(std::string folder, Logger logger)
-      : folder_(std::move(folder)), logger_(std::move(logger)) {}
+  explicit BatchFiles(BatchFile::Place place) : place_(std::move(place)) {}
   ~BatchFiles();
   BatchFiles(const BatchFiles&) = delete;
   BatchFiles& operator=(const BatchFiles&) = delete;
 
-  // An empty one, which comes back by itself. Null if the disk refuses.
+  // Returns a file to start, which comes back by itself. Unless it is settled by then, it stays on
+  // the disk for recover_batch_files().
   std::shared_ptr<BatchFile> take(size_t bytes);
-  // Adds the batches that came back without being settled to the log; returns how many.
-  size_t store_unsettled(queue::Log& log);
   // Removes the files that nobody uses.
   void release();
 
  private:
   void put_back(BatchFile* file);
 
-  const std::string folder_;
-  const Logger logger_;
-  std::mutex mutex_;  // Guards everything below.
-  std::vector<std::unique_ptr<BatchFile>> spare_;
-  std::vector<std::unique_ptr<BatchFile>> unsettled_;
+  const BatchFile::Place place_;
+  Mutex mutex_;
+  std::vector<std::unique_ptr<BatchFile>> spare_ GUARDED_BY(mutex_);
 };
 
 // Adds the batches that an earlier process left in the folder of this log to the log.
-void recover_batch_files(queue::Log& log, otlp::Signal signal, const Logger& logger);
+void recover_batch_files(queue::Log& log, queue::FileSystem& files, otlp::Signal signal,
+                         const Logger& logger);
 
 // The memory of a file in the form in which batches pass it on: as an owner, without a text.
 std::shared_ptr<std::string> memory_of(std::shared_ptr<BatchFile> file);

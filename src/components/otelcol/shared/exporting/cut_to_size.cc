@@ -17,4 +17,14 @@ std::vector<otlp::Part> cut_to_size(otlp::Signal signal, std::string_view encode
   return parts;
 }
 
+std::vector<otlp::Part> cut_in_half(otlp::Signal signal, std::string_view encoded) {
+  const size_t items = otlp::count_items(signal, encoded);
+  if (items < 2) return {};
+  std::vector<otlp::Part> halves = otlp::split(signal, encoded, (items + 1) / 2);
+  size_t bytes = 0;
+  for (const otlp::Part& half : halves) bytes += half.encoded.size();
+  if (halves.size() < 2 || bytes > encoded.size() + encoded.size() * 3 / 4) return {};
+  return halves;
+}
+
 }  // namespace alloy::otelcol

@@ -4,11 +4,17 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/processing/data_error.h"
+#include "components/shared/outgoing/grace_period.h"
+#include "components/shared/outgoing/outages.h"
+
 namespace alloy::otelcol {
 
-ExporterInput::ExporterInput(const Options& options, std::string_view type)
+ExporterInput::ExporterInput(const Options& options, std::string_view type,
+                             std::shared_ptr<outgoing::Outages> outages)
     : ExportedReceiver(options.global_id() + ".input"),
       executor_(options.executor.any()),
+      outages_(outages ? std::move(outages) : outgoing::Outages::of(options)),
       channel_(options.services.find<LiveDebugging>(), options.global_id()),
       metrics_(options.metrics, fmt::format("{}/{}", type, options.id)) {
   for (size_t i = 0; i < queues_.size(); ++i) {
@@ -20,7 +26,10 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type)
         .clock = options.clock,
         .logger = options.logger,
         .executor = executor_,
-        .observer = metrics_});
+        .observer = metrics_,
+        .module_path = options.module_path,
+        .outages = outages_,
+        .grace = options.services.find<outgoing::GracePeriod>()});
   }
 }
 
@@ -43,7 +52,7 @@ bool ExporterInput::is_empty() const {
 }
 
 void ExporterInput::discard() {
-  metrics_.forget_queues();
+  metrics_.forget();
   for (const auto& queue : queues_) queue->discard();
 }
 
@@ -51,7 +60,7 @@ Result<> ExporterInput::take(const otlp::Batch& batch) {
   if (!is_configured_) return fail(name() + " has exited", ErrorKind::stopped);
   if (batch.empty()) return {};
   if (is_refused_[static_cast<size_t>(batch.signal)]) {
-    return fail("telemetry type is not supported");
+    return data_error(batch, "telemetry type is not supported");
   }
   if (channel_.is_watched()) publish(channel_, batch);
   return queues_[static_cast<size_t>(batch.signal)]->take(batch);

@@ -11,14 +11,20 @@
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
+#include "components/shared/shown_url.h"
 
 namespace alloy::otelcol {
 
 // The `input` that a component exports. It passes batches to the queue of their signal.
-class ExporterInput final : public ExportedReceiver<otlp::Batch> {
+class ExporterInput final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClient {
  public:
-  // `type` is what Grafana Alloy calls this kind of exporter in its metrics: "otlp_grpc".
-  ExporterInput(const Options& options, std::string_view type);
+  // `type` is what Grafana Alloy calls this kind of exporter in its metrics: "otlp_grpc". A
+  // component with several inputs gives them the same `outages`.
+  ExporterInput(const Options& options, std::string_view type,
+                std::shared_ptr<outgoing::Outages> outages = nullptr);
+
+  otlp::ClientKeys client_keys() const override { return queues_.front()->client_keys(); }
+  const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
   ExporterMetrics& metrics() { return metrics_; }
   void configure(const SignalQueue::Settings& settings);
@@ -36,6 +42,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch> {
 
   std::atomic<bool> is_configured_ = false;  // Nothing is taken before that.
   AnyExecutor executor_;
+  std::shared_ptr<outgoing::Outages> outages_;
   LiveDebugging::Channel channel_;
   ExporterMetrics metrics_;
   std::array<std::atomic<bool>, otlp::signal_count> is_refused_ = {};
@@ -59,7 +66,12 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
       problem_ = sender.error().message();
     } else {
       problem_.clear();
-      input_->configure(queue_settings(arguments, *std::move(sender)));
+      SignalQueue::Settings settings = queue_settings(arguments, *std::move(sender));
+      if constexpr (requires { std::string(arguments.client.endpoint); }) {
+        if (!arguments.client.endpoint.empty())
+          settings.endpoint = shown_url(arguments.client.endpoint);
+      }
+      input_->configure(settings);
     }
     this->set_exports({.input = input_});
     return {};
@@ -68,6 +80,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
   Task<> run(StopToken stop) final {
     if (!problem_.empty()) {
       this->logger().error("failed to start exporter", {{"err", problem_}});
+      this->report_unhealthy(problem_);
       co_return;
     }
     is_running_ = true;

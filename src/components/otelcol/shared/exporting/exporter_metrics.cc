@@ -12,6 +12,10 @@ constexpr const char* queue_capacity_name = "otelcol_exporter_queue_capacity";
 constexpr const char* in_flight_name = "otelcol_exporter_in_flight_requests";
 constexpr const char* in_flight_help = "Requests that are being sent.";
 
+std::string pending_name_of(otlp::Signal signal) {
+  return fmt::format("alloy_exporter_pending_{}", otlp::items_name_of(signal));
+}
+
 // The bounds of Grafana Alloy's histograms of request sizes.
 std::vector<double> batch_size_bounds() {
   return {10,   25,   50,   75,   100,  250,  500,   750,   1000,  2000,  3000,
@@ -30,42 +34,63 @@ ExporterMetrics::ExporterMetrics(MetricRegistry& registry, std::string exporter)
     : registry_(registry), exporter_(std::move(exporter)) {}
 
 void ExporterMetrics::set_server(otlp::Signal signal, MetricLabels labels) {
-  const std::lock_guard lock(mutex_);
-  servers_[static_cast<size_t>(signal)] = std::move(labels);
+  const auto index = static_cast<size_t>(signal);
+  const MutexLock lock(mutex_);
+  if (std::exchange(servers_[index], labels) == labels) return;
+  for (const auto& [name, own] : std::exchange(of_server_[index], {})) registry_.remove(name, own);
 }
 
 MetricLabels ExporterMetrics::labels_of(otlp::Signal signal) const {
-  const std::lock_guard lock(mutex_);
   MetricLabels labels = servers_[static_cast<size_t>(signal)];
   labels.emplace_back("exporter", exporter_);
+  std::ranges::sort(labels);
   return labels;
 }
 
-void ExporterMetrics::sent(otlp::Signal signal, size_t items) {
-  MetricLabels labels = labels_of(signal);
-  std::ranges::sort(labels);
+void ExporterMetrics::accepted(otlp::Signal signal, size_t items) {
   registry_
-      .counter(fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
-               "Items that the destination took.", std::move(labels))
+      .counter(fmt::format("alloy_exporter_accepted_{}_total", otlp::items_name_of(signal)),
+               "Items that the exporter took in.", flow::in(flow_of(signal)),
+               {{"exporter", exporter_}})
+      .add(static_cast<double>(items));
+}
+
+void ExporterMetrics::sent(otlp::Signal signal, size_t items) {
+  const MutexLock lock(mutex_);
+  count_sent(signal, items);
+}
+
+void ExporterMetrics::count_sent(otlp::Signal signal, size_t items) {
+  const auto& [name, labels] =
+      *of_server_[static_cast<size_t>(signal)]
+           .insert({fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
+                    labels_of(signal)})
+           .first;
+  registry_.counter(name, "Items that the destination took.", flow::out(flow_of(signal)), labels)
       .add(static_cast<double>(items));
 }
 
 void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& refusal) {
-  sent(signal, 0);
+  const MutexLock lock(mutex_);
+  count_sent(signal, 0);
   MetricLabels labels = labels_of(signal);
   labels.emplace_back("error_type", net::grpc::name_of(refusal.code));
   labels.emplace_back("error_permanent", refusal.is_permanent ? "true" : "false");
   std::ranges::sort(labels);
+  const std::string name =
+      fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal));
+  of_server_[static_cast<size_t>(signal)].emplace(name, labels);
   registry_
-      .counter(fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal)),
-               "Items that could not be sent and were given up.", std::move(labels))
+      .counter(name, "Items that could not be sent and were given up.",
+               flow::lost(flow_of(signal), "refused"), std::move(labels))
       .add(static_cast<double>(items));
 }
 
 void ExporterMetrics::not_queued(otlp::Signal signal, size_t items) {
   registry_
       .counter(fmt::format("otelcol_exporter_enqueue_failed_{}_total", otlp::items_name_of(signal)),
-               "Items that were refused because the queue was full.", {{"exporter", exporter_}})
+               "Items that were refused because the queue was full.",
+               flow::refused(flow_of(signal), "queue_is_full"), {{"exporter", exporter_}})
       .add(static_cast<double>(items));
 }
 
@@ -88,11 +113,10 @@ void ExporterMetrics::forget_queue(otlp::Signal signal) {
   for (const char* name : {queue_size_name, queue_capacity_name, in_flight_name}) {
     registry_.remove(name, queue_labels_of(signal));
   }
+  registry_.remove(pending_name_of(signal), {{"exporter", exporter_}});
 }
 
-void ExporterMetrics::forget_queues() {
-  for (int i = 0; i < otlp::signal_count; ++i) forget_queue(static_cast<otlp::Signal>(i));
-}
+void ExporterMetrics::forget() { registry_.remove_all_with({"exporter", exporter_}); }
 
 void ExporterMetrics::watch_without_queue() {
   for (int i = 0; i < otlp::signal_count; ++i) {
@@ -102,16 +126,17 @@ void ExporterMetrics::watch_without_queue() {
   }
 }
 
-void ExporterMetrics::watch_queue(otlp::Signal signal, std::function<double()> size,
-                                  std::function<double()> capacity,
-                                  std::function<double()> in_flight) {
+void ExporterMetrics::watch_queue(otlp::Signal signal, QueueReadings readings) {
   const MetricLabels labels = queue_labels_of(signal);
   registry_.function(queue_size_name, "What waits in the queue, by its sizer.", MetricType::gauge,
-                     std::move(size), labels);
+                     std::move(readings.size), labels);
   registry_.function(queue_capacity_name, "What the queue holds at most.", MetricType::gauge,
-                     std::move(capacity), labels);
-  registry_.function(in_flight_name, in_flight_help, MetricType::gauge, std::move(in_flight),
-                     labels);
+                     std::move(readings.capacity), labels);
+  registry_.function(in_flight_name, in_flight_help, MetricType::gauge,
+                     std::move(readings.in_flight), labels);
+  registry_.function(pending_name_of(signal), "Items that wait in the queue or are on their way.",
+                     MetricType::gauge, flow::waiting(flow_of(signal)), std::move(readings.items),
+                     {{"exporter", exporter_}});
 }
 
 }  // namespace alloy::otelcol

@@ -3,10 +3,11 @@
 
 #include <array>
 #include <functional>
-#include <mutex>
+#include <set>
 #include <string>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
 #include "signals/delivery.h"
 #include "signals/otlp/batch.h"
@@ -21,28 +22,32 @@ class ExporterMetrics final : public SendingObserver {
   // Sets the destination of requests, for the labels server_address, server_port and url_path.
   void set_server(otlp::Signal signal, MetricLabels labels);
 
-  // Removes what watch_queue() added, before the queues go.
-  void forget_queues();
-  // The same for one signal, which the exporter doesn't support.
+  // Removes all series, for an exporter that is gone from a component that stays.
+  void forget();
+  // Removes what watch_queue() added for a signal that the exporter doesn't support.
   void forget_queue(otlp::Signal signal);
   // For exporters without a queue, which have nothing on its way between two batches.
   void watch_without_queue();
 
+  void accepted(otlp::Signal signal, size_t items) override;
   void sent(otlp::Signal signal, size_t items) override;
   void failed(otlp::Signal signal, size_t items, const Refusal& refusal) override;
   void not_queued(otlp::Signal signal, size_t items) override;
   void sending(otlp::Signal signal, size_t items, size_t bytes) override;
-  void watch_queue(otlp::Signal signal, std::function<double()> size,
-                   std::function<double()> capacity, std::function<double()> in_flight) override;
+  void watch_queue(otlp::Signal signal, QueueReadings readings) override;
 
  private:
-  MetricLabels labels_of(otlp::Signal signal) const;
+  MetricLabels labels_of(otlp::Signal signal) const REQUIRES(mutex_);
+  void count_sent(otlp::Signal signal, size_t items) REQUIRES(mutex_);
   MetricLabels queue_labels_of(otlp::Signal signal) const;
 
   MetricRegistry& registry_;
   const std::string exporter_;
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::array<MetricLabels, otlp::signal_count> servers_;
+  Mutex mutex_;  // Is held while the series of a server are used, because they may be removed.
+  std::array<MetricLabels, otlp::signal_count> servers_ GUARDED_BY(mutex_);
+  // The names and labels of these series.
+  std::array<std::set<std::pair<std::string, MetricLabels>>, otlp::signal_count> of_server_
+      GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::otelcol

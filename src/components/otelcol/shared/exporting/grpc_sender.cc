@@ -3,7 +3,6 @@
 #include <array>
 
 #include "components/otelcol/shared/batches/resource_order.h"
-#include "components/otelcol/shared/call_metrics.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 
 namespace alloy::otelcol {
@@ -30,7 +29,7 @@ class GrpcSender final : public RequestSender {
   GrpcSender(std::shared_ptr<net::grpc::Client> client, const GrpcSenderOptions& options,
              const Options& component)
       : client_(std::move(client)),
-        metrics_(component.metrics),
+        calls_(options.calls),
         server_labels_(server_labels_of(options.endpoint)),
         timeout_(options.timeout),
         wait_for_ready_(options.client.wait_for_ready),
@@ -59,15 +58,17 @@ class GrpcSender final : public RequestSender {
     const SteadyTime begun = real_clock().steady();
     const auto response =
         co_await client_->call(method, std::move(message), std::move(options), stop);
-    observe_call(metrics_, method, server_labels_, response.status, real_clock().steady() - begun);
+    calls_->observe(method, server_labels_, response.status, real_clock().steady() - begun);
     if (!response.status.is_ok()) co_return refusal_of(response.status);
     note_partial_success(request.signal, response.message, logger_);
     co_return std::nullopt;
   }
 
+  otlp::ClientKeys client_keys() const override { return otlp::client_keys_of(auth_); }
+
  private:
   const std::shared_ptr<net::grpc::Client> client_;
-  MetricRegistry& metrics_;
+  const std::shared_ptr<ClientCalls> calls_;
   const MetricLabels server_labels_;
   const Duration timeout_;
   const bool wait_for_ready_;

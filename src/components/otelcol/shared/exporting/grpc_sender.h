@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/call_metrics.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
 
 namespace alloy::otelcol {
@@ -13,6 +14,7 @@ struct GrpcSenderOptions {
   std::string_view endpoint;
   const GrpcClientSettings& client;
   Duration timeout = 5s;
+  std::shared_ptr<ClientCalls> calls;
 };
 
 // `component` is whose client this is. Fails for settings that no client can have.

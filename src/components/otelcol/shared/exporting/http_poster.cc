@@ -1,5 +1,6 @@
 #include "components/otelcol/shared/exporting/http_poster.h"
 
+#include "components/shared/outgoing/http_destination.h"
 #include "net/http/body_codec.h"
 
 namespace alloy::otelcol {
@@ -36,6 +37,7 @@ Task<Result<net::Response>> HttpPoster::send(Post post, StopToken stop) {
         request.headers, {.url = post.url, .body = request.body, .client = post.client}, stop));
   }
   CO_TRY(auto response, co_await client_->fetch(std::move(request), std::move(stop)));
+  CO_TRY(outgoing::check_not_diverted(response));
   if (arguments_.cookies && arguments_.cookies->enabled) cookies_.take(response.headers);
   co_return response;
 }

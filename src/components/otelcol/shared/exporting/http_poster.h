@@ -10,6 +10,7 @@
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "net/http/client/http_client.h"
 #include "net/pieces.h"
+#include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
 
@@ -59,6 +60,7 @@ class HttpPoster {
     const otlp::ClientContext* client = nullptr;  // Whose data it is; null: unknown.
   };
   Task<Result<net::Response>> send(Post post, StopToken stop);
+  otlp::ClientKeys client_keys() const { return otlp::client_keys_of(arguments_.auth); }
 
  private:
   HttpPoster(std::unique_ptr<net::HttpClient> client, const HttpClientArguments& arguments,

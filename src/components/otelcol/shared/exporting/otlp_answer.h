@@ -14,6 +14,8 @@ namespace alloy::otelcol {
 
 // Logs what an ExportResponse says of items that the backend left out: they count as sent.
 void note_partial_success(otlp::Signal signal, std::string_view response, const Logger& logger);
+// The same for an answer over HTTP, in protobuf or JSON.
+void note_partial_success(otlp::Signal signal, const net::Response& response, const Logger& logger);
 
 // Returns the reason of a failed call, and whether to retry it.
 Refusal refusal_of(const net::grpc::Status& status);

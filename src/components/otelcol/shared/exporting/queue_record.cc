@@ -4,46 +4,31 @@
 #include "base/protobuf.h"
 
 namespace alloy::otelcol {
-namespace {
 
-std::shared_ptr<const otlp::ClientContext> decode_context(std::string_view encoded) {
-  auto context = std::make_shared<otlp::ClientContext>();
-  for (ProtobufReader entries(encoded); entries.next();) {
-    auto& [name, values] = context->metadata.emplace_back();
-    for (ProtobufReader entry(entries.bytes()); entry.next();) {
-      if (entry.field() == 1) name = entry.bytes();
-      if (entry.field() == 2) values.emplace_back(entry.bytes());
-    }
-  }
-  return context;
+queue::RecordInfo queue_record_info(size_t items, size_t bytes, size_t requests) {
+  constexpr uint32_t format = 1;
+  return {.counts = {static_cast<uint32_t>(items), static_cast<uint32_t>(bytes),
+                     static_cast<uint32_t>(requests - 1)},
+          .unpacked_bytes = static_cast<uint32_t>(bytes),
+          .format = format};
 }
 
-}  // namespace
-
-std::string queue_record_head(size_t encoded_bytes, const otlp::ClientContext* client) {
-  std::string record;
-  if (client != nullptr && !client->metadata.empty()) {
-    ProtobufWriter context;
-    for (const auto& [name, values] : client->metadata) {
-      ProtobufWriter entry;
-      entry.text(1, name);
-      for (const std::string& value : values) entry.text(2, value);
-      context.message(1, entry);
-    }
-    protobuf::append_bytes_field(record, 1, context.bytes());
-  }
-  protobuf::append_tag(record, 2, WireType::bytes);
-  protobuf::append_varint(record, encoded_bytes);
-  return record;
+std::string queue_record_head(const QueueRecord& content) {
+  std::string head;
+  if (!content.client.empty()) protobuf::append_bytes_field(head, 1, content.client);
+  protobuf::append_tag(head, 2, WireType::bytes);
+  protobuf::append_varint(head, content.encoded.size());
+  return head;
 }
 
-QueueRecord decode_queue_record(std::string_view payload) {
-  QueueRecord record;
-  for (ProtobufReader fields(payload); fields.next();) {
-    if (fields.field() == 1) record.client = decode_context(fields.bytes());
-    if (fields.field() == 2) record.encoded = fields.bytes();
+// If the telemetry is shared, the payload is only the head, and its last field is cut off.
+QueueRecord decode_queue_record(const queue::Record& record) {
+  QueueRecord content{.client = {}, .encoded = record.shared};
+  for (ProtobufReader fields(record.payload); fields.next();) {
+    if (fields.field() == 1) content.client = fields.bytes();
+    if (fields.field() == 2 && record.shared.empty()) content.encoded = fields.bytes();
   }
-  return record;
+  return content;
 }
 
 }  // namespace alloy::otelcol

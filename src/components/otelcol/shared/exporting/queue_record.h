@@ -1,25 +1,27 @@
-// A batch as a sending queue keeps it on disk: with what is known of its sender.
+// A batch as a sending queue keeps it on disk: with what is used of its sender's identity.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <string_view>
 
-#include "signals/otlp/batch.h"
+#include "queue/record.h"
 
 namespace alloy::otelcol {
 
-// The format of these records, as the log's headers name it.
-inline constexpr uint32_t queue_record_format = 1;
+// The meaning of the counts in these records.
+inline constexpr size_t record_items_count = 0;
+inline constexpr size_t record_bytes_count = 1;
+inline constexpr size_t record_joined_count = 2;  // The requests in it besides the first.
+
+queue::RecordInfo queue_record_info(size_t items, size_t bytes, size_t requests = 1);
 
 struct QueueRecord {
-  std::string_view encoded;                           // A part of the payload.
-  std::shared_ptr<const otlp::ClientContext> client;  // Null: nothing is known.
+  std::string_view client;  // See otlp::encode_client().
+  std::string_view encoded;
 };
-
-// What stands in front of the telemetry in a record. `client` may be null. Only its metadata is
-// kept.
-std::string queue_record_head(size_t encoded_bytes, const otlp::ClientContext* client);
-QueueRecord decode_queue_record(std::string_view payload);
+// Returns what stands in front of the telemetry in a record.
+std::string queue_record_head(const QueueRecord& content);
+// The result is made of views into the record.
+QueueRecord decode_queue_record(const queue::Record& record);
 
 }  // namespace alloy::otelcol

@@ -9,12 +9,20 @@
 #include <utility>
 #include <vector>
 
+#include "base/flow.h"
 #include "base/task.h"
 #include "signals/delivery.h"
 #include "signals/otlp/batch.h"
 #include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
+
+// Returns the signal as the books name it.
+constexpr flow::Signal flow_of(otlp::Signal signal) {
+  return signal == otlp::Signal::traces    ? flow::traces
+         : signal == otlp::Signal::metrics ? flow::metrics
+                                           : flow::logs;
+}
 
 // The parts of a request that the backend refuses although the rest is sent. They are counted as
 // lost.
@@ -53,6 +61,8 @@ struct ExportRequest {
   size_t* parts_sent = nullptr;
   LeftOut* left_out = nullptr;            // Kept likewise.
   std::shared_ptr<void>* kept = nullptr;  // The same for whatever else a sender has to remember.
+  // A sender that passes requests on in order calls this, if it is set, when the next may follow.
+  std::function<void()> taken = nullptr;
 
   // Tells whether to continue with the next part after the backend's response for a part with this
   // many items. An error in one part must not delay the others.
@@ -80,21 +90,34 @@ class RequestSender {
   virtual otlp::ClientKeys client_keys() const { return {}; }
 };
 
+// Functions that read the state of a queue.
+struct QueueReadings {
+  std::function<double()> size;  // In the unit of its capacity.
+  std::function<double()> capacity;
+  std::function<double()> in_flight;
+  std::function<double()> items;  // They count once for each output that waits for them.
+};
+
 // Hears what becomes of telemetry that is queued and sent. Called from any thread.
 class SendingObserver {
  public:
   virtual ~SendingObserver() = default;
 
+  virtual void accepted(otlp::Signal, size_t /*items*/) {}
+  // These two are called for each request that is made of what was accepted.
+  virtual void show(const otlp::Batch&) {}
   virtual void sending(otlp::Signal, size_t /*items*/, size_t /*bytes*/) {}
   virtual void sent(otlp::Signal, size_t /*items*/) {}
   // Given up: these items are lost.
   virtual void failed(otlp::Signal, size_t /*items*/, const Refusal&) {}
+  // The queue has lost items; the reason is a word such as "queue_damaged".
+  virtual void dropped(otlp::Signal signal, size_t items, std::string_view reason) {
+    failed(signal, items,
+           {.code = StatusCode::data_loss, .message = std::string(reason), .is_permanent = true});
+  }
   // Called when a full queue has refused items, which their senders keep.
   virtual void not_queued(otlp::Signal, size_t /*items*/) {}
-  // Tells once how to ask for what is in the queue, what it holds at most and what is being sent.
-  virtual void watch_queue(otlp::Signal, std::function<double()> /*size*/,
-                           std::function<double()> /*capacity*/,
-                           std::function<double()> /*in_flight*/) {}
+  virtual void watch_queue(otlp::Signal, QueueReadings) {}
 };
 
 }  // namespace alloy::otelcol

@@ -1,442 +1,448 @@
 #include "components/otelcol/shared/exporting/signal_queue.h"
 
 #include <algorithm>
-#include <filesystem>
+#include <utility>
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/exporting/queue_record.h"
-#include "components/shared/outgoing/retries.h"
+#include "components/otelcol/shared/batches/batcher.h"
+#include "components/otelcol/shared/exporting/cut_to_size.h"
+#include "components/otelcol/shared/exporting/queue_folder.h"
+#include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/shared/outgoing/direct.h"
+#include "components/shared/outgoing/sender.h"
+#include "components/shared/outgoing/sync_demand.h"
+#include "services/stop_either.h"
 
 namespace alloy::otelcol {
 namespace {
 
-constexpr const char* reader_name = "exporter";
-// The meaning of the log's counters.
-constexpr size_t items_count = 0;
-constexpr size_t bytes_count = 1;
-// An exporter that stops keeps sending for this long.
-constexpr Duration drain_time = 5s;
-// Only the size limits this queue. Acknowledged data is never dropped because of its age.
-constexpr uint64_t log_bytes_max = uint64_t{1} << 50;
-constexpr Duration log_age_max = 24h * 365 * 100;
-// While the disk refuses data, this much is kept in memory, and more is refused.
-constexpr uint64_t memory_bytes_max = uint64_t{32} << 20;
 // Senders that would wait with more data than this are refused, whatever the settings say.
-constexpr size_t waiting_bytes_max = size_t{64} << 20;
-// Requests that wait in memory are offered to the disk this often.
+constexpr size_t blocked_bytes_max = size_t{64} << 20;
 constexpr Duration tidy_interval = 1s;
+// The numbers of requests that are in no log begin here.
+constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
-bool has_folder(const std::string& folder) {
-  std::error_code ignored;
-  return std::filesystem::exists(folder, ignored);
-}
+Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
 
-// While the disk refuses, a record is only in memory: its sender hears of it once it is safe.
-class KeptDelivery final : public queue::Safekeeping {
- public:
-  explicit KeptDelivery(DeliveryPointer delivery) : delivery_(std::move(delivery)) {}
-  ~KeptDelivery() override {
-    if (delivery_) delivery_->fail();
+void set_policy(outgoing::Transport& transport, const SignalQueue::Settings& settings) {
+  static_cast<outgoing::RetryPolicy&>(transport) = settings.retry.policy();
+  transport.lanes_max = static_cast<size_t>(std::max<int64_t>(settings.queue.num_consumers, 1));
+  transport.keeps_order = settings.sender == nullptr;
+  if (!settings.queue.enabled || settings.queue.wait_for_result) {
+    // A sender that waits for the backend's response must not wait for the end of an outage.
+    transport.spares_outages = false;
+    transport.keeps_slot_for = Duration::max();
+  } else if (transport.lanes_max == 1) {
+    // Who sends one request at a time wants them in order. Only the attempt with a later one can
+    // show that the backend refuses this one alone.
+    transport.keeps_slot_for = transport.trial_max > 0s ? transport.trial_max : Duration::max();
   }
-  void done() override { delivery_.reset(); }
-
- private:
-  DeliveryPointer delivery_;
-};
+}
 
 }  // namespace
 
+// Metrics read these without the queue's lock, which is held while others are counted.
+struct SignalQueue::Gauges {
+  std::atomic<double> size = 0;
+  std::atomic<double> capacity = 0;
+  std::atomic<double> items = 0;
+  Mutex mutex;
+  std::weak_ptr<outgoing::Sender> sender GUARDED_BY(mutex);
+};
+
 SignalQueue::SignalQueue(Options options)
-    : options_(std::move(options)), sending_(options_.executor) {
+    : options_(std::move(options)), gauges_(std::make_shared<Gauges>()), tasks_(options_.executor) {
   show_size();
 }
 
+SignalQueue::~SignalQueue() { give_back(); }
+
 void SignalQueue::show_size() {
-  // Without the lock: whoever collects metrics has another one, which take() needs while it has
-  // ours.
-  options_.observer.watch_queue(
-      options_.signal, [this] { return static_cast<double>(size_ + earlier_size_); },
-      [this] { return static_cast<double>(capacity_); },
-      [this] { return static_cast<double>(places_.taken()); });
-}
-
-SignalQueue::~SignalQueue() { give_back_waiting(); }
-
-std::shared_ptr<const SignalQueue::Settings> SignalQueue::settings() const {
-  const std::lock_guard lock(mutex_);
-  return settings_;
+  const auto in_flight = [gauges = gauges_] {
+    const MutexLock lock(gauges->mutex);
+    const auto sender = gauges->sender.lock();
+    return sender ? static_cast<double>(sender->requests_under_way()) : 0;
+  };
+  options_.observer.watch_queue(options_.signal,
+                                {.size = [gauges = gauges_] { return gauges->size.load(); },
+                                 .capacity = [gauges = gauges_] { return gauges->capacity.load(); },
+                                 .in_flight = in_flight,
+                                 .items = [gauges = gauges_] { return gauges->items.load(); }});
 }
 
 void SignalQueue::configure(Settings settings) {
-  auto next = std::make_shared<const Settings>(std::move(settings));
-  const std::lock_guard lock(mutex_);
-  settings_ = std::move(next);
-  capacity_ = settings_->queue.queue_size;
-  places_.set_limit(static_cast<size_t>(settings_->queue.num_consumers));
-  // Requests of the previous run are sent even if no new ones arrive.
-  if (!log_ && (has_folder(folder()) || has_folder(options_.folder))) {
-    if (auto opened = open(); !opened) {
-      options_.logger.error("can't open the sending queue", {{"err", opened.error().message()}});
+  if (settings.sender) {
+    settings.outputs = {{exporter_reader, settings.sender}};
+    settings.client_keys = settings.sender->client_keys();
+  }
+  const MutexLock lock(mutex_);
+  if (batcher_ && settings.queue.batch != settings_.queue.batch) batcher_->close_all();
+  std::swap(settings_, settings);
+  gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
+  set_outlets();
+  if (log_) {
+    set_readers(/*is_opening=*/false);
+    apply_rules();
+  } else if (folder().exists()) {
+    open();  // Requests of the previous run are sent even if no new ones arrive.
+  }
+  start_outlets();
+  std::exchange(reconfigured_, StopSource()).request_stop();
+  admit_blocked();
+}
+
+otlp::ClientKeys SignalQueue::client_keys() const {
+  const MutexLock lock(mutex_);
+  return settings_.client_keys;
+}
+
+void SignalQueue::set_outlets() {
+  std::vector<Outlet> former = std::exchange(outlets_, {});
+  for (const Output& output : settings_.outputs) {
+    const auto known = std::ranges::find(former, output.name, &Outlet::key);
+    if (known != former.end()) {
+      outlets_.push_back(std::move(*known));
+      former.erase(known);
+    } else {
+      const outgoing::Sender::Options options{options_.clock, options_.logger, options_.executor,
+                                              options_.outages, options_.grace};
+      outlets_.push_back({output.name, std::make_shared<outgoing::Sender>(options, output.name)});
     }
+    auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
+        options_.signal, output.sender, options_.observer, *this, options_.logger});
+    set_policy(*transport, settings_);
+    transport->shown_url = settings_.sender ? settings_.endpoint : output.name;
+    outlets_.back().sender->set_destination(std::move(transport));
   }
-  changed_.notify();
+  for (Outlet& gone : former)
+    if (gone.stop) gone.stop->request_stop();
+  const MutexLock lock(gauges_->mutex);
+  if (!outlets_.empty()) gauges_->sender = outlets_.front().sender;
 }
 
-// With the lock.
-std::string SignalQueue::folder() const {
-  const StorageHandlerPointer& storage = settings_->queue.storage;
-  return storage ? fmt::format("{}/{}", storage->folder(), options_.storage_name) : options_.folder;
-}
-
-Result<> SignalQueue::open() {
-  const StorageHandlerPointer& storage = settings_->queue.storage;
-  TRY(log_,
-      queue::Log::open({.folder = folder(),
-                        // The log gives up what is beyond its own limit: it is never reached.
-                        .limits = {.bytes_max = log_bytes_max,
-                                   .age_max = log_age_max,
-                                   .memory_bytes_max = log_bytes_max},
-                        .files = storage && storage->is_synced() ? &queue::synced_file_system()
-                                                                 : &queue::real_file_system(),
-                        .clock = &options_.clock,
-                        .logger = options_.logger}));
-  log_->add_reader(reader_name);  // For what was never in the log, too.
-  recover_batch_files(*log_, options_.signal, options_.logger);
-  files_ = std::make_shared<BatchFiles>(folder(), options_.logger);
-  if (storage && has_folder(options_.folder)) {
-    if (auto taken = take_over(options_.folder); !taken) {
-      options_.logger.warn("can't send all that waits outside of the storage",
-                           {{"folder", options_.folder}, {"err", taken.error().message()}});
-    }
+void SignalQueue::start_outlets() {
+  for (Outlet& outlet : outlets_) {
+    if (!running_ || outlet.stop) continue;
+    tasks_.spawn(outgoing::Sender::run(outlet.sender, outlet.stop.emplace().get_token()));
   }
-  reader_ = log_->reader(reader_name);
-  earlier_size_ = size_on_disk();
-  return {};
 }
 
-// Moves what a queue without a storage left behind to the present one.
-Result<> SignalQueue::take_over(const std::string& folder) {
-  TRY(const auto former, queue::Log::open({.folder = folder,
-                                           .limits = {.bytes_max = log_bytes_max,
-                                                      .age_max = log_age_max,
-                                                      .memory_bytes_max = log_bytes_max},
-                                           .clock = &options_.clock,
-                                           .logger = options_.logger}));
-  former->add_reader(reader_name);
-  recover_batch_files(*former, options_.signal, options_.logger);
-  const auto reader = former->reader(reader_name);
-  for (;;) {
-    TRY(const auto record, reader->next());
-    if (!record) break;
-    const uint64_t sequence = log_->append(record->header.info, record->payload);
-    // The rest follows at the next start.
-    if (!log_->has(sequence)) return fail("the storage takes no more");
-    reader->acknowledge(record->header.sequence);
+QueueFolder SignalQueue::folder() const {
+  const StorageHandlerPointer& storage = settings_.queue.storage;
+  return {*options_.files, options_.folder,
+          storage ? storage->claim_folder(options_.storage_name, options_.module_path) : "",
+          options_.former_folders};
+}
+
+void SignalQueue::open() {
+  const QueueFolder place = folder();
+  log_ = queue::Log::open_anyway({.folder = place.path(),
+                                  .limits = limits_without_loss(),
+                                  .files = options_.files,
+                                  .clock = &options_.clock,
+                                  .logger = options_.logger});
+  direct_ = std::make_shared<outgoing::Direct>(log_, options_.clock);
+  batcher_ = std::make_unique<Batcher>(
+      Batcher::Options{.signal = options_.signal,
+                       .log = log_,
+                       .place = {options_.files, place.path(), options_.logger},
+                       .clock = options_.clock,
+                       .closed = [this](uint64_t sequence, const otlp::Batch& batch) {
+                         mutex_.assume_held();
+                         note_record(sequence, batch);
+                       }});
+  apply_rules();
+  set_readers(/*is_opening=*/true);
+  disk_bytes_max_ = outgoing::queue_bytes_max(*options_.files, place.path(), log_->stats().bytes);
+  if (running_) tasks_.spawn(outgoing::Direct::run(direct_, running_->get_token()));
+  if (const auto usable = log_->check_folder(); !usable && options_.outages)
+    options_.outages->broken(this, "can't open the sending queue: " + usable.error().message());
+}
+
+// A new output goes on where one that is gone has stopped, as the first with the first.
+void SignalQueue::set_readers(bool is_opening) {
+  std::vector<std::string> gone = log_->reader_keys();
+  for (const Outlet& outlet : outlets_) std::erase(gone, outlet.key);
+  size_t heirs = 0;
+  for (const Outlet& outlet : outlets_) {
+    if (log_->has_reader(outlet.key)) continue;
+    log_->add_reader(outlet.key, gone.empty() ? "" : gone[std::min(heirs++, gone.size() - 1)]);
   }
-  return queue::Log::destroy(queue::real_file_system(), folder);
+  if (is_opening && log_->check_folder()) {
+    recover_batch_files(*log_, *options_.files, options_.signal, options_.logger);
+    folder().take_over(*log_, options_.signal, options_.logger);
+  }
+  for (size_t i = 0; i < gone.size(); ++i) {
+    const uint64_t items = log_->reader_stats(gone[i]).pending[record_items_count];
+    log_->remove_reader(gone[i]);
+    if (i < heirs || items == 0) continue;
+    options_.observer.dropped(options_.signal, items, "output_removed");
+    options_.logger.warn("an output was removed; the data that waited for it is dropped",
+                         {{"output", gone[i]}, {"items", items}});
+  }
+  for (const Outlet& outlet : outlets_) outlet.sender->set_queues({log_});
 }
 
-// Returns the size of the unread records in the unit of the queue's size.
-int64_t SignalQueue::size_on_disk() const {
-  const queue::ReaderStats stats = log_->reader_stats(reader_name);
-  const auto sizer = sizer_by_name(settings_->queue.sizer);
-  return static_cast<int64_t>(sizer == Sizer::requests ? stats.records_pending
-                              : sizer == Sizer::items  ? stats.pending[items_count]
-                                                       : stats.pending[bytes_count]);
-}
-
-int64_t SignalQueue::size_of(size_t items, size_t bytes) const {
-  const auto sizer = sizer_by_name(settings_->queue.sizer);
-  return sizer == Sizer::items   ? static_cast<int64_t>(items)
-         : sizer == Sizer::bytes ? static_cast<int64_t>(bytes)
-                                 : 1;
-}
-
-// An item that is larger than the whole queue is accepted if the queue is empty.
-bool SignalQueue::has_room(int64_t size) const {
-  const int64_t taken = size_ + earlier_size_;
-  return taken == 0 || taken + size <= settings_->queue.queue_size;
+void SignalQueue::apply_rules() {
+  const SendingQueueArguments& queue = settings_.queue;
+  is_synced_ = (queue.storage && queue.storage->is_synced()) ||
+               (options_.sync_demand != nullptr && options_.sync_demand->exists());
+  const auto at_once = static_cast<size_t>(std::max<int64_t>(queue.num_consumers, 1));
+  log_->set_synced(is_synced_);
+  direct_->set_limit(at_once);
+  using enum BatchFile::Safety;
+  batcher_->set_rules({.batch = queue.batch.value_or(QueueBatchArguments()),
+                       .unwritten_max = at_once,
+                       .waits_for_result = queue.wait_for_result,
+                       .safety = is_synced_ ? from_power_loss : from_kill});
 }
 
 Result<> SignalQueue::take(const otlp::Batch& batch) {
-  const std::unique_lock lock(mutex_);
-  if (!settings_->queue.enabled) {
-    Work work{.encoded = std::string(batch.encoded),
-              .items = batch.items,
-              .client = batch.client,
-              .delivery = batch.delivery};
-    places_.enter_at_once();
-    start(std::move(work));
-    return {};
-  }
-  if (!log_) {
-    if (auto opened = open(); !opened) {
+  const MutexLock lock(mutex_);
+  if (settings_.queue.enabled) {
+    if (!log_) open();
+    if (auto admitted = admit(batch); !admitted) {
       options_.observer.not_queued(options_.signal, batch.items);
-      return fail("can't open the sending queue: " + opened.error().message());
+      return admitted;
     }
+  } else {
+    send_unqueued(batch);
   }
-  const auto refuse = [&](const char* why) {
-    options_.observer.not_queued(options_.signal, batch.items);
-    return fail(why, ErrorKind::full);
-  };
-  const uint64_t bytes_in_memory = log_->bytes_in_memory();
-  if (bytes_in_memory > 0 && bytes_in_memory + batch.encoded.size() > memory_bytes_max) {
-    return refuse("the disk takes no more of the sending queue");
-  }
-  if (!has_room(size_of(batch.items, batch.encoded.size())) || !waiting_.empty()) {
-    if (!settings_->queue.block_on_overflow) return refuse("sending queue is full");
-    if (waiting_bytes_ + batch.encoded.size() > waiting_bytes_max) {
-      return refuse("too many wait for the sending queue");
-    }
-    waiting_bytes_ += batch.encoded.size();
-    waiting_.push_back({std::string(batch.encoded), batch.items, batch.client, batch.delivery});
-    return {};
-  }
-  if (may_send_directly(batch)) {
-    start_directly(batch);
-  } else if (!gather_in_file(batch)) {
-    append(batch.encoded, batch.items, batch.client, batch.delivery);
-  }
+  options_.observer.accepted(options_.signal, batch.items);
+  measure();
   return {};
 }
 
-// With the lock.
-void SignalQueue::append(std::string_view encoded, size_t items,
-                         const std::shared_ptr<const otlp::ClientContext>& client,
-                         DeliveryPointer delivery) {
-  const uint64_t sequence = write(encoded, items, client.get(), std::move(delivery));
-  if (gather(sequence, encoded, items, client.get())) return;
-  if (start_stored(sequence, encoded, items, client)) return;
-  ++unread_;
-  changed_.notify();
+Result<> SignalQueue::admit(const otlp::Batch& batch) {
+  was_used_ = true;
+  if (options_.sync_demand != nullptr && options_.sync_demand->exists() != is_synced_) {
+    batcher_->close_all();
+    apply_rules();
+  }
+  TRY(const std::vector<otlp::Part> parts, cut_for_queue(batch.signal, batch.encoded));
+  Result<> room =
+      blocked_.empty() ? check_room(batch) : fail("sending queue is full", ErrorKind::full);
+  if (!room && !settings_.queue.block_on_overflow) return room;
+  if (!room && blocked_bytes_ + batch.encoded.size() > blocked_bytes_max)
+    return fail("too many wait for the sending queue", ErrorKind::full);
+  if (!room) {
+    static_assert(blocked_bytes_max <= queue_part_bytes_max, "A blocked request is one record.");
+    Blocked& blocked = blocked_.emplace_back(std::make_shared<std::string>(batch.encoded), batch);
+    blocked.batch.encoded = *(blocked.batch.memory = blocked.encoded);
+    blocked_bytes_ += batch.encoded.size();
+    return {};
+  }
+  if (parts.empty()) add(batch);
+  for (const otlp::Part& part : parts)
+    add({batch.signal, part.encoded, part.items, batch.delivery, batch.client});
+  return {};
 }
 
-// Stores a record, which nobody sends yet, and returns its number.
-uint64_t SignalQueue::write(std::string_view encoded, size_t items,
-                            const otlp::ClientContext* client, DeliveryPointer delivery) {
-  const std::string head = queue_record_head(encoded.size(), client);
-  const std::string_view parts[] = {head, encoded};
+Result<> SignalQueue::check_room(const otlp::Batch& batch) {
+  const QueueLoad load{.shortest = measure(),
+                       .bytes_in_memory = log_->bytes_in_memory(),
+                       .disk_bytes_max = disk_bytes_max_};
+  TRY(load.check_room(settings_.queue, batch));
+  // While one output takes data, the others lose their oldest instead of stopping it.
+  log_->set_limits(outlets_.size() > 1 ? load.limits_beside_shortest(batch)
+                                       : limits_without_loss());
+  return {};
+}
+
+void SignalQueue::add(const otlp::Batch& batch) {
+  const std::string client = otlp::encode_client(batch.client.get(), settings_.client_keys);
+  const QueueRecord content{client, batch.encoded};
+  if (settings_.queue.batch) {
+    const bool had_open = batcher_->has_open();
+    batcher_->add(content, batch.items, batch.delivery);
+    if (is_stopping_) batcher_->close_all();
+    if (!had_open && batcher_->has_open()) batch_opened_.notify();
+    return;
+  }
+  using enum outgoing::Direct::Wait;
+  const DeliveryPointer delivery = settings_.queue.wait_for_result ? nullptr : batch.delivery;
   const uint64_t sequence =
-      log_->append({.counts = {static_cast<uint32_t>(items), static_cast<uint32_t>(encoded.size())},
-                    .unpacked_bytes = static_cast<uint32_t>(encoded.size()),
-                    .format = queue_record_format},
-                   parts);
-  const int64_t size = size_of(items, encoded.size());
-  sizes_.emplace(sequence, size);
-  size_ += size;
-  if (settings_->queue.wait_for_result) {
-    deliveries_.emplace(sequence, std::move(delivery));
-  } else if (delivery && !log_->has(sequence)) {
-    log_->keep(sequence, std::make_unique<KeptDelivery>(std::move(delivery)));
-  }
-  return sequence;
+      direct_->add({.info = queue_record_info(batch.items, batch.encoded.size()),
+                    .head = queue_record_head(content),
+                    .body = {&batch.encoded, 1},
+                    .memory = has_own_memory(batch) ? batch.memory : nullptr,
+                    .delivery = delivery,
+                    .wait = !delivery         ? not_at_all
+                            : batch.is_stored ? longer
+                                              : briefly});
+  note_record(sequence, batch);
 }
 
-// Takes a record as the reader would, without reading it. False if others come first.
-bool SignalQueue::claim(uint64_t sequence, size_t items, std::string_view encoded) {
-  return reader_->claim(sequence, {items, encoded.size()});
+// The record can't be settled before the lock is given up.
+void SignalQueue::note_record(uint64_t sequence, const otlp::Batch& batch) {
+  const bool is_unqueued = sequence >= first_unqueued;
+  if (batch.delivery && (is_unqueued || settings_.queue.wait_for_result))
+    awaited_.emplace(sequence, Awaited{batch.delivery, batch.is_stored});
+  options_.observer.sending(options_.signal, batch.items, batch.encoded.size());
+  options_.observer.show(batch);
 }
 
-SignalQueue::Held::~Held() {
-  if (!stays) queue.finish(sequence);
+void SignalQueue::send_unqueued(const otlp::Batch& batch) {
+  const std::string client = otlp::encode_client(batch.client.get(), settings_.client_keys);
+  queue::Record record{.header = {.sequence = first_unqueued + unqueued_++,
+                                  .info = queue_record_info(batch.items, batch.encoded.size())},
+                       .payload = queue_record_head({client, batch.encoded})};
+  const bool is_shared = has_own_memory(batch);
+  record.memory = is_shared ? batch.memory : std::make_shared<std::string>(batch.encoded);
+  record.shared = is_shared ? batch.encoded : *record.memory;
+  note_record(record.header.sequence, batch);
+  outlets_.front().sender->send_unqueued(std::move(record));
 }
 
-// The record is sent or given up.
-void SignalQueue::finish(uint64_t sequence) {
-  DeliveryPointer settled;  // Let go of without the lock: its sender goes on from there.
-  const std::lock_guard lock(mutex_);
-  if (const auto begun = begun_.find(sequence); begun != begun_.end()) {
-    begun->second = true;
-  } else {
-    reader_->acknowledge(sequence);
+// Updates the metrics. Returns what waits for the output that is furthest ahead.
+queue::ReaderStats SignalQueue::measure() {
+  if (!log_) return {};
+  std::optional<queue::ReaderStats> shortest;
+  uint64_t items = 0;
+  for (const Outlet& outlet : outlets_) {
+    queue::ReaderStats own = log_->reader_stats(outlet.key);
+    own.records_pending += own.pending[record_joined_count] + batcher_->gathered().records_pending;
+    own.pending = own.pending + batcher_->gathered().pending;
+    items += own.pending[record_items_count];
+    if (!shortest || own.records_pending < shortest->records_pending) shortest = own;
   }
-  const auto size = sizes_.find(sequence);
-  if (size != sizes_.end()) {
-    size_ -= size->second;
-    sizes_.erase(size);
-  }
-  const auto delivery = deliveries_.find(sequence);
-  if (delivery != deliveries_.end()) {
-    settled = std::move(delivery->second);
-    deliveries_.erase(delivery);
-  }
-  admit_waiting();
+  if (!shortest) shortest.emplace();
+  gauges_->size = static_cast<double>(queue_size_of(settings_.queue, *shortest));
+  gauges_->items = static_cast<double>(items);
+  return *shortest;
 }
 
-std::optional<SignalQueue::Work> SignalQueue::next_record() {
-  const std::lock_guard lock(mutex_);
-  if (!reader_) return std::nullopt;
-  auto record = reader_->next();
-  while (record && *record && was_begun((*record)->header.sequence)) record = reader_->next();
-  if (!record) {
-    options_.logger.warn("can't read the sending queue", {{"err", record.error().message()}});
-    return std::nullopt;
+void SignalQueue::admit_blocked() {
+  while (!blocked_.empty() && check_room(blocked_.front().batch)) {
+    blocked_bytes_ -= blocked_.front().encoded->size();
+    add(blocked_.front().batch);
+    blocked_.pop_front();
   }
-  if (!*record) {
-    earlier_size_ = 0;  // Damaged records will never be read.
-    unread_ = 0;
-    return std::nullopt;
-  }
-  if (unread_ > 0) --unread_;
-  const uint64_t sequence = (*record)->header.sequence;
-  std::string& payload = (*record)->payload;
-  QueueRecord queued = decode_queue_record(payload);
-  // Only the telemetry stays, without a copy: it is the end of the payload.
-  payload.erase(0, payload.size() - queued.encoded.size());
-  Work work{.encoded = std::move(payload),
-            .items = (*record)->header.info.counts[0],
-            .client = std::move(queued.client),
-            .stored_as = sequence,
-            .offset = (*record)->offset};
-  work.records.push_back(hold(sequence));
-  // Records of an earlier run count, too.
-  if (!sizes_.contains(sequence)) {
-    const int64_t size = size_of(work.items, work.encoded.size());
-    sizes_.emplace(sequence, size);
-    size_ += size;
-    earlier_size_ = std::max<int64_t>(0, earlier_size_ - size);
-  }
-  if (!gathered_) return work;
-  // This came before.
-  auto all = std::exchange(gathered_, std::nullopt);
-  join(all, std::move(work));
-  return all;
+  measure();
 }
 
-std::shared_ptr<SignalQueue::Held> SignalQueue::hold(uint64_t sequence) {
-  auto held = std::make_shared<Held>(*this, sequence);
-  const auto delivery = deliveries_.find(sequence);
-  if (delivery != deliveries_.end()) held->delivery = delivery->second;
-  return held;
+bool SignalQueue::refused(uint64_t sequence, const Refusal& refusal) {
+  const MutexLock lock(mutex_);
+  const auto found = awaited_.find(sequence);
+  if (found == awaited_.end()) return false;
+  found->second.delivery->fail(refusal);
+  return found->second.tries_again && !refusal.is_permanent;
 }
 
-// Sends what has a place.
-void SignalQueue::start(Work work) { sending_.spawn(send_work(std::move(work))); }
-
-Task<> SignalQueue::send_work(Work work) {
-  if (!work.memory) {
-    work.memory = std::make_shared<std::string>(std::move(work.encoded));
-    work.bytes = *work.memory;
-  }
-  if (work.is_direct) begin_direct(work);
-  const auto refusal = co_await send(work);
-  if (work.is_direct) end_direct(work);
-  if (refusal) {
-    if (work.delivery) work.delivery->fail(*refusal);
-    for (const auto& file : work.files)
-      if (work.stays) file->stays = true;  // Otherwise, another request may keep its other part.
-    for (const auto& record : work.records) {
-      if (work.stays) record->stays = true;
-      if (record->delivery) record->delivery->fail(*refusal);
-    }
-  }
-  {
-    const std::lock_guard lock(mutex_);
-    reuse_memory(work);
-  }
-  const bool has_place = work.has_place;
-  work = {};  // Records and senders are let go of here.
-  if (has_place) {
-    places_.leave();
-  } else {
-    changed_.notify();
-  }
+void SignalQueue::settled(uint64_t sequence) {
+  decltype(awaited_)::node_type done;  // Let go of without the lock: its source goes on from there.
+  const MutexLock lock(mutex_);
+  done = awaited_.extract(sequence);
+  admit_blocked();
 }
 
-Task<> SignalQueue::dispatch(StopToken stop) {
-  std::optional<Work> next;  // Waits for a place.
-  for (;;) {
-    bool is_over = false;
-    bool has_given_up = false;
-    {
-      const std::lock_guard lock(mutex_);
-      is_over = is_stopping_;
-      has_given_up = is_over && (is_backend_away_ || abandon_.stop_requested());
-    }
-    if (has_given_up) {
-      leave_for_next_run(next);
-      leave_for_next_run(rest_);
-      co_return;
-    }
-    if (!next) next = co_await next_work(stop);
-    if (next && places_.enter()) {
-      start(*std::exchange(next, std::nullopt));
-      continue;
-    }
-    if (!next && is_over) co_return;
-    const Wake wake = co_await changed_.wait(is_over ? StopToken() : stop, tidy_interval);
-    const std::lock_guard lock(mutex_);
-    if (wake == Wake::stopped) is_stopping_ = true;
-    if (wake == Wake::elapsed && log_ && log_->bytes_in_memory() > 0) log_->tidy();
-    if (wake == Wake::elapsed && reader_) reader_->release_buffers();
-    if (wake == Wake::elapsed && files_) files_->release();
-  }
+void SignalQueue::dropped() {
+  const MutexLock lock(mutex_);
+  std::erase_if(awaited_, [this](const auto& each) {
+    mutex_.assume_held();
+    if (each.first >= first_unqueued || !log_->is_finished(each.first)) return false;
+    each.second.delivery->fail({.message = "the sending queue has lost the request"});
+    return true;
+  });
+  admit_blocked();
 }
 
 // No coroutine, so that requests can be sent directly from the call on.
 Task<> SignalQueue::run(StopToken stop) {
-  const std::lock_guard lock(mutex_);
-  store_files();  // Somebody may have had them until now.
-  ending_ = stop;
-  is_running_ = true;
+  const MutexLock lock(mutex_);
+  is_stopping_ = false;
+  const StopToken over = running_.emplace().get_token();
+  start_outlets();
+  if (direct_) tasks_.spawn(outgoing::Direct::run(direct_, over));
+  tasks_.spawn(close_batches(over));
   return serve(std::move(stop));
 }
 
-Task<> SignalQueue::serve(StopToken stop) {
-  // If the backend responds, the queue is sent for a while.
-  TaskGroup dispatching(options_.executor);
-  dispatching.spawn(dispatch(stop));
-  StopSource all_sent;
-  TaskGroup storing(options_.executor);
-  storing.spawn(store_slow_ones(all_sent.get_token()));
-  Event over;
-  co_await over.wait(stop);
-  {
-    const std::lock_guard lock(mutex_);
-    is_running_ = false;
-  }
-  StopSource done;
-  TaskGroup limit(options_.executor);
-  struct Limit {
-    static Task<> enforce(Clock* clock, StopSource* abandon, StopToken finished) {
-      if (co_await clock->sleep(drain_time, finished) == Wake::elapsed) abandon->request_stop();
+Task<> SignalQueue::close_batches(StopToken stop) {
+  while (!stop.stop_requested()) {
+    std::optional<SteadyTime> due;
+    StopToken reconfigured;
+    {
+      const MutexLock lock(mutex_);
+      if (batcher_) due = batcher_->close_due();
+      reconfigured = reconfigured_.get_token();
     }
-  };
-  limit.spawn(Limit::enforce(&options_.clock, &abandon_, done.get_token()));
-  co_await dispatching.join();
-  co_await sending_.join();
-  done.request_stop();
-  all_sent.request_stop();
-  co_await limit.join();
-  co_await storing.join();
-  give_back_waiting();
-  const std::lock_guard lock(mutex_);
-  leave_for_next_run(gathered_);
-  store_files();
-  is_stopping_ = false;
-  is_backend_away_ = false;
-  abandon_ = StopSource();
-  // Continues with the first record that wasn't accepted.
-  if (log_) reader_ = log_->reader(reader_name);
-  std::erase_if(begun_, [](const auto& begun) { return !begun.second; });
+    const EitherStop either(reconfigured, stop);
+    co_await (due ? options_.clock.sleep_until(*due, either.token()) : batch_opened_.wait(stop));
+  }
+}
+
+void SignalQueue::tidy() {
+  const MutexLock lock(mutex_);
+  if (!log_) return;
+  const bool was_unusable = !log_->check_folder();
+  // Requests that wait in memory are offered to the disk.
+  if (was_unusable || log_->bytes_in_memory() > 0) log_->tidy();
+  if (was_unusable && log_->check_folder() && options_.outages) options_.outages->ended(this);
+  if (std::exchange(was_used_, false)) {
+    disk_bytes_max_ =
+        outgoing::queue_bytes_max(*options_.files, log_->folder(), log_->stats().bytes);
+  } else {
+    batcher_->release_files();
+  }
+  admit_blocked();
+}
+
+Task<> SignalQueue::serve(StopToken stop) {
+  Event never;
+  while (co_await never.wait(stop, tidy_interval) != Wake::stopped) tidy();
+  TaskGroup draining(options_.executor);
+  {
+    const MutexLock lock(mutex_);
+    is_stopping_ = true;
+    if (batcher_) batcher_->close_all();
+    for (const Outlet& outlet : outlets_)
+      draining.spawn(outgoing::Sender::drain(outlet.sender, outgoing::Sender::drain_time_default));
+  }
+  co_await draining.join();
+  {
+    const MutexLock lock(mutex_);
+    for (Outlet& outlet : outlets_) std::exchange(outlet.stop, std::nullopt)->request_stop();
+    std::exchange(running_, std::nullopt)->request_stop();
+  }
+  co_await tasks_.join();
+  give_back();
+}
+
+// Called when the queue ends. Whoever holds a delivery keeps the telemetry and sends it again; the
+// rest goes to the disk, even beyond the limit.
+void SignalQueue::give_back() {
+  std::deque<Blocked> blocked;  // Both are let go of without the lock.
+  std::map<uint64_t, Awaited> awaited;
+  const MutexLock lock(mutex_);
+  blocked.swap(blocked_);
+  blocked_bytes_ = 0;
+  for (const Blocked& each : blocked)
+    each.batch.delivery ? each.batch.delivery->fail(stop_refusal()) : add(each.batch);
+  if (batcher_) batcher_->close_all();
+  if (log_) log_->write_lent();
+  awaited.swap(awaited_);
+  for (const auto& [sequence, each] : awaited) each.delivery->fail(stop_refusal());
 }
 
 bool SignalQueue::is_empty() const {
-  const std::lock_guard lock(mutex_);
-  return waiting_.empty() && places_.taken() == 0 && !gathered_ && (!log_ || log_->is_drained());
+  const MutexLock lock(mutex_);
+  return blocked_.empty() && !(batcher_ && batcher_->has_open()) &&
+         std::ranges::all_of(outlets_, [](const Outlet& outlet) {
+           return outlet.sender->records_pending() + outlet.sender->requests_under_way() == 0;
+         });
 }
 
 void SignalQueue::discard() {
-  const std::lock_guard lock(mutex_);
-  if (!log_) return;
-  const std::string path = log_->folder();
-  reader_.reset();
-  files_.reset();
+  const MutexLock lock(mutex_);
+  for (const Outlet& outlet : outlets_) outlet.sender->set_queues({});
+  batcher_.reset();
+  direct_.reset();
   log_.reset();
-  if (auto removed = queue::Log::destroy(queue::real_file_system(), path); !removed) {
+  if (options_.outages) options_.outages->ended(this);
+  if (const auto removed = folder().destroy(); !removed)
     options_.logger.warn("can't remove a sending queue", {{"err", removed.error().message()}});
-  }
 }
 
 }  // namespace alloy::otelcol

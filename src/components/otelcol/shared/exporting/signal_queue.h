@@ -1,57 +1,77 @@
-// The unsent requests of an exporter for one signal: a queue on disk, and the requests under way.
+// The unsent telemetry of an exporter or a batch processor, for one signal.
 //
-// Queued requests survive the process. A record is only removed when the backend has responded, or
-// when it is dropped and counted. While nothing waits in the queue, requests whose sender expects
-// an answer are sent directly, and get into the queue if the backend fails or is slow.
+// It decides what is admitted, and connects the parts: a Batcher or outgoing::Direct makes records,
+// a queue::Log keeps them, and an outgoing::Sender for each output sends them.
 #pragma once
 
-#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/mutex.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
-#include "components/otelcol/shared/batches/batch_file.h"
-#include "components/otelcol/shared/exporting/request_sender.h"
-#include "components/shared/outgoing/places.h"
-#include "components/shared/outgoing/retries.h"
-#include "queue/log.h"
-#include "queue/reader.h"
+#include "components/otelcol/shared/exporting/request_transport.h"
+
+namespace alloy::outgoing {
+class Direct;
+class GracePeriod;
+class Outages;
+class Sender;
+class SyncDemand;
+}  // namespace alloy::outgoing
 
 namespace alloy::otelcol {
 
-class SignalQueue {
+class Batcher;
+struct QueueFolder;
+struct QueueRecord;
+
+// From any thread.
+class SignalQueue final : private RecordResults {
  public:
+  struct Output {
+    std::string name;  // Identifies its position on disk.
+    std::shared_ptr<RequestSender> sender;
+  };
   struct Settings {
     SendingQueueArguments queue;
     RetryArguments retry;
     std::shared_ptr<RequestSender> sender;
+    std::string endpoint = "the backend";  // For messages.
+    // A queue in the middle of a pipeline has these instead of a sender. Each gets the requests in
+    // order and at its own pace, with this much of the sender's identity.
+    std::vector<Output> outputs = {};
+    otlp::ClientKeys client_keys = {};
   };
   struct Options {
     otlp::Signal signal;
     std::string folder;        // Made when the first batch comes.
-    std::string storage_name;  // The name of the folder if a storage is configured.
+    std::string storage_name;  // See StorageHandler::claim_folder().
     Clock& clock;
     Logger logger;
     AnyExecutor executor;
     SendingObserver& observer;
+    std::string module_path = {};
+    std::vector<std::string> former_folders = {};
+    // These three may be null.
+    std::shared_ptr<outgoing::Outages> outages = nullptr;
+    const outgoing::GracePeriod* grace = nullptr;
+    const outgoing::SyncDemand* sync_demand = nullptr;
+    queue::FileSystem* files = &queue::real_file_system();
   };
 
   explicit SignalQueue(Options options);
-  ~SignalQueue();
+  ~SignalQueue() override;
 
   // Adds the size of the queue to the metrics, as the constructor does.
   void show_size();
   void configure(Settings settings);
-  // From any thread. Kind full if the queue has no room.
+  otlp::ClientKeys client_keys() const;
+  // Kind full if the queue has no room, and invalid if an item is too large for any queue.
   Result<> take(const otlp::Batch& batch);
-  // Sends until asked to stop; then what can be sent at once. May be called again: what was left
-  // comes first.
+  // Sends until asked to stop, and then what can be sent soon.
   Task<> run(StopToken stop);
   // Tells whether everything has been sent.
   bool is_empty() const;
@@ -59,165 +79,64 @@ class SignalQueue {
   void discard();
 
  private:
-  // A record of the queue while what is in it is on its way, in one request or several. When the
-  // last of them lets go, the queue does too, unless the record is to stay for the next run.
-  struct Held {
-    Held(SignalQueue& owner, uint64_t record) : queue(owner), sequence(record) {}
-    ~Held();
-    Held(const Held&) = delete;
-    Held& operator=(const Held&) = delete;
-
-    SignalQueue& queue;
-    const uint64_t sequence;
-    DeliveryPointer delivery;  // The delivery of a sender that waits for the result.
-    std::atomic<bool> stays = false;
+  struct Outlet {
+    std::string key;
+    std::shared_ptr<outgoing::Sender> sender;
+    std::optional<StopSource> stop = {};  // Set while it runs.
   };
-  // The same for a batch that has never been in the queue, but in a file of its own.
-  struct HeldFile {
-    HeldFile(SignalQueue& owner, std::shared_ptr<BatchFile> batch)
-        : queue(owner), file(std::move(batch)) {}
-    ~HeldFile();
-    HeldFile(const HeldFile&) = delete;
-    HeldFile& operator=(const HeldFile&) = delete;
-
-    SignalQueue& queue;
-    const std::shared_ptr<BatchFile> file;
-    int64_t size = 0;  // In the unit of the queue's size.
-    std::atomic<bool> stays = false;
+  struct Blocked {  // Waits for room, with block_on_overflow.
+    std::shared_ptr<std::string> encoded;
+    otlp::Batch batch;
   };
-  // Telemetry that goes out as one request.
-  struct Work {
-    std::string encoded;
-    // The same once it is on its way, or in a file: components that pass it on share it.
-    std::shared_ptr<std::string> memory = nullptr;
-    std::string_view bytes = {};
-    size_t items = 0;
-    std::shared_ptr<const otlp::ClientContext> client;
-    std::vector<std::shared_ptr<Held>> records;
-    std::vector<std::shared_ptr<HeldFile>> files = {};
-    DeliveryPointer delivery;  // While it isn't in the queue.
-    bool is_direct = false;    // Sent without having been in the queue.
-    bool is_client_waiting = false;
-    bool stays = false;  // In the queue: the exporter stops before the backend has taken it.
-    SteadyTime store_at = SteadyTime::max();  // When a direct request gets into the queue.
-    // The record that contains exactly this telemetry, and its position in the log if it is known.
-    uint64_t stored_as = 0;  // 0: there is none.
-    uint64_t offset = 0;
-    bool has_place = true;
-
-    std::string_view telemetry() const { return memory ? bytes : std::string_view(encoded); }
-  };
-  struct Waiting {
-    std::string encoded;
-    size_t items = 0;
-    std::shared_ptr<const otlp::ClientContext> client;
+  struct Awaited {  // The source of a record waits for its result.
     DeliveryPointer delivery;
+    bool tries_again = false;
   };
+  struct Gauges;
 
-  std::shared_ptr<const Settings> settings() const;
-  int64_t size_of(size_t items, size_t bytes) const;
-  int64_t size_on_disk() const;
-  std::string folder() const;
-  Result<> open();
-  Result<> take_over(const std::string& folder);
-  void append(std::string_view encoded, size_t items,
-              const std::shared_ptr<const otlp::ClientContext>& client, DeliveryPointer delivery);
-  uint64_t write(std::string_view encoded, size_t items, const otlp::ClientContext* client,
-                 DeliveryPointer delivery);
-  bool claim(uint64_t sequence, size_t items, std::string_view encoded);
-  void admit_waiting();
-  void give_back_waiting();
-  bool has_room(int64_t size) const;
-  void finish(uint64_t sequence);
+  bool refused(uint64_t sequence, const Refusal& refusal) override;
+  void settled(uint64_t sequence) override;
+  void dropped() override;
 
-  // signal_queue_direct.cc
-  bool may_send_directly(const otlp::Batch& batch) const;
-  void start_directly(const otlp::Batch& batch);
-  bool start_stored(uint64_t sequence, std::string_view encoded, size_t items,
-                    const std::shared_ptr<const otlp::ClientContext>& client);
-  void begin_direct(Work& work);
-  [[nodiscard]] DeliveryPointer store(Work& work);
-  std::shared_ptr<Held> store_begun(Work& work, DeliveryPointer delivery);
-  void store_if_direct(Work& work);
-  void end_direct(Work& work);
-  Task<> store_slow_ones(StopToken stop);
-
-  // signal_queue_batch.cc
-  bool may_gather_in_file(const otlp::Batch& batch) const;
-  bool gather_in_file(const otlp::Batch& batch);
-  void start_if_full();
-  void finish_file(const HeldFile& held);
-  void store_files();
-  bool gather(uint64_t sequence, std::string_view encoded, size_t items,
-              const otlp::ClientContext* client);
-  int64_t gathered_size(const QueueBatchArguments& batch) const;
-  SteadyTime gathered_at() const;
-  void take_gathered(std::optional<Work>& work);
-  Task<std::optional<Work>> next_work(StopToken stop);
-  void cut(Work& work, const QueueBatchArguments& batch);
-  static int64_t size_in(const QueueBatchArguments& batch, const Work& work);
-  static void join(std::optional<Work>& work, Work more);
-  static void leave_for_next_run(std::optional<Work>& work);
-
-  std::shared_ptr<Held> hold(uint64_t sequence);
-  std::optional<Work> next_record();
-  bool was_begun(uint64_t sequence);
-  // Keeps memory for the next records.
-  void reuse_memory(Work& work);
+  void set_outlets() REQUIRES(mutex_);
+  void start_outlets() REQUIRES(mutex_);
+  QueueFolder folder() const REQUIRES(mutex_);
+  void open() REQUIRES(mutex_);
+  void set_readers(bool is_opening) REQUIRES(mutex_);
+  void apply_rules() REQUIRES(mutex_);
+  Result<> admit(const otlp::Batch& batch) REQUIRES(mutex_);
+  Result<> check_room(const otlp::Batch& batch) REQUIRES(mutex_);
+  void add(const otlp::Batch& batch) REQUIRES(mutex_);
+  void send_unqueued(const otlp::Batch& batch) REQUIRES(mutex_);
+  void note_record(uint64_t sequence, const otlp::Batch& batch) REQUIRES(mutex_);
+  queue::ReaderStats measure() REQUIRES(mutex_);
+  void admit_blocked() REQUIRES(mutex_);
+  void give_back();
+  Task<> close_batches(StopToken stop);
+  void tidy();
   Task<> serve(StopToken stop);
-  Task<> dispatch(StopToken stop);
-  void start(Work work);
-  Task<> send_work(Work work);
 
-  // signal_queue_retries.cc
-  std::optional<Duration> next_wait(outgoing::Retries& retries, const Refusal& refusal);
-  void note_sent(size_t items, const LeftOut& left_out);
-  void note_lost(size_t items, const LeftOut& left_out, const Refusal& refusal) const;
-  static Refusal keep(Work& work, Refusal refusal);
-  Task<std::optional<Refusal>> send(Work& work);
-  Task<Wake> pause(Work& work, Duration wait, SteadyTime begun_at, StopToken stop);
-  bool lets_others_pass(const Work& work, SteadyTime begun_at) const;
-  bool put_aside(Work& work);
-  std::optional<Refusal> take_up(Work& work);
-
-  Options options_;
-  TaskGroup sending_;
-  Event changed_;  // Something to send, or room to send it.
-  outgoing::Places places_{changed_};
-  StopSource abandon_;
-  std::optional<Work> rest_;  // The rest of a batch that was too large; only dispatch() uses it.
-  mutable std::mutex mutex_;  // Guards everything below.
-  std::shared_ptr<const Settings> settings_;
-  std::shared_ptr<queue::Log> log_;
-  std::shared_ptr<queue::Reader> reader_;
-  std::map<uint64_t, int64_t> sizes_;  // The sizes of the records that count towards the limit.
-  // The deliveries of senders that wait for the result.
-  std::map<uint64_t, DeliveryPointer> deliveries_;
-  // These are atomic because metrics read them without the lock.
-  std::atomic<int64_t> capacity_ = 0;
-  std::atomic<int64_t> size_ = 0;
-  std::atomic<int64_t> earlier_size_ = 0;  // The size of unread records from the previous run.
-  std::deque<Waiting> waiting_;            // For room, with block_on_overflow.
-  size_t waiting_bytes_ = 0;
-  // The next batch. What is in it is on disk as well, but needn't be read from there.
-  std::optional<Work> gathered_;
-  SteadyTime gathered_at_ = SteadyTime::min();  // When it began.
-  std::shared_ptr<BatchFiles> files_;
-  size_t unread_ = 0;          // Records of this run that nobody has begun to send.
-  std::vector<Work*> direct_;  // On their way, and not stored yet.
-  Event direct_begun_;         // Notified if nobody looks after them.
-  bool is_direct_watched_ = false;
-  // Requests that were stored on their way, until the reader comes to their records, and whether
-  // they have been sent by then.
-  std::map<uint64_t, bool> begun_;
-  // After a slow answer, clients get theirs from the queue for this long.
-  Duration client_pause_ = 0s;
-  SteadyTime clients_wait_from_ = SteadyTime::min();
-  StopToken ending_;  // That of the present run.
-  bool is_running_ = false;
-  bool is_stopping_ = false;
-  bool is_backend_away_ = false;  // Found out while stopping: the next run sends the rest.
-  SteadyTime sent_at_ = SteadyTime::min();  // When the backend took something the last time.
+  const Options options_;
+  const std::shared_ptr<Gauges> gauges_;
+  TaskGroup tasks_;
+  Event batch_opened_;
+  mutable Mutex mutex_;
+  Settings settings_ GUARDED_BY(mutex_);
+  std::vector<Outlet> outlets_ GUARDED_BY(mutex_);
+  // These three are null until the queue is opened.
+  std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
+  std::shared_ptr<outgoing::Direct> direct_ GUARDED_BY(mutex_);
+  std::unique_ptr<Batcher> batcher_ GUARDED_BY(mutex_);
+  bool is_synced_ GUARDED_BY(mutex_) = false;
+  uint64_t disk_bytes_max_ GUARDED_BY(mutex_) = 0;
+  std::deque<Blocked> blocked_ GUARDED_BY(mutex_);
+  size_t blocked_bytes_ GUARDED_BY(mutex_) = 0;
+  std::map<uint64_t, Awaited> awaited_ GUARDED_BY(mutex_);  // The key is the sequence number.
+  uint64_t unqueued_ GUARDED_BY(mutex_) = 0;                // So many were sent without the log.
+  StopSource reconfigured_ GUARDED_BY(mutex_);
+  std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
+  bool is_stopping_ GUARDED_BY(mutex_) = false;
+  bool was_used_ GUARDED_BY(mutex_) = false;  // Since the last call of tidy().
 };
 
 }  // namespace alloy::otelcol

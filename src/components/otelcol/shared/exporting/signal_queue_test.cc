@@ -9,6 +9,7 @@
 
 #include "base/executor.h"
 #include "component/testing/component_harness.h"
+#include "components/otelcol/shared/batches/batch_file.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 
 namespace alloy::otelcol {
@@ -434,21 +435,38 @@ TEST_CASE("what waits in the component's own folder is sent although there is a 
   f.start();
   REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
-  CHECK(std::filesystem::exists(f.folder.path + "/storage/exporter"));
+  CHECK(std::filesystem::exists(f.folder.path + "/storage/exporter.d"));
   CHECK_FALSE(std::filesystem::exists(f.folder.path + "/logs"));
 }
 
-TEST_CASE("a batch that began with what an earlier run left is sent as soon as it is full") {
+TEST_CASE("what waits in a storage is sent although the configuration names none any more") {
+  QueueFixture f;
+  f.stop();
+  f.backend->is_away = true;
+  f.storage = std::make_shared<StorageHandler>(f.folder.path + "/storage");
+  f.start();
+  f.send("one");
+  f.stop();
+  f.backend->is_away = false;
+  f.storage = nullptr;
+  f.start();
+  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  CHECK(f.backend->taken() == std::vector<std::string>{"one"});
+  CHECK(std::filesystem::is_empty(f.folder.path + "/storage"));
+}
+
+TEST_CASE("a batch of an earlier run is sent as it was made") {
   QueueFixture f(QueueBatchArguments{.flush_timeout = 1h, .min_size = 3, .sizer = "items"});
   f.backend->is_open = false;
   CHECK(*f.send("one"));
   f.stop();
   f.backend->is_open = true;
   f.start();
+  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
   CHECK(*f.send("two"));
   CHECK(*f.send("three"));
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
-  CHECK(f.backend->taken() == std::vector<std::string>{"onetwothree"});
+  f.stop();
+  CHECK(f.backend->taken() == std::vector<std::string>{"one", "twothree"});
 }
 
 }  // namespace alloy::otelcol

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/retry_after.h"
 
 namespace alloy::otelcol {
@@ -30,7 +31,11 @@ Refusal refusal_of(const net::Response& response, std::span<const int> permanent
                   .message = fmt::format("the server answered {}: {}", response.status_line,
                                          abridged(trim(response.body))),
                   .retry_after = std::nullopt,
-                  .is_permanent = std::ranges::find(permanent, response.status) != permanent.end()};
+                  .is_permanent = std::ranges::find(permanent, response.status) != permanent.end(),
+                  .is_too_large = response.status == 413};
+  // What a login page answers says nothing about the data.
+  if (const auto arrived = outgoing::check_not_diverted(response); !arrived)
+    return refusal_of(arrived.error());
   if (refusal.is_permanent) {
     refusal.code = StatusCode::invalid_argument;
   } else if (const Duration wait = net::parse_retry_after(response.headers.get("Retry-After"), now);

@@ -5,6 +5,7 @@
 
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/shared/outgoing/sync_demand.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::storage_file {
@@ -22,16 +23,18 @@ struct Compaction {
 
   static constexpr auto schema() {
     using T = Compaction;
-    return fields(optional<&T::on_start>("on_start", "Has no effect: queues need no compaction."),
-                  optional<&T::on_rebound>("on_rebound", "Has no effect."),
-                  optional<&T::directory>("directory", "Has no effect."),
-                  optional<&T::rebound_needed_threshold_mib>("rebound_needed_threshold_mib",
-                                                             "Has no effect."),
-                  optional<&T::rebound_trigger_threshold_mib>("rebound_trigger_threshold_mib",
-                                                              "Has no effect."),
-                  optional<&T::max_transaction_size>("max_transaction_size", "Has no effect."),
-                  optional<&T::check_interval>("check_interval", "Has no effect."),
-                  optional<&T::cleanup_on_start>("cleanup_on_start", "Has no effect."));
+    return fields(
+        optional<&T::on_start>("on_start", "Whether to compact at the start."),
+        optional<&T::on_rebound>("on_rebound", "Whether to compact after a backlog."),
+        optional<&T::directory>("directory", "Folder for temporary files."),
+        optional<&T::rebound_needed_threshold_mib>("rebound_needed_threshold_mib",
+                                                   "Size that counts as a backlog."),
+        optional<&T::rebound_trigger_threshold_mib>("rebound_trigger_threshold_mib",
+                                                    "Size at which a backlog is over."),
+        optional<&T::max_transaction_size>("max_transaction_size", "Items copied per step."),
+        optional<&T::check_interval>("check_interval", "Time between two looks at the size."),
+        optional<&T::cleanup_on_start>("cleanup_on_start",
+                                       "Whether to remove temporary files at the start."));
   }
   bool operator==(const Compaction&) const = default;
 };
@@ -51,16 +54,18 @@ struct Arguments {
         optional<&T::directory>(
             "directory",
             "Path of the folder; by default, a folder in the component's data folder."),
-        optional<&T::timeout>("timeout", "Has no effect: there is no lock to wait for."),
-        block<&T::compaction>("compaction", "Has no effect: queues shrink automatically."),
+        optional<&T::timeout>("timeout", "Time to wait for the lock of a file.")
+            .ignored("There is no lock to wait for."),
+        block<&T::compaction>("compaction", "Compaction of the files.")
+            .ignored("Queues shrink automatically."),
         optional<&T::fsync>("fsync",
                             "Whether to wait for the disk after each write, so that the data "
-                            "survives a power failure."),
+                            "survives a power failure. It also applies to all batch processors."),
         optional<&T::create_directory>("create_directory",
                                        "Whether to create the folder if it doesn't exist."),
         optional<&T::directory_permissions>("directory_permissions",
                                             "Permissions of a new folder."),
-        block<&T::debug_metrics>("debug_metrics", "Has no effect."));
+        block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
   Result<> validate() const;
   bool operator==(const Arguments&) const = default;
@@ -128,6 +133,8 @@ struct Exports {
 class File final : public ComponentWith<Arguments, Exports> {
  public:
   using ComponentWith::ComponentWith;
+  ~File() override { demand_sync(false); }
+
   Result<> update(Arguments arguments) override {
     const std::string folder =
         arguments.directory.empty() ? options().data_path : arguments.directory;
@@ -137,9 +144,19 @@ class File final : public ComponentWith<Arguments, Exports> {
       std::filesystem::permissions(folder, static_cast<std::filesystem::perms>(mode), error);
     }
     if (error) return fail(fmt::format("mkdir {}: {}", folder, error.message()));
+    demand_sync(arguments.fsync);
     set_exports({.handler = std::make_shared<StorageHandler>(folder, arguments.fsync)});
     return {};
   }
+
+ private:
+  void demand_sync(bool demands) {
+    auto* const demand = options().services.find<outgoing::SyncDemand>();
+    if (demand == nullptr || std::exchange(demands_sync_, demands) == demands) return;
+    demands ? demand->add() : demand->remove();
+  }
+
+  bool demands_sync_ = false;
 };
 
 }  // namespace

@@ -1,0 +1,73 @@
+// Stands in front of a sending queue and makes its records: joins small requests of the same
+// sender, and cuts large ones. A batch is made once and in order, and sent as it was made.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "components/otelcol/shared/arguments/sending_arguments.h"
+#include "components/otelcol/shared/batches/batch_file.h"
+#include "components/otelcol/shared/exporting/queue_record.h"
+
+namespace alloy::otelcol {
+
+// Not thread-safe.
+class Batcher {
+ public:
+  // A batch is closed before it would exceed this, whatever the settings say.
+  static constexpr size_t batch_bytes_max = size_t{16} << 20;
+
+  struct Options {
+    otlp::Signal signal;
+    std::shared_ptr<queue::Log> log;
+    BatchFile::Place place;
+    Clock& clock;
+    // Gets each batch when it has become a record, with the deliveries that wait for its result.
+    std::function<void(uint64_t sequence, const otlp::Batch& batch)> closed;
+  };
+  struct Rules {
+    QueueBatchArguments batch;
+    size_t unwritten_max = 1;  // This many batches may be sent from their files at a time.
+    bool waits_for_result = false;
+    BatchFile::Safety safety = BatchFile::Safety::from_kill;
+  };
+
+  explicit Batcher(Options options)
+      : options_(std::move(options)), files_(std::make_shared<BatchFiles>(options_.place)) {}
+
+  void set_rules(Rules rules) { rules_ = std::move(rules); }
+  // Keeps the delivery only if the telemetry isn't safe when this returns.
+  void add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery);
+  // Closes the batches whose time is over. Returns when the next one is, if any is open.
+  std::optional<SteadyTime> close_due();
+  void close_all();
+  bool has_open() const { return !open_.empty(); }
+  // Returns what is in the open batches, as if it were in the log.
+  const queue::ReaderStats& gathered() const { return gathered_; }
+  void release_files() { files_->release(); }
+
+ private:
+  struct Open {
+    std::shared_ptr<BatchFile> file;
+    SteadyTime opened_at;
+    std::vector<DeliveryPointer> unsafe;   // They wait until the batch is safe.
+    std::vector<DeliveryPointer> waiting;  // They wait until it is sent.
+  };
+  using OpenBatches = std::map<std::string, Open, std::less<>>;  // The key is the client.
+
+  size_t size_of(size_t items, size_t bytes) const;
+  void add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery);
+  OpenBatches::iterator open(const QueueRecord& first);
+  void close(OpenBatches::iterator batch);
+
+  const Options options_;
+  const std::shared_ptr<BatchFiles> files_;
+  Rules rules_;
+  OpenBatches open_;
+  queue::ReaderStats gathered_;
+};
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,254 @@
+// Tests what a sending queue has on its disk after stops, kills, damage and loss of power, and
+// whose data it joins.
+#include <thread>
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "base/executor.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/otelcol/shared/exporting/signal_queue.h"
+#include "components/otelcol/shared/testing/test_consumer.h"
+#include "components/shared/outgoing/sync_demand.h"
+#include "queue/memory_file_system.h"
+
+namespace alloy::otelcol {
+namespace {
+
+// Notes each request as "<tenant>/<subject>:<texts>", where a text is what stands in brackets.
+class NotingBackend final : public RequestSender {
+ public:
+  Task<std::optional<Refusal>> send(ExportRequest request, StopToken) override {
+    ++attempts;
+    if (is_away || request.encoded.contains("[poison]")) co_return Refusal{.message = "away"};
+    if (request.encoded.size() > bytes_max)
+      co_return Refusal{.message = "too large", .is_permanent = true, .is_too_large = true};
+    std::string note;
+    if (const auto* const client = request.client)
+      note = client->find("tenant")->front() + "/" + client->authenticated.at(0).second + ":";
+    const std::string_view all = request.encoded;
+    for (size_t at = all.find("[["); at != std::string::npos; at = all.find("[[", at + 2))
+      note += all.substr(at + 2, all.find(']', at) - at - 2);
+    const MutexLock lock(mutex_);
+    notes_.push_back(std::move(note));
+    co_return std::nullopt;
+  }
+  otlp::ClientKeys client_keys() const override { return {{"tenant"}, {"subject"}}; }
+  std::vector<std::string> notes() const {
+    const MutexLock lock(mutex_);
+    return notes_;
+  }
+
+  std::atomic<bool> is_away = false;
+  std::atomic<int> attempts = 0;
+  size_t bytes_max = SIZE_MAX;
+
+ private:
+  mutable Mutex mutex_;
+  std::vector<std::string> notes_ GUARDED_BY(mutex_);
+};
+
+using Notes = std::vector<std::string>;
+
+// One life of a queue, on the files that an earlier one has left.
+struct QueueLife final : SendingObserver {
+  explicit QueueLife(queue::MemoryFileSystem left = {}) : files(std::move(left)) {}
+  ~QueueLife() override { stop(); }
+
+  void start() {
+    queue = std::make_unique<SignalQueue>(SignalQueue::Options{.signal = otlp::Signal::logs,
+                                                               .folder = "data/logs",
+                                                               .storage_name = "",
+                                                               .clock = clock,
+                                                               .logger = {},
+                                                               .executor = executor.any(),
+                                                               .observer = *this,
+                                                               .sync_demand = &sync_demand,
+                                                               .files = &files});
+    queue->configure(settings);
+    tasks.spawn(queue->run(over.get_token()));
+  }
+  void stop() {
+    over.request_stop();
+    executor.run(tasks.join());
+  }
+  Result<> offer(const std::string& encoded, std::string tenant = {}) {
+    std::shared_ptr<otlp::ClientContext> client;
+    if (!tenant.empty()) {
+      client = std::make_shared<otlp::ClientContext>();
+      client->metadata = {{"authorization", {"password"}}, {"tenant", {tenant}}};
+      client->authenticated = {{"raw", "password"}, {"subject", "user-" + tenant}};
+    }
+    return queue->take({.signal = otlp::Signal::logs,
+                        .encoded = encoded,
+                        .items = otlp::count_items(otlp::Signal::logs, encoded),
+                        .delivery = Delivery::create([this](Delivery::Outcome outcome) {
+                          if (outcome == Delivery::Outcome::delivered) ++acknowledged;
+                        }),
+                        .client = client});
+  }
+  // Returns when it is acknowledged.
+  void send(std::string_view text, std::string tenant = {}) {
+    const int before = acknowledged;
+    REQUIRE(offer(encode_log(fmt::format("[[{}]", text)), std::move(tenant)));
+    REQUIRE(wait_until([&] {
+      clock.advance(10ms);
+      return acknowledged > before;
+    }));
+  }
+  static bool wait_until(const std::function<bool()>& condition) {
+    for (int i = 0; i < 30'000 && !condition(); ++i) std::this_thread::sleep_for(1ms);
+    return condition();
+  }
+  void finish() {
+    REQUIRE(wait_until([&] {
+      clock.advance(1s);
+      return queue->is_empty();
+    }));
+  }
+  void failed(otlp::Signal, size_t items, const Refusal&) override { lost += items; }
+
+  queue::MemoryFileSystem files;
+  outgoing::SyncDemand sync_demand;
+  std::shared_ptr<NotingBackend> backend = std::make_shared<NotingBackend>();
+  SignalQueue::Settings settings{.queue = {.num_consumers = 1}, .retry = {}, .sender = backend};
+  std::atomic<int> acknowledged = 0;
+  std::atomic<size_t> lost = 0;
+  ManualClock clock;
+  Executor executor{2};
+  std::unique_ptr<SignalQueue> queue;
+  StopSource over;
+  TaskGroup tasks{executor.any()};
+};
+
+}  // namespace
+
+TEST_CASE("only requests of the same sender are joined, and only what is used of it is stored") {
+  QueueLife first;
+  first.settings.queue.batch = {.flush_timeout = 1h, .min_size = 2};
+  first.backend->is_away = true;
+  first.start();
+  first.send("1", "a");
+  first.send("2", "b");
+  first.send("3", "a");
+  QueueLife second(first.files.snapshot());
+  for (const auto& [path, content] : second.files.contents) CHECK(!content->contains("password"));
+  second.start();
+  second.finish();
+  CHECK(second.backend->notes() == Notes{"a/user-a:13", "b/user-b:2"});
+}
+
+TEST_CASE("with fsync, all that was acknowledged survives a loss of power") {
+  using Names = queue::MemoryFileSystem::Names;
+  QueueLife first;
+  SUBCASE("request by request") {}
+  SUBCASE("in batches") { first.settings.queue.batch = {.flush_timeout = 1h, .min_size = 3}; }
+  first.sync_demand.add();
+  first.backend->is_away = true;
+  first.start();
+  std::string expected;
+  for (int i = 0; i < 7; ++i) {
+    // The file of a batch has to grow for these.
+    first.send(fmt::format("{}]{}", i, std::string(40'000, 'x')));
+    expected += std::to_string(i);
+    for (const Names names : {Names::synced, Names::present}) {
+      QueueLife second(first.files.after_power_loss(names));
+      second.start();
+      second.finish();
+      std::string arrived;  // A loss of power may repeat something.
+      for (const std::string& note : second.backend->notes())
+        for (const char c : note)
+          if (!arrived.contains(c)) arrived += c;
+      std::ranges::sort(arrived);
+      CHECK(arrived == expected);
+      CHECK(second.lost == 0);
+    }
+  }
+}
+
+TEST_CASE("after a clean stop, what had arrived behind a failing request isn't sent again") {
+  QueueLife first;
+  first.settings.queue = {.num_consumers = 10};
+  first.start();
+  first.send("[poison");
+  for (int i = 0; i < 20; ++i) REQUIRE(first.queue->take({otlp::Signal::logs, encode_log("x"), 1}));
+  REQUIRE(first.wait_until([&] { return first.backend->notes().size() == 20; }));
+  first.stop();
+  QueueLife second(first.files.snapshot());
+  second.settings.retry.enabled = false;
+  second.start();
+  second.finish();
+  CHECK(second.backend->attempts == 1);
+}
+
+TEST_CASE("each output has its own position, and a renamed one keeps it") {
+  QueueLife first;
+  const auto dead = std::make_shared<NotingBackend>();
+  dead->is_away = true;
+  first.settings.sender = nullptr;
+  first.settings.outputs = {{"working", first.backend}, {"dead", dead}};
+  first.start();
+  for (const char* text : {"1", "2"}) first.send(text);
+  REQUIRE(first.wait_until([&] { return first.backend->notes().size() == 2; }));
+  first.stop();
+  QueueLife second(first.files.snapshot());
+  const auto renamed = std::make_shared<NotingBackend>();
+  second.settings.sender = nullptr;
+  second.settings.outputs = {{"working", second.backend}, {"renamed", renamed}};
+  second.start();
+  second.finish();
+  CHECK(second.backend->notes().empty());
+  CHECK(renamed->notes() == Notes{"1", "2"});
+}
+
+TEST_CASE("a request that is too large for the backend arrives in halves, in order") {
+  QueueLife life;
+  life.backend->bytes_max = 2500;
+  life.start();
+  std::string encoded;
+  for (int i = 0; i < 8; ++i)
+    encoded += encode_log(fmt::format("[[{}]{}", i, std::string(i == 5 ? 3000 : 1000, 'x')));
+  REQUIRE(life.offer(encoded));
+  life.finish();
+  CHECK(life.backend->notes() == Notes{"01", "23", "4", "67"});
+  CHECK(life.lost == 1);
+}
+
+TEST_CASE("what is damaged in a sending queue is counted") {
+  QueueLife first;
+  first.backend->is_away = true;
+  first.start();
+  for (const char* text : {"[[1]", "[[2]", "[[3]"})
+    REQUIRE(first.queue->take({otlp::Signal::logs, encode_log(text), 1}));
+  first.stop();
+  QueueLife second(first.files.snapshot());
+  for (const auto& [path, content] : second.files.contents)
+    if (const size_t at = content->find("[[2]"); at != std::string::npos) (*content)[at] = '!';
+  second.start();
+  second.finish();
+  second.stop();
+  CHECK(second.backend->notes() == Notes{"1", "3"});
+  CHECK(second.lost == 1);
+}
+
+TEST_CASE("a request that is too large for one record is stored in parts") {
+  const std::string item = encode_log(std::string(1 << 20, 'x'));
+  std::string encoded;
+  while (encoded.size() <= queue_part_bytes_max) encoded += item;
+  const auto parts = cut_for_queue(otlp::Signal::logs, encoded);
+  REQUIRE((parts && parts->size() == 2));
+  CHECK((*parts)[0].encoded.size() + (*parts)[1].encoded.size() == encoded.size());
+}
+
+TEST_CASE("a sending queue refuses before it fills the disk, and never drops for its only output") {
+  const QueueLoad load{.shortest = {.pending = {1, 900}, .records_pending = 1},
+                       .disk_bytes_max = 2000};
+  const std::string small(100, 'x');
+  const std::string large(1000, 'x');
+  CHECK(load.check_room({}, {.encoded = small, .items = 1}));
+  CHECK(load.check_room({}, {.encoded = large, .items = 1}).error().kind() == ErrorKind::full);
+  CHECK(load.limits_beside_shortest({.encoded = large}).bytes_max > 2000);
+}
+
+}  // namespace alloy::otelcol

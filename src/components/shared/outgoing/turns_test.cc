@@ -1,0 +1,78 @@
+#include "components/shared/outgoing/turns.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy::outgoing {
+namespace {
+
+// Requests are named by their payload.
+struct TurnsFixture {
+  void add(const std::string& name, queue::RecordInfo info, std::string tenant = {}) {
+    const auto request = requests[name] = std::make_shared<Request>();
+    request->source = source;
+    request->record = {.header = {.info = info}, .payload = name};
+    request->tenant = std::move(tenant);
+    request->is_ordered = info.lanes > 0;
+    turns.add(request);
+  }
+  // Returns the names of the requests that may go now.
+  std::string ready() {
+    std::string names;
+    while (turns.has_ready()) {
+      const RequestPointer next = turns.take_ready();
+      for (const auto& [name, request] : requests)
+        if (request == next) names += name;
+    }
+    return names;
+  }
+  std::string after(const std::string& name) {
+    turns.let_pass(*requests.at(name));
+    return ready();
+  }
+
+  std::shared_ptr<SentQueue> source = std::make_shared<SentQueue>();
+  std::map<std::string, RequestPointer> requests;
+  Turns turns;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(TurnsFixture, "lanes go side by side, and other lanes wait for all of them") {
+  add("a", {.lane = 0, .lanes = 2});
+  add("b", {.lane = 0, .lanes = 2});
+  add("c", {.lane = 1, .lanes = 2});
+  add("d", {.kind = 1, .lane = 0, .lanes = 3});
+  add("e", {.kind = 1, .lane = 2, .lanes = 3});
+  CHECK(ready() == "ac");
+  CHECK(after("a") == "b");
+  CHECK(after("b") == "");
+  CHECK(after("c") == "de");
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "tenants and records without a lane don't wait for each other") {
+  add("a", {}, "one");
+  add("b", {}, "one");
+  add("c", {}, "two");
+  add("d", {.lanes = 0}, "one");
+  CHECK(ready() == "acd");
+  CHECK(after("a") == "b");
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "reading goes past a limited tenant, but not past a slow one") {
+  add("a", {}, "noisy");
+  add("b", {}, "noisy");
+  CHECK(ready() == "a");
+  CHECK_FALSE(turns.wants_more());
+  CHECK(turns.limit("noisy") == Turns::Limit::begins);
+  add("c", {}, "noisy");
+  CHECK(turns.wants_more());
+  CHECK(turns.limited_requests() == 3);
+  CHECK(requests["b"]->record.payload.empty());
+  CHECK(requests["c"]->record.payload.empty());
+  CHECK(after("a") == "b");
+  CHECK(after("b") == "c");
+  CHECK(after("c") == "");
+  CHECK(turns.limited_requests() == 0);
+}
+
+}  // namespace alloy::outgoing
