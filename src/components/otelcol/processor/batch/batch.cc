@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/exporting/signal_queue.h"
+#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/receiving/joining_consumer.h"
 #include "components/shared/outgoing/grace_period.h"
@@ -139,7 +140,7 @@ class BatchMetrics final : public SendingObserver {
     registry_
         .counter(fmt::format("alloy_batch_passed_{}_total", otlp::items_name_of(signal)),
                  "Items that the next components took, once for each of them.",
-                 flow::out(flow_of(signal)), labels_)
+                 flow::out(books_of(signal)), labels_)
         .add(static_cast<double>(items));
   }
   void failed(otlp::Signal signal, size_t items, const Refusal&) override {
@@ -152,21 +153,21 @@ class BatchMetrics final : public SendingObserver {
         .counter(
             fmt::format("otelcol_processor_batch_dropped_{}_total", otlp::items_name_of(signal)),
             "Items that a next component refused for good or never got.",
-            flow::lost(flow_of(signal)), std::move(labels))
+            flow::lost(books_of(signal)), std::move(labels))
         .add(static_cast<double>(items));
   }
   void not_queued(otlp::Signal signal, size_t items) override {
     registry_
         .counter(fmt::format("alloy_batch_refused_{}_total", otlp::items_name_of(signal)),
                  "Items that were refused because the queue was full.",
-                 flow::refused(flow_of(signal), "queue_is_full"), labels_)
+                 flow::refused(books_of(signal), "queue_is_full"), labels_)
         .add(static_cast<double>(items));
   }
   void watch_queue(otlp::Signal signal, QueueReadings readings) override {
     registry_.function(fmt::format("alloy_batch_pending_{}", otlp::items_name_of(signal)),
                        "Items that wait, once for each next component that they wait for.",
-                       MetricType::gauge, flow::waiting(flow_of(signal)), std::move(readings.items),
-                       labels_);
+                       MetricType::gauge, flow::waiting(books_of(signal)),
+                       std::move(readings.items), labels_);
   }
 
  private:
@@ -244,7 +245,7 @@ class BatchProcessor final : public Processor<Arguments> {
   }
 
   bool joins_all() const { return !has_groups_; }
-  otlp::ClientKeys grouping_keys() const { return queues_.front()->client_keys(); }
+  otlp::ClientKeys client_keys() const override { return queues_.front()->client_keys(); }
 
  private:
   Result<> take(const otlp::Batch& batch) override {
@@ -296,7 +297,7 @@ class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningCons
   explicit ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor)
       : processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
-  otlp::ClientKeys client_keys() const override { return processor_->grouping_keys(); }
+  otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
   bool joins_all() const override { return processor_->joins_all(); }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }

@@ -16,10 +16,18 @@ std::string StorageHandler::claim_folder(std::string_view name,
                               ? former + ".d"
                               : fmt::format("{}-{:016x}.d", former, queue::checksum(module_path));
   std::error_code error;
-  if (!std::filesystem::is_directory(former, error) || std::filesystem::exists(own, error))
-    return own;
-  std::filesystem::rename(former, own, error);
-  return error ? former : own;
+  bool keeps_former = false;
+  if (std::filesystem::is_directory(former, error) && !std::filesystem::exists(own, error)) {
+    std::filesystem::rename(former, own, error);
+    keeps_former = static_cast<bool>(error);
+  }
+  const MutexLock lock(mutex_);
+  return *claimed_.insert(keeps_former ? former : own).first;
+}
+
+std::set<std::string> StorageHandler::claimed_folders() const {
+  const MutexLock lock(mutex_);
+  return claimed_;
 }
 
 }  // namespace alloy::otelcol

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "values/capsule.h"
 
 namespace alloy::otelcol {
@@ -21,10 +23,14 @@ class StorageHandler {
   // that Grafana Alloy has for it. The folder has another name, so that both programs can use one
   // volume. Earlier releases used `name` itself; such a folder is renamed.
   std::string claim_folder(std::string_view name, std::string_view module_path) const;
+  // Returns the paths that claim_folder() has returned.
+  std::set<std::string> claimed_folders() const;
 
  private:
   std::string folder_;
   bool is_synced_;
+  mutable Mutex mutex_;
+  mutable std::set<std::string> claimed_ GUARDED_BY(mutex_);
 };
 using StorageHandlerPointer = std::shared_ptr<StorageHandler>;
 

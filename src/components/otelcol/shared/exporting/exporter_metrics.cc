@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/processing/books.h"
 #include "net/grpc/status.h"
 
 namespace alloy::otelcol {
@@ -50,7 +51,7 @@ MetricLabels ExporterMetrics::labels_of(otlp::Signal signal) const {
 void ExporterMetrics::accepted(otlp::Signal signal, size_t items) {
   registry_
       .counter(fmt::format("alloy_exporter_accepted_{}_total", otlp::items_name_of(signal)),
-               "Items that the exporter took in.", flow::in(flow_of(signal)),
+               "Items that the exporter took in.", flow::in(books_of(signal)),
                {{"exporter", exporter_}})
       .add(static_cast<double>(items));
 }
@@ -66,7 +67,7 @@ void ExporterMetrics::count_sent(otlp::Signal signal, size_t items) {
            .insert({fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
                     labels_of(signal)})
            .first;
-  registry_.counter(name, "Items that the destination took.", flow::out(flow_of(signal)), labels)
+  registry_.counter(name, "Items that the destination took.", flow::out(books_of(signal)), labels)
       .add(static_cast<double>(items));
 }
 
@@ -82,7 +83,7 @@ void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& r
   of_server_[static_cast<size_t>(signal)].emplace(name, labels);
   registry_
       .counter(name, "Items that could not be sent and were given up.",
-               flow::lost(flow_of(signal), "refused"), std::move(labels))
+               flow::lost(books_of(signal), "refused"), std::move(labels))
       .add(static_cast<double>(items));
 }
 
@@ -90,7 +91,7 @@ void ExporterMetrics::not_queued(otlp::Signal signal, size_t items) {
   registry_
       .counter(fmt::format("otelcol_exporter_enqueue_failed_{}_total", otlp::items_name_of(signal)),
                "Items that were refused because the queue was full.",
-               flow::refused(flow_of(signal), "queue_is_full"), {{"exporter", exporter_}})
+               flow::refused(books_of(signal), "queue_is_full"), {{"exporter", exporter_}})
       .add(static_cast<double>(items));
 }
 
@@ -135,7 +136,7 @@ void ExporterMetrics::watch_queue(otlp::Signal signal, QueueReadings readings) {
   registry_.function(in_flight_name, in_flight_help, MetricType::gauge,
                      std::move(readings.in_flight), labels);
   registry_.function(pending_name_of(signal), "Items that wait in the queue or are on their way.",
-                     MetricType::gauge, flow::waiting(flow_of(signal)), std::move(readings.items),
+                     MetricType::gauge, flow::waiting(books_of(signal)), std::move(readings.items),
                      {{"exporter", exporter_}});
 }
 

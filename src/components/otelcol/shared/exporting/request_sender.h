@@ -9,20 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "base/flow.h"
 #include "base/task.h"
 #include "signals/delivery.h"
 #include "signals/otlp/batch.h"
 #include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
-
-// Returns the signal as the books name it.
-constexpr flow::Signal flow_of(otlp::Signal signal) {
-  return signal == otlp::Signal::traces    ? flow::traces
-         : signal == otlp::Signal::metrics ? flow::metrics
-                                           : flow::logs;
-}
 
 // The parts of a request that the backend refuses although the rest is sent. They are counted as
 // lost.

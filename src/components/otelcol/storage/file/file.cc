@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/shared/outgoing/sync_demand.h"
+#include "queue/inspect.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::storage_file {
@@ -145,17 +146,48 @@ class File final : public ComponentWith<Arguments, Exports> {
     }
     if (error) return fail(fmt::format("mkdir {}: {}", folder, error.message()));
     demand_sync(arguments.fsync);
-    set_exports({.handler = std::make_shared<StorageHandler>(folder, arguments.fsync)});
+    // Exporters whose queues are open don't claim them again from the next handler.
+    if (handler_) claimed_.merge(handler_->claimed_folders());
+    handler_ = std::make_shared<StorageHandler>(folder, arguments.fsync);
+    set_exports({.handler = handler_});
     return {};
+  }
+  Task<> run(StopToken stop) override {
+    if (co_await clock().sleep(claim_time, stop) == Wake::elapsed) report_unclaimed();
+    Event never;
+    co_await never.wait(stop);
   }
 
  private:
+  // Exporters in modules that are fetched from elsewhere come some time after the start.
+  static constexpr Duration claim_time = 1min;
+
+  // The queue of an exporter that was renamed or removed stays in the folder.
+  void report_unclaimed() {
+    claimed_.merge(handler_->claimed_folders());
+    queue::FileSystem& files = queue::real_file_system();
+    for (const std::string& name :
+         files.list(handler_->folder()).value_or(std::vector<std::string>())) {
+      const std::string path = fmt::format("{}/{}", handler_->folder(), name);
+      if (!name.starts_with("exporter_") || claimed_.contains(path)) continue;
+      const uint64_t items = queue::count_waiting_items(files, path).value_or(0);
+      if (items == 0) continue;
+      logger().warn(
+          "no exporter of this storage sends the data in this queue; give the exporter its former "
+          "name again, or delete the folder",
+          {{"folder", path}, {"items", items}});
+      report_healthy(fmt::format("no exporter sends the {} items in {}", items, path));
+    }
+  }
+
   void demand_sync(bool demands) {
     auto* const demand = options().services.find<outgoing::SyncDemand>();
     if (demand == nullptr || std::exchange(demands_sync_, demands) == demands) return;
     demands ? demand->add() : demand->remove();
   }
 
+  StorageHandlerPointer handler_;
+  std::set<std::string> claimed_;
   bool demands_sync_ = false;
 };
 
