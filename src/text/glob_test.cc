@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <sys/fsuid.h>
 #include <sys/resource.h>
 
 #include <doctest/doctest.h>
@@ -108,6 +109,33 @@ TEST_CASE("find walks by name, includes hidden files and follows links without g
   CHECK(folder.find("/none/*").empty());
   CHECK(folder.find("/b/{1,2,1}.log") == "/b/1.log /b/2.log ");
   CHECK(folder.find("//b/./x/../1.log") == "/b/1.log ");
+}
+
+TEST_CASE("a search reports folders that it can't enter, unless they are excluded") {
+  const TestFolder folder;
+  const std::string locked = folder.path + "/locked";
+  std::filesystem::create_directory(locked);
+  std::filesystem::permissions(folder.path, std::filesystem::perms::all);
+  std::filesystem::permissions(locked, std::filesystem::perms::none);
+  const auto problems = [&](const std::string& pattern, const std::string& exclude) {
+    std::string told;
+    // This binds root to the modes, only in this thread. For other users it changes nothing.
+    constexpr uid_t nobody = 65534;
+    const auto before = static_cast<uid_t>(::setfsuid(nobody));
+    const auto found = find_files({.pattern = folder.path + pattern,
+                                   .exclude = folder.path + exclude,
+                                   .on_unreadable = [&](const std::string&, const Error& error) {
+                                     told += error.message();
+                                   }});
+    ::setfsuid(before);
+    CHECK(found);
+    return told;
+  };
+  CHECK(problems("/*/*.log", "/other") == "open " + locked + "/: permission denied");
+  CHECK(problems("/*/a.log", "/other") == "stat " + locked + "/a.log: permission denied");
+  CHECK(problems("/*/*.log", "/locked/**").empty());
+  CHECK(problems("/missing/*.log", "/other").empty());
+  std::filesystem::permissions(locked, std::filesystem::perms::owner_all);
 }
 
 }  // namespace alloy
