@@ -211,9 +211,9 @@ TEST_CASE("a zero marks each start of a counter once") {
 TEST_CASE("a point with an attribute without a name is left out") {
   CHECK(
       Fixture()
-          .convert_metric(
-              R"({"name":"m","gauge":{"dataPoints":[)"
-              R"({"asInt":"1","attributes":[{"key":"","value":{"stringValue":"x"}}]},{"asInt":"2"}]}})")
+          .convert_metric(R"({"name":"m","gauge":{"dataPoints":[)"
+                          R"({"asInt":"1","attributes":[{"key":"","value":{"stringValue":"x"}}]},)"
+                          R"({"asInt":"2"}]}})")
           .size() == 1);
 }
 
