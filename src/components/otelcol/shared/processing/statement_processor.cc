@@ -17,6 +17,12 @@ Result<> StatementProgram::check() const {
   return {};
 }
 
+void StatementProgram::log_warnings(const Logger& logger) const {
+  for (const std::vector<Part>& parts : parts_) {
+    for (const Part& part : parts) part.group.log_warnings_once(logger);
+  }
+}
+
 StatementTotals StatementProgram::totals() const {
   StatementTotals totals;
   for (const std::vector<Part>& parts : parts_) {

@@ -27,6 +27,8 @@ class StatementProgram {
   void add(const ottl::Source& source, ottl::ErrorMode error_mode);
   // Fails with all mistakes at once.
   Result<> check() const;
+  // Logs the mistakes that don't keep a configuration from loading.
+  void log_warnings(const Logger& logger) const;
 
   // In the order in which they were added.
   std::span<const Part> parts(otlp::Signal signal) const {
@@ -48,6 +50,7 @@ class StatementProcessor : public Processor<Arguments> {
   }
 
   Result<> configure(const Arguments& arguments) override {
+    arguments.program->log_warnings(this->options().logger);
     program_.set(arguments.program);
     return {};
   }
