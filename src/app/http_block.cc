@@ -161,8 +161,8 @@ struct TlsArguments {
   std::string cert_file;
   Secret key_pem;
   std::string key_file;
-  std::string client_ca_pem;
-  std::string client_ca_file;
+  std::optional<std::string> client_ca_pem;
+  std::optional<std::string> client_ca_file;
   ClientAuthText client_auth_type;
   std::vector<CipherText> cipher_suites;
   std::vector<CurveText> curve_preferences;
@@ -177,10 +177,12 @@ struct TlsArguments {
         optional<&TlsArguments::key_pem>("key_pem", "The private key, as PEM text."),
         optional<&TlsArguments::key_file>("key_file", "Path of the private key file."),
         optional<&TlsArguments::client_ca_pem>(
-            "client_ca_pem", "Certificate authorities for client certificates, as PEM text."),
+            "client_ca_pem", "Certificate authorities for client certificates, as PEM text.")
+            .guard(),
         optional<&TlsArguments::client_ca_file>(
             "client_ca_file",
-            "Path of a file with certificate authorities for client certificates."),
+            "Path of a file with certificate authorities for client certificates.")
+            .guard(),
         optional<&TlsArguments::client_auth_type>("client_auth_type",
                                                   "Which certificates clients must present."),
         optional<&TlsArguments::cipher_suites>("cipher_suites", "Cipher suites to offer."),
@@ -195,9 +197,9 @@ struct TlsArguments {
 
   Result<> validate() const {
     if (!windows_certificate_filter) return net::validate(options());
-    for (const auto* text :
-         {&cert_pem, &cert_file, &key_pem.value, &key_file, &client_ca_pem, &client_ca_file})
-      if (!text->empty())
+    for (const std::string& text : {cert_pem, cert_file, key_pem.value, key_file,
+                                    client_ca_pem.value_or(""), client_ca_file.value_or("")})
+      if (!text.empty())
         return fail(
             "cannot specify any key, certificate or CA when using windows certificate filter",
             ErrorKind::invalid);
@@ -209,11 +211,15 @@ struct TlsArguments {
                                .cert_file = cert_file,
                                .key_pem = key_pem.value,
                                .key_file = key_file,
-                               .client_ca_pem = client_ca_pem,
-                               .client_ca_file = client_ca_file,
+                               .client_ca_pem = client_ca_pem.value_or(""),
+                               .client_ca_file = client_ca_file.value_or(""),
                                .client_auth = client_auth_type.policy,
                                .min_version = min_version.version,
                                .max_version = max_version.version};
+    // An authority that is written but empty must not become all those of the system.
+    if (o.client_auth == net::ClientAuth::require_and_verify_client_cert &&
+        (client_ca_pem || client_ca_file) && o.client_ca_pem.empty() && o.client_ca_file.empty())
+      o.client_auth = net::ClientAuth::refuse_all;
     for (const auto& cipher : cipher_suites) o.cipher_suites.push_back(cipher.name);
     for (const auto& curve : curve_preferences) o.curve_preferences.push_back(curve.name);
     return o;
@@ -256,8 +262,7 @@ class HttpBlock final : public runtime::ConfiguredService {
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
-    if (const auto guarded = check_guards(schema_of<HttpArguments>, &arguments); !guarded)
-      logger_.warn(guarded.error().message());
+    warn_of_empty_guards(arguments);
     const bool knows_nodes = arguments.tls && arguments.tls->client_auth_type.policy ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     if (arguments.auth && http_.is_clustered() && !knows_nodes) {
@@ -270,6 +275,14 @@ class HttpBlock final : public runtime::ConfiguredService {
   }
 
  private:
+  // An empty authority only matters if client_auth_type asks for one and the other isn't set.
+  void warn_of_empty_guards(HttpArguments arguments) const {
+    if (arguments.tls && arguments.tls->options().client_auth != net::ClientAuth::refuse_all)
+      arguments.tls.reset();
+    if (const auto guarded = check_guards(schema_of<HttpArguments>, &arguments); !guarded)
+      logger_.warn(guarded.error().message());
+  }
+
   HttpService& http_;
   Logger logger_;
 };
