@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "runtime/node_health.h"
 #include "runtime/testing/test_program.h"
 
 namespace alloy::runtime {
@@ -403,6 +404,14 @@ TEST_CASE("an export of a module is lacking while what it refers to was never bu
   CHECK_FALSE(errors.contains("does not exist"));
   CHECK(exported(program, "test.value.user") == "7");
   CHECK(exported(program, "test.value.other") == "1");
+}
+
+TEST_CASE("a component that gives up is shown with its reason") {
+  NodeHealth health(component_words, WallTime());
+  health.report(HealthState::unhealthy, "no folder", WallTime());
+  health.ended("", WallTime());
+  CHECK(health.get().state == HealthState::exited);
+  CHECK(health.get().message == "component shut down with error: no folder");
 }
 
 }  // namespace alloy::runtime

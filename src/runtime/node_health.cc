@@ -43,6 +43,11 @@ void NodeHealth::ended(std::string_view error, WallTime now) {
     report.error = std::make_unique<const std::string>(error);
   }
   std::lock_guard lock(mutex_);
+  // A component that gives up says why just before.
+  if (error.empty() && reported_ != nullptr && reported_->state == HealthState::unhealthy) {
+    report.words = words_.ended_with_error;
+    report.error = std::make_unique<const std::string>(reported_->message);
+  }
   run_ = std::move(report);
   remember(now);
 }

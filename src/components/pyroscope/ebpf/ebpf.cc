@@ -133,7 +133,8 @@ class Ebpf final : public ComponentWith<Arguments> {
                           "Total number of profiling sessions failed to complete by the ebpf "
                           "component")),
         dropped_(counter("pprofs_dropped",
-                         "Total number of pprof profiles dropped by the ebpf component")),
+                         "Total number of pprof profiles dropped by the ebpf component",
+                         flow::lost(flow::profiles, "refused"))),
         lost_(counter("samples_lost",
                       "Total number of samples that the kernel had no room for, because they were "
                       "not taken in time")) {}
@@ -151,8 +152,8 @@ class Ebpf final : public ComponentWith<Arguments> {
   Task<> run(StopToken stop) override;
 
  private:
-  Counter& counter(std::string_view name, std::string_view help) {
-    return options().metrics.counter(fmt::format("pyroscope_ebpf_{}_total", name), help);
+  Counter& counter(std::string_view name, std::string_view help, FlowMeaning meaning = {}) {
+    return options().metrics.counter(fmt::format("pyroscope_ebpf_{}_total", name), help, meaning);
   }
   void count(std::string_view name, std::string_view service, uint64_t value) {
     options()

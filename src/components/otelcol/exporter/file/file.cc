@@ -12,9 +12,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         logger_(options.logger),
         channel_(options.services.find<LiveDebugging>(), options.global_id()),
         metrics_(options.metrics, "file/" + options.id),
-        dropped_(options.metrics.counter("otelcol_exporter_file_dropped_items_total",
-                                         "Items of resources that belong to no group.",
-                                         {{"reason", "no_group"}})),
+        registry_(options.metrics),
         files_(options.clock) {
     metrics_.watch_without_queue();
   }
@@ -22,12 +20,22 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   TelemetryFiles& files() { return files_; }
 
  private:
+  Counter& dropped(otlp::Signal signal) {
+    const auto [name, meaning] = signal == otlp::Signal::logs ? std::pair("logs", flow::logs)
+                                 : signal == otlp::Signal::traces
+                                     ? std::pair("traces", flow::traces)
+                                     : std::pair("metrics", flow::metrics);
+    return registry_.counter("otelcol_exporter_file_dropped_items_total",
+                             "Items of resources that belong to no group.", flow::left_out(meaning),
+                             {{"reason", "no_group"}, {"signal", name}});
+  }
+
   Result<> take(const otlp::Batch& batch) override {
     if (batch.empty()) return {};
     if (channel_.is_watched()) publish(channel_, batch);
     TRY(const auto outcome, files_.write(batch));
     metrics_.sent(batch.signal, outcome.written);
-    dropped_.add(static_cast<double>(outcome.dropped));
+    if (outcome.dropped > 0) dropped(batch.signal).add(static_cast<double>(outcome.dropped));
     if (outcome.failed > 0) {
       metrics_.failed(batch.signal, outcome.failed,
                       {.code = StatusCode::unknown,
@@ -43,7 +51,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   const Logger logger_;
   LiveDebugging::Channel channel_;
   ExporterMetrics metrics_;
-  Counter& dropped_;
+  MetricRegistry& registry_;
   TelemetryFiles files_;
 };
 
@@ -65,6 +73,7 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
   Task<> run(StopToken stop) override {
     if (const auto opened = input_->files().configure(arguments_); !opened) {
       logger().error("failed to start exporter", {{"err", opened.error()}});
+      report_unhealthy(opened.error().message());
       co_return;
     }
     is_running_ = true;
