@@ -55,6 +55,15 @@ uint64_t MemoryBudget::room() {
   return most - std::min(most, used());
 }
 
+bool MemoryBudget::reserve(uint64_t bytes) {
+  const uint64_t left = room();
+  uint64_t promised = reserved_bytes_.load(std::memory_order_relaxed);
+  while (bytes <= left && promised <= left - bytes)
+    if (reserved_bytes_.compare_exchange_weak(promised, promised + bytes)) return true;
+  has_refused_ = true;
+  return false;
+}
+
 std::shared_ptr<void> MemoryBudget::Registry::add(std::function<void()> callback) {
   struct Entry {
     std::shared_ptr<Registry> registry;

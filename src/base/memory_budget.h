@@ -42,6 +42,11 @@ class MemoryBudget {
   uint64_t used() const { return used_bytes_.load(std::memory_order_relaxed); }
   // The number of bytes that may still be allocated; practically unlimited if there is no limit.
   uint64_t room();
+  // Promises memory to a request before it is taken, if the room suffices for all promises.
+  bool reserve(uint64_t bytes);
+  void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
+  // Tells whether reserve() has failed since the last call.
+  bool take_shortage() { return has_refused_.exchange(false); }
 
   // Something that can be given back while memory is tight: called now and then as long as what is
   // returned lives, from any thread, never two at a time.
@@ -69,6 +74,8 @@ class MemoryBudget {
   const std::function<uint64_t()> read_used_;
   std::atomic<int64_t> due_ns_ = INT64_MIN;
   std::atomic<uint64_t> used_bytes_ = 0;
+  std::atomic<uint64_t> reserved_bytes_ = 0;
+  std::atomic<bool> has_refused_ = false;
   std::atomic<MemoryLevel> level_ = MemoryLevel::plenty;
   std::shared_ptr<Registry> tight_ = std::make_shared<Registry>();
   std::shared_ptr<Registry> rest_ = std::make_shared<Registry>();

@@ -21,6 +21,17 @@ struct Fixture {
   }
 };
 
+TEST_CASE_FIXTURE(Fixture, "memory is promised only once") {
+  level_at(380);
+  CHECK(budget.reserve(400));
+  CHECK_FALSE(budget.take_shortage());
+  CHECK_FALSE(budget.reserve(201));
+  CHECK(budget.take_shortage());
+  CHECK(budget.reserve(200));
+  budget.release(400);
+  CHECK(budget.reserve(400));
+}
+
 TEST_CASE_FIXTURE(Fixture, "the levels rise with what is used") {
   CHECK(level_at(799) == MemoryLevel::plenty);
   CHECK(level_at(800) == MemoryLevel::tight);

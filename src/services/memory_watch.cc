@@ -129,6 +129,8 @@ Task<> MemoryWatch::run(AnyExecutor blocking, StopToken stop) {
   while (co_await clock_.sleep(is_limited ? look_interval : return_interval, stop) ==
          Wake::elapsed) {
     if (is_limited && look()) co_await run_blocking(blocking, [this] { give_back(); });
+    // What earlier requests have freed must not keep the next ones out.
+    if (budget_.take_shortage()) co_await run_blocking(blocking, [this] { return_freed(); });
     if (clock_.steady() < due) continue;
     due = clock_.steady() + return_interval;
     co_await run_blocking(blocking, [this] { return_freed(); });
