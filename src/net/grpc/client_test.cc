@@ -187,16 +187,6 @@ TEST_CASE("a call is sent once, also when the address is looked up again") {
   }
 }
 
-TEST_CASE("a server that refuses says so before it reads") {
-  ServerOptions options = with("Echo", echo);
-  options.refuse = [](std::string_view method) -> std::optional<Status> {
-    return Status{Code::unavailable, fmt::format("no room for {}", method), 2s};
-  };
-  TestPair pair(std::move(options));
-  CHECK(pair.call("/test.Echo/Echo", text_of(1 << 20)).status ==
-        Status{Code::unavailable, "no room for /test.Echo/Echo", 2s});
-}
-
 TEST_CASE("where nobody listens the call fails, or waits if it is to") {
   const std::string address = "127.0.0.1:1";
   TestPair pair(with("Echo", echo), {.target = address});

@@ -31,7 +31,11 @@ Status MessageReader::begin_message() {
   message_.packing = flag == 1 ? Packing::compressed : Packing::plain;
   filled_ = 0;
   // Nothing is written there yet, so a size that was only claimed takes no memory.
-  message_.bytes.resize_and_overwrite(size, [size](char*, size_t) { return size; });
+  try {
+    message_.bytes.resize_and_overwrite(size, [size](char*, size_t) { return size; });
+  } catch (const std::bad_alloc&) {
+    return {Code::unavailable, "short of memory, try again later"};
+  }
   return {};
 }
 

@@ -35,6 +35,8 @@ class MessageReader {
   size_t ready() const { return ready_.size(); }
   // The first of them. What it uncovers may turn out to be broken.
   Message take(Status& broken);
+  // Returns the size that the unfinished message has announced, or 0 if there is none.
+  size_t announced_bytes() const { return message_.bytes.size(); }
   // Tells whether the stream may end here.
   bool is_between_messages() const { return prefix_size_ == 0 && backlog_.empty(); }
 

@@ -95,8 +95,10 @@ Task<> Server::State::accept(Acceptor* from, TaskGroup* group, StopToken stop) {
       continue;
     }
     ++context->stats.connections_total;
-    if (context->stats.connections_open >= static_cast<int64_t>(context->options.connections_max))
+    if (context->stats.connections_open >= static_cast<int64_t>(context->options.connections_max)) {
+      if (context->options.gate) context->options.gate->note_closed("too_many_connections");
       continue;
+    }
     ++context->stats.connections_open;
     group->spawn(serve(shared_from_this(), std::move(socket)));
   }
@@ -110,6 +112,8 @@ Task<> Server::State::serve(std::shared_ptr<State> self, SocketStream::Socket so
   Result<> secured;
   if (auto tls = self->tls.current())
     secured = co_await stream->accept_tls(std::move(tls), handshake_timeout);
+  if (!secured && self->context->options.gate)
+    self->context->options.gate->note_closed("tls_handshake");
   if (secured) {
     const auto connection = std::make_shared<ServerConnection>(self->context, std::move(stream),
                                                                strand, self->executor);

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,6 +23,7 @@
 #include "net/grpc/message_stream.h"
 #include "net/grpc/status.h"
 #include "net/http/http_message.h"
+#include "net/http/server/request_memory.h"
 #include "net/tls/tls_server_options.h"
 
 namespace alloy::net::grpc {
@@ -36,6 +38,24 @@ struct Call {
   std::string client_common_name;           // From the verified client certificate.
   SteadyTime deadline = SteadyTime::max();  // When the client stops waiting.
   StopToken stop;  // Asked when the client has gone, its deadline has passed or the server closes.
+  std::shared_ptr<const void> sender;  // What the server's CallGate has found out.
+};
+
+// Decides about a call when its headers have come, before its message is read. It is called from
+// any thread.
+class CallGate {
+ public:
+  // The sender of a call, or the answer if the call is refused.
+  using Sender = std::expected<std::shared_ptr<const void>, Status>;
+
+  virtual ~CallGate() = default;
+  // Must not block. Returns nothing if only identify_slowly() can tell.
+  virtual std::optional<Sender> identify(const Call& call) const = 0;
+  virtual Task<Sender> identify_slowly(Call call) const = 0;
+  // Returns what promises memory to a call until it is answered.
+  virtual std::unique_ptr<RequestMemory> make_memory() const = 0;
+  // Hears of a connection that the server has closed, by the names of net::Rejection.
+  virtual void note_closed(std::string_view /*reason*/) const {}
 };
 
 struct Reply {
@@ -86,9 +106,13 @@ struct ServerOptions {
   std::map<std::string, Method, std::less<>> methods;  // The key is the full name of the method.
 
   size_t message_bytes_max = 4 << 20;  // Limits a request, both compressed and decompressed.
-  // Limits the size of all incomplete requests together. Beyond it, a call is refused
-  // (unavailable).
+  // Limits the size of all incomplete requests together, with their metadata. Beyond it, a call is
+  // refused (unavailable).
   size_t unfinished_bytes_max = 512 << 20;
+  // The same for large metadata that the gate hasn't seen yet. It has a limit of its own, so that
+  // strangers can't keep known senders out.
+  size_t unchecked_bytes_max = 32 << 20;
+  Duration stall_timeout = 1min;  // For an incomplete request of which nothing more arrives.
   unsigned connections_max = 10'000;
   unsigned streams_max = 1'000;     // Calls side by side on one connection.
   size_t head_bytes_max = 1 << 20;  // Metadata of one call.
@@ -98,9 +122,7 @@ struct ServerOptions {
   size_t write_buffer_bytes = 0;
   Duration drain_timeout = 5s;  // For calls in progress when asked to stop.
 
-  // Asked when a call begins, before its message is read: what it returns is the answer, so that a
-  // server without room refuses what it can't hold. May be empty. From any thread; must not block.
-  std::function<std::optional<Status>(std::string_view method)> refuse;
+  std::shared_ptr<const CallGate> gate;  // Without one, everybody may call.
 };
 
 struct ServerStats {

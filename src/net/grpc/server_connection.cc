@@ -10,6 +10,7 @@
 
 #include "net/grpc/flow.h"
 #include "net/grpc/metadata.h"
+#include "net/grpc/server_statuses.h"
 
 namespace alloy::net::grpc {
 namespace asio = boost::asio;
@@ -18,6 +19,10 @@ namespace {
 
 // A client has this long to notice that it should use another connection.
 constexpr Duration last_call_timeout = 5s;
+// A connection has one unfinished head at a time. Up to this size it needs no allowance.
+constexpr size_t usual_head_bytes = 16 << 10;
+
+Status too_many_unfinished() { return {Code::unavailable, "too many unfinished requests"}; }
 
 http2::SessionSettings settings_of(const ServerOptions& options) {
   return {.head_bytes_max = options.head_bytes_max,
@@ -30,16 +35,6 @@ http2::SessionSettings settings_of(const ServerOptions& options) {
 double random_spread() {
   thread_local std::minstd_rand random(std::random_device{}());
   return std::uniform_real_distribution<>(-1, 1)(random);
-}
-
-std::vector<Header> status_fields(const Status& status) {
-  std::vector<Header> fields = {{"grpc-status", std::to_string(static_cast<int>(status.code))}};
-  if (!status.message.empty()) fields.push_back({"grpc-message", encode_message(status.message)});
-  if (const std::string details = encode_details(status); !details.empty()) {
-    const std::string name = "grpc-status-details-bin";
-    fields.push_back({name, encode_value(name, details)});
-  }
-  return fields;
 }
 
 // Gives the handler of a stream access to its messages.
@@ -59,20 +54,6 @@ class ServerMessages final : public MessageStream {
 
 }  // namespace
 
-Status unknown_method(const std::map<std::string, Method, std::less<>>& methods,
-                      std::string_view name) {
-  const size_t slash = name.rfind('/');
-  if (!name.starts_with('/') || slash == 0)
-    return {Code::unimplemented, fmt::format("malformed method name: \"{}\"", name)};
-  const std::string_view service = name.substr(0, slash + 1);
-  const auto first = methods.lower_bound(service);
-  const std::string_view service_name = service.substr(1, slash - 1);
-  if (first == methods.end() || !first->first.starts_with(service))
-    return {Code::unimplemented, fmt::format("unknown service {}", service_name)};
-  return {Code::unimplemented,
-          fmt::format("unknown method {} for service {}", name.substr(slash + 1), service_name)};
-}
-
 ServerConnection::ServerConnection(std::shared_ptr<ServerContext> context,
                                    std::shared_ptr<SocketStream> socket, AnyExecutor strand,
                                    AnyExecutor pool)
@@ -90,7 +71,21 @@ Task<> ServerConnection::run() {
   while (is_open()) co_await closed_.wait(StopToken{});
 }
 
-void ServerConnection::closed() { closed_.notify(); }
+void ServerConnection::closed() {
+  for (const StreamPointer& unhandled : std::exchange(ready_, {})) {
+    unhandled->memory.reset();
+    const Gate::Pass pass = std::move(unhandled->pass);
+  }
+  closed_.notify();
+}
+
+void ServerConnection::violated(http2::Violation violation, std::string_view) {
+  const auto& gate = context_->options.gate;
+  if (!gate) return;
+  gate->note_closed(violation == http2::Violation::too_many_resets ? "too_many_resets"
+                    : violation == http2::Violation::write_timeout ? "write_timeout"
+                                                                   : "malformed");
+}
 
 // First, the client is asked to begin no more calls. It may have sent some before it got the
 // request. These are accepted until its response to a ping shows that there are no more.
@@ -134,7 +129,13 @@ SteadyTime ServerConnection::look(SteadyTime now) {
       stream.deadline = SteadyTime::max();
       reset(stream, NGHTTP2_CANCEL);
     }
-    next = std::min(next, stream.deadline);
+    if (stream.stalled_at <= now && !stream.has_head) {
+      close("the headers of a call don't end");  // Nothing else can arrive before they do.
+      break;
+    }
+    if (stream.stalled_at <= now)
+      refuse(stream, {Code::deadline_exceeded, "the rest of the request doesn't arrive"});
+    next = std::min({next, stream.deadline, stream.stalled_at});
   }
   return next;
 }
@@ -142,6 +143,8 @@ SteadyTime ServerConnection::look(SteadyTime now) {
 void ServerConnection::begin_stream(int32_t id) {
   auto stream = std::make_shared<ServerStream>(context_->options.message_bytes_max);
   stream->id = id;
+  stream->stalled_at = clock_.steady() + context_->options.stall_timeout;
+  look_at(stream->stalled_at);
   streams_.emplace(id, std::move(stream));
   lifetime_.busy();
 }
@@ -150,6 +153,11 @@ void ServerConnection::receive_field(http2::Stream& given, std::string_view name
                                      std::string_view value) {
   ServerStream& stream = own(given);
   if (stream.has_head) return;  // Trailers of a client mean nothing.
+  if (FieldFilter::is_stand_in(name) || FieldFilter::is_stand_in(value))
+    stream.head_bytes += context_->options.head_bytes_max;
+  if (stream.head_bytes > usual_head_bytes && !stream.is_head_dropped)
+    stream.is_head_dropped = !stream.share.resize(context_->unchecked, stream.head_bytes);
+  if (stream.is_head_dropped) return stream.call.metadata.clear();
   if (name == ":method") {
     stream.http_method = value;
   } else if (name == ":path") {
@@ -180,11 +188,12 @@ bool ServerConnection::receive_head(http2::Stream& stream) {
   return true;
 }
 
-void ServerConnection::begin_call(ServerStream& stream) {
-  ++context_->stats.calls_total;
+// Refuses a call that is no gRPC or has no handler.
+void ServerConnection::check_head(ServerStream& stream) {
   const ServerOptions& options = context_->options;
   if (stream.head_bytes > options.head_bytes_max)
     return refuse(stream, {Code::resource_exhausted, "header list size exceeds the limit"}, 431);
+  if (stream.is_head_dropped) return refuse(stream, too_many_unfinished());
   if (!is_grpc_content_type(stream.content_type)) {
     return refuse(stream,
                   {Code::invalid_argument,
@@ -209,16 +218,79 @@ void ServerConnection::begin_call(ServerStream& stream) {
                                        "\"{}\"",
                                        stream.encoding)});
   }
-  if (options.refuse) {
-    if (auto status = options.refuse(stream.call.method)) return refuse(stream, *status);
-  }
+}
+
+void ServerConnection::begin_call(ServerStream& stream) {
+  ++context_->stats.calls_total;
+  check_head(stream);
+  if (stream.is_answered) return;
   stream.call.remote_address = socket_->remote_address();
   stream.call.client_common_name = client_common_name_;
   stream.call.deadline = stream.deadline;
   stream.call.stop = stream.stop.get_token();
   if (stream.deadline != SteadyTime::max()) look_at(stream.deadline);
-  if (stream.method->streaming)
-    ready_.push_back(std::static_pointer_cast<ServerStream>(streams_.at(stream.id)));
+  const CallGate* gate = context_->options.gate.get();
+  if (gate == nullptr) return identify(stream, nullptr);
+  if (auto sender = gate->identify(stream.call)) return identify(stream, *std::move(sender));
+  // The answer must not arrive while this connection is being read.
+  asio::post(strand_, [self = std::static_pointer_cast<ServerConnection>(shared_from_this()),
+                       waiting = std::static_pointer_cast<ServerStream>(streams_.at(stream.id))] {
+    asio::co_spawn(self->strand_, identify_slowly(self, waiting),
+                   [](const std::exception_ptr& thrown) { ASSERT(thrown == nullptr); });
+  });
+}
+
+Task<> ServerConnection::identify_slowly(std::shared_ptr<ServerConnection> self,
+                                         StreamPointer stream) {
+  const Gate::Pass pass = self->context_->handlers.enter();
+  if (!pass || stream->is_closed || stream->is_answered) co_return;
+  CallGate::Sender sender = co_await self->context_->options.gate->identify_slowly(stream->call);
+  if (stream->is_closed || stream->is_answered) co_return;
+  self->identify(*stream, std::move(sender));
+  self->after_reading();
+  self->flush();
+}
+
+void ServerConnection::identify(ServerStream& stream, CallGate::Sender sender) {
+  if (!sender) return refuse(stream, sender.error());
+  stream.call.sender = *std::move(sender);
+  stream.is_identified = true;
+  if (const auto& gate = context_->options.gate) stream.memory = gate->make_memory();
+  if (reserve(stream)) hand_over_if_ready(stream);
+}
+
+// Returns false if the call was refused.
+bool ServerConnection::reserve(ServerStream& stream) {
+  MemoryAllowance& allowance = stream.is_identified ? context_->unfinished : context_->unchecked;
+  if (!stream.share.resize(allowance, stream.head_bytes + stream.received_bytes)) {
+    refuse(stream, too_many_unfinished());
+    return false;
+  }
+  if (!stream.memory) return true;
+  const auto reserved = stream.memory->reserve(
+      stream.head_bytes +
+      std::max(stream.received_bytes, prefix_bytes + stream.reader.announced_bytes()));
+  if (!reserved) refuse(stream, memory_status(reserved.error()));
+  return reserved.has_value();
+}
+
+void ServerConnection::hand_over_if_ready(ServerStream& stream) {
+  if (!stream.is_identified || !(stream.method->streaming || stream.is_in_ended)) return;
+  stream.share.release();
+  stream.stalled_at = SteadyTime::max();
+  stream.is_handed_over = true;
+  stream.pass = context_->handlers.enter();
+  ready_.push_back(std::static_pointer_cast<ServerStream>(streams_.at(stream.id)));
+}
+
+// A client that doesn't read its answer keeps the stream open, so the memory goes at once.
+void ServerConnection::forget_request(ServerStream& stream) {
+  stream.share.release();
+  stream.stalled_at = SteadyTime::max();
+  if (stream.is_handed_over) return;
+  const Call forgotten_call = std::exchange(stream.call, {});
+  const MessageReader forgotten_message = std::exchange(stream.reader, MessageReader(0));
+  stream.memory.reset();
 }
 
 void ServerConnection::give_up(Stream& stream, Status why) {
@@ -233,26 +305,19 @@ void ServerConnection::give_up(Stream& stream, Status why) {
 void ServerConnection::receive_more(Stream& given, size_t size) {
   ServerStream& stream = own(given);
   if (stream.method->streaming) return;
-  stream.unfinished_bytes += size;
-  const size_t all = context_->unfinished_bytes += size;
-  if (all <= context_->options.unfinished_bytes_max) return;
-  refuse(stream, {Code::unavailable, "too many unfinished requests"});
-  settle(stream);
-}
-
-void ServerConnection::settle(ServerStream& stream) {
-  context_->unfinished_bytes -= std::exchange(stream.unfinished_bytes, 0);
+  stream.received_bytes += size;
+  stream.stalled_at = clock_.steady() + context_->options.stall_timeout;
+  reserve(stream);
 }
 
 void ServerConnection::receive_end(http2::Stream& given) {
   ServerStream& stream = own(given);
-  settle(stream);
+  stream.stalled_at = SteadyTime::max();
   if (stream.is_answered) return;
   if (!stream.reader.is_between_messages())
     return give_up(stream, {Code::internal, "unexpected EOF"});
   if (stream.method->streaming) return;
-  if (stream.reader.ready() == 1)
-    return ready_.push_back(std::static_pointer_cast<ServerStream>(streams_.at(stream.id)));
+  if (stream.reader.ready() == 1) return hand_over_if_ready(stream);
   refuse(stream, {Code::internal, stream.reader.ready() == 0
                                       ? "cardinality violation: received no request message from "
                                         "non-client-streaming RPC"
@@ -282,9 +347,11 @@ void ServerConnection::after_reading() {
 }
 
 Task<Reply> ServerConnection::handle_message(std::shared_ptr<ServerConnection> self,
-                                             StreamPointer stream, Call call, Message message) {
-  auto unpacked = unpack(std::move(message), stream->encoding,
-                         self->context_->options.message_bytes_max, Code::unimplemented);
+                                             StreamPointer stream, Call call) {
+  // Nobody else touches what has been received of a call like this.
+  Status ignored;
+  auto unpacked = unpack_request(stream->reader.take(ignored), stream->encoding,
+                                 self->context_->options.message_bytes_max, stream->memory.get());
   if (!unpacked) co_return std::move(unpacked).error();
   co_return co_await stream->method->unary(std::move(call), *std::move(unpacked));
 }
@@ -299,7 +366,7 @@ Task<Reply> ServerConnection::handle_stream(std::shared_ptr<ServerConnection> se
 
 Task<> ServerConnection::handle(std::shared_ptr<ServerConnection> self, StreamPointer stream,
                                 Call call) {
-  const Gate::Pass pass = self->context_->handlers.enter();
+  const Gate::Pass pass = std::move(stream->pass);
   ServerStats& stats = self->context_->stats;
   Reply reply = Status{Code::unavailable, "the server is closing"};
   ++stats.calls_in_flight;
@@ -307,14 +374,14 @@ Task<> ServerConnection::handle(std::shared_ptr<ServerConnection> self, StreamPo
     if (pass && stream->method->streaming) {
       reply = co_await handle_stream(self, stream, std::move(call));
     } else if (pass) {
-      // Nobody else touches what has been received of a call like this.
-      Status ignored;
-      Message message = stream->reader.take(ignored);
-      reply = co_await handle_message(self, stream, std::move(call), std::move(message));
+      reply = co_await handle_message(self, stream, std::move(call));
     }
+  } catch (const std::bad_alloc&) {
+    reply = Status{Code::unavailable, "short of memory, try again later"};
   } catch (const std::exception& thrown) {
     reply = Status{Code::internal, thrown.what()};
   }
+  stream->memory.reset();
   --stats.calls_in_flight;
   std::shared_ptr<Outgoing> message;
   if (reply.status.is_ok() && !stream->method->streaming)
@@ -382,11 +449,12 @@ void ServerConnection::refuse(ServerStream& stream, const Status& status, int ht
   for (const Header& field : said)
     fields.push_back({field.name, field.value, Field::Repeats::seldom});
   submit_answer(stream, fields, Follows::nothing);
+  forget_request(stream);
 }
 
 void ServerConnection::stream_closed(http2::Stream& stream, uint32_t) {
   own(stream).stop.request_stop();
-  settle(own(stream));
+  forget_request(own(stream));
   if (!streams_.empty() || !is_open()) return;
   lifetime_.idle(clock_.steady());
   look_at(lifetime_.next());

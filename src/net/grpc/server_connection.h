@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "base/memory_allowance.h"
 #include "net/grpc/compression.h"
 #include "net/grpc/connection.h"
 #include "net/grpc/keepalive.h"
 #include "net/grpc/server.h"
+#include "net/grpc/server_field_filter.h"
 
 namespace alloy::net::grpc {
 
@@ -20,7 +22,8 @@ struct ServerContext {
   const ServerOptions options;
   Clock& clock;
   ServerStats stats;
-  std::atomic<size_t> unfinished_bytes = 0;
+  MemoryAllowance unfinished{options.unfinished_bytes_max};
+  MemoryAllowance unchecked{options.unchecked_bytes_max};
   Gate handlers;  // Entered by each handler that works on a response.
 };
 
@@ -34,9 +37,17 @@ struct ServerStream final : Stream {
   SteadyTime deadline = SteadyTime::max();
   Status refused;  // The error in the headers.
   const Method* method = nullptr;
-  size_t unfinished_bytes = 0;
-  bool has_answer = false;   // Its head is on the way,
-  bool is_answered = false;  // or all of it.
+  Gate::Pass pass;  // Keeps the server from ending between the hand-over and the answer.
+  // The request's part of an allowance, and its memory. A handler takes the latter over.
+  MemoryAllowance::Share share;
+  std::unique_ptr<RequestMemory> memory;
+  size_t received_bytes = 0;
+  SteadyTime stalled_at = SteadyTime::max();  // Unless more of the request arrives until then.
+  bool is_head_dropped = false;
+  bool is_identified = false;
+  bool is_handed_over = false;  // A handler uses `call` and `memory`, maybe on another strand.
+  bool has_answer = false;      // Its head is on the way,
+  bool is_answered = false;     // or all of it.
 };
 
 class ServerConnection final : public Connection {
@@ -61,6 +72,8 @@ class ServerConnection final : public Connection {
   void give_up(Stream& stream, Status why) override;
   void begin_sending(http2::Stream& stream) override;
   void stream_closed(http2::Stream& stream, uint32_t error_code) override;
+  std::string_view filter_input(std::string_view data) override { return fields_.pass(data); }
+  void violated(http2::Violation violation, std::string_view detail) override;
   void after_reading() override;
   void closed() override;
   void receive_ping() override;
@@ -68,15 +81,20 @@ class ServerConnection final : public Connection {
   SteadyTime look(SteadyTime now) override;
 
   void take_no_more();
-  void settle(ServerStream& stream);
   void begin_call(ServerStream& stream);
+  void check_head(ServerStream& stream);
+  bool reserve(ServerStream& stream);
+  void identify(ServerStream& stream, CallGate::Sender sender);
+  static Task<> identify_slowly(std::shared_ptr<ServerConnection> self, StreamPointer stream);
+  void hand_over_if_ready(ServerStream& stream);
+  static void forget_request(ServerStream& stream);
   void begin_answer(ServerStream& stream, const Headers& metadata, Compression compression);
   void end_answer(ServerStream& stream, const Status& status, const Headers& trailers);
   void refuse(ServerStream& stream, const Status& status, int http_status = 200);
   void answer(ServerStream& stream, Reply reply, std::shared_ptr<Outgoing> message);
   static Task<> handle(std::shared_ptr<ServerConnection> self, StreamPointer stream, Call call);
   static Task<Reply> handle_message(std::shared_ptr<ServerConnection> self, StreamPointer stream,
-                                    Call call, Message message);
+                                    Call call);
   static Task<Reply> handle_stream(std::shared_ptr<ServerConnection> self, StreamPointer stream,
                                    Call call);
 
@@ -84,6 +102,7 @@ class ServerConnection final : public Connection {
   const AnyExecutor pool_;
   const std::string client_common_name_;
   std::vector<StreamPointer> ready_;  // To be handled when all that was read has been looked at.
+  FieldFilter fields_;
   Event closed_;
   Lifetime lifetime_;
   PingPolicy pings_;
@@ -91,9 +110,5 @@ class ServerConnection final : public Connection {
   bool is_draining_ = false;
   SteadyTime last_call_at_ = SteadyTime::max();  // When draining becomes final.
 };
-
-// Returns the reason why no handler exists for a method.
-Status unknown_method(const std::map<std::string, Method, std::less<>>& methods,
-                      std::string_view name);
 
 }  // namespace alloy::net::grpc

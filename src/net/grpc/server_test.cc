@@ -9,6 +9,7 @@
 #include <boost/asio/write.hpp>
 #include <doctest/doctest.h>
 
+#include "net/grpc/server_field_filter.h"
 #include "net/testing/test_pair.h"
 
 namespace alloy::net::grpc {
@@ -143,6 +144,122 @@ TEST_CASE("requests that are not complete have a limit together") {
         Status{Code::unavailable, "too many unfinished requests"});
   for (int i = 0; i < 5; ++i)
     CHECK(pair.call("/test.Echo/Echo", std::string(90'000, 'x')).status.is_ok());
+}
+
+// Knows senders by the metadata `token`, and has memory for requests up to a size.
+struct TokenGate final : CallGate {
+  struct Memory final : RequestMemory {
+    Result<> reserve(uint64_t bytes) override {
+      is_refused = bytes > 500'000;
+      return is_refused ? fail("no room") : Result<>();
+    }
+    bool has_refused() const override { return is_refused; }
+    bool is_refused = false;
+  };
+
+  static Sender judge(const Call& call) {
+    if (call.metadata.get("token") == "right") return nullptr;
+    return std::unexpected(Status{Code::unauthenticated, "^^^", 2s});
+  }
+  std::optional<Sender> identify(const Call& call) const override {
+    if (call.metadata.contains("slow")) return std::nullopt;
+    return judge(call);
+  }
+  Task<Sender> identify_slowly(Call call) const override {
+    co_await sleep_for(1ms, {});
+    co_return judge(call);
+  }
+  std::unique_ptr<RequestMemory> make_memory() const override { return std::make_unique<Memory>(); }
+};
+
+ServerOptions gated() {
+  ServerOptions options = echoing();
+  options.gate = std::make_shared<TokenGate>();
+  return options;
+}
+
+TEST_CASE("the gate refuses a call before its message has come") {
+  TestPair pair(gated());
+  for (const char* how : {"quick", "slow"}) {
+    RawClient client(pair.server->address());
+    client.send(frame(headers, end_headers, 1, call_head() + field(how, "yes")) +
+                frame(data, none, 1, std::string_view("\0\0\x10\0\0half", 9)));
+    CHECK(client.receive("^^^").contains("^^^"));
+    CHECK(pair.call("/test.Echo/Echo", "a", {.metadata = {{how, "yes"}}}).status ==
+          Status{Code::unauthenticated, "^^^", 2s});
+    CHECK(pair.call("/test.Echo/Echo", "a", {.metadata = {{how, "yes"}, {"token", "right"}}})
+              .message == "a");
+  }
+}
+
+TEST_CASE("a message needs memory for its size without compression") {
+  for (const Compression compression :
+       {Compression::none, Compression::gzip, Compression::snappy, Compression::zstd}) {
+    TestPair pair(gated(), {.compression = compression});
+    const CallOptions known{.metadata = {{"token", "right"}}};
+    CHECK(pair.call("/test.Echo/Echo", std::string(1'000'000, 'x'), known).status ==
+          Status{Code::unavailable, "no room"});
+    CHECK(pair.call("/test.Echo/Echo", std::string(200'000, 'x'), known).status.is_ok());
+  }
+}
+
+TEST_CASE("metadata counts as a part of an unfinished request") {
+  ServerOptions options = echoing();
+  SUBCASE("before the gate") { options.unchecked_bytes_max = 20'000; }
+  SUBCASE("behind it") { options.unfinished_bytes_max = 20'000; }
+  TestPair pair(std::move(options));
+  const auto call_with = [&](size_t bytes) {
+    return pair.call("/test.Echo/Echo", "a", {.metadata = {{"note", std::string(bytes, 'x')}}});
+  };
+  CHECK(call_with(30'000).status == Status{Code::unavailable, "too many unfinished requests"});
+  for (int i = 0; i < 3; ++i) CHECK(call_with(18'000).status.is_ok());
+}
+
+TEST_CASE("a very long value of metadata costs its call, but not the connection") {
+  TestPair pair(echoing());
+  RawClient client(pair.server->address());
+  // The value has 200,000 bytes, and is to be remembered.
+  const std::string head =
+      call_head() + "\x40\x01x\x7f\xc1\x99\x0c" + std::string(200'000, 'y') + field("a", "b");
+  for (size_t at = 0; at < head.size(); at += 10'000) {
+    client.send(frame(at == 0 ? headers : continuation,
+                      at + 10'000 >= head.size() ? end_headers : none, 1, head.substr(at, 10'000)));
+  }
+  const std::string ended = frame(reset, none, 1, std::string(4, '\0'));
+  CHECK(client.receive(ended).contains(ended));
+  client.send(frame(headers, end_headers, 3, call_head()) +
+              frame(data, end_stream, 3, std::string_view("\0\0\0\0\4next", 9)));
+  CHECK(client.receive("next").contains("next"));
+}
+
+TEST_CASE("the filter of fields leaves others alone, wherever the bytes are cut") {
+  const std::string head =
+      call_head() + "\x82\xff\x80\x01\x3f\x01\x0f\x01" + field("", "").substr(2);
+  const std::string all = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, none, 0, "") +
+                          frame(headers, end_stream, 1, head) +
+                          frame(continuation, end_headers, 1, field("a", "b")) +
+                          frame(ping, none, 0, "12345678");
+  for (size_t step = 1; step <= all.size(); ++step) {
+    FieldFilter filter;
+    std::string passed;
+    for (size_t at = 0; at < all.size(); at += step)
+      passed += filter.pass(std::string_view(all).substr(at, step));
+    REQUIRE(passed == all);
+  }
+}
+
+TEST_CASE("a call without progress is ended") {
+  ManualClock clock;
+  TestPair pair(echoing(), {}, clock);
+  RawClient client(pair.server->address());
+  // The answer to the ping shows that the server has read what came before it.
+  client.send(frame(headers, end_headers, 1, call_head()) +
+              frame(data, none, 1, std::string_view("\0\0\x10\0\0half", 9)) +
+              frame(ping, none, 0, "12345678"));
+  client.receive("12345678");
+  clock.advance(61s);
+  const std::string ended = frame(reset, none, 1, std::string(4, '\0'));
+  CHECK(client.receive(ended).contains(ended));
 }
 
 TEST_CASE("what is no gRPC is told so") {

@@ -150,6 +150,7 @@ void Session::wait_writable() {
 
 bool Session::feed(std::string_view data) {
   ++reads_;
+  data = filter_input(data);
   const bool was_waiting = heartbeat_.is_waiting();
   heartbeat_.heard(clock_.steady());
   if (was_waiting) alarm_.set(heartbeat_.next());  // That may be before the ping's timeout.

@@ -101,6 +101,8 @@ class Session : public std::enable_shared_from_this<Session> {
   // Has look() called at `when` at the latest.
   void look_at(SteadyTime when) { alarm_.set(when); }
 
+  // Returns what nghttp2 is to read instead of the bytes that have arrived.
+  virtual std::string_view filter_input(std::string_view data) { return data; }
   // Handlers for incoming data. They may send, but must not close the connection.
   virtual void receive_field(Stream& stream, std::string_view name, std::string_view value) = 0;
   // Or trailers, when there was a head before. False if it only announces another one (1xx).

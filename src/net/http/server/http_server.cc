@@ -93,7 +93,11 @@ Task<> HttpServer::State::serve(std::shared_ptr<State> self, tcp::socket socket,
                                   if (const auto alive = weak.lock()) alive->close();
                                 });
                               });
-  co_await self->serve_protocol(transport, group);
+  try {
+    co_await self->serve_protocol(transport, group);
+  } catch (const std::bad_alloc&) {
+    self->context->reject(Rejection::handler_failed, transport->remote_address(), "out of memory");
+  }
   transport->close();
   --self->context->stats.connections_open;
 }

@@ -104,6 +104,8 @@ Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, Server
   try {
     response = co_await context->handler(std::move(request));
     if (response.compress) compress(response, accepted);
+  } catch (const std::bad_alloc&) {
+    response = text_response(503, "short of memory, try again later");
   } catch (const std::exception& thrown) {
     failure = thrown.what();
     if (failure.empty()) failure = "unknown exception";

@@ -1,0 +1,45 @@
+// Takes header fields of more than 64 KiB out of what a client sends. nghttp2 would end the whole
+// connection for one of them, with all its other calls, and that limit can't be changed.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace alloy::net::grpc {
+
+// It only follows the lengths of frames (RFC 9113) and of strings (RFC 7541). Whatever is wrong
+// with them is left for nghttp2 to find.
+class FieldFilter {
+ public:
+  // Returns the bytes to go on with, which are valid until the next call. As long as every head
+  // fits into one frame, nothing is copied.
+  std::string_view pass(std::string_view data);
+  // Tells whether a name or value stands in for one that was taken out.
+  static bool is_stand_in(std::string_view text);
+
+ private:
+  // The place within a block of header fields.
+  struct Block {
+    enum class Part : uint8_t { first_byte, index, length, text, unreadable };
+    Part part = Part::first_byte;
+    int texts_left = 0;        // Of the current field.
+    std::string length_bytes;  // They are held back until the length is known.
+    uint64_t text_bytes_left = 0;
+    bool is_text_dropped = false;
+    uint64_t dropped_bytes = 0;
+  };
+
+  void rewrite_frame();
+  void filter_fragment(std::string_view fragment, std::string& out);
+  void read_first_byte(uint8_t byte);
+  void read_length_byte(char byte, std::string& out);
+  void end_part();
+
+  size_t passed_bytes_left_ = 24;  // The rest of the preface, or of a frame that stays as it is.
+  std::string frame_;              // The beginning of one that may not.
+  Block block_;
+  std::string out_;
+};
+
+}  // namespace alloy::net::grpc

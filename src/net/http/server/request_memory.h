@@ -1,0 +1,27 @@
+// The memory that a server has promised to one request. It is asked for before it is taken.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::net {
+
+// The promise ends when the object is destroyed. Only one thread may use it at a time.
+class RequestMemory {
+ public:
+  virtual ~RequestMemory() = default;
+
+  // Asks for what a request of this size needs in all, which may be less than before. An error of
+  // the kind `full` is final; after any other, the sender should try again later.
+  virtual Result<> reserve(uint64_t request_bytes) = 0;
+  // Tells whether reserve() has failed.
+  virtual bool has_refused() const = 0;
+
+  // Works like unpack_body(), and reserves the memory for the result before it is taken.
+  Result<std::string> unpack(std::string_view encoding, std::string_view packed, size_t size_max);
+};
+
+}  // namespace alloy::net
