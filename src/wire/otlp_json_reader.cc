@@ -1,7 +1,8 @@
 // Reads the JSON form of OTLP, of a request or of a line in a file.
 #include <charconv>
 #include <cmath>
-#include <limits>
+#include <optional>
+#include <variant>
 
 #include <fmt/format.h>
 #include <simdjson.h>
@@ -45,25 +46,40 @@ std::string_view camel_case(std::string_view name, std::string& into) {
 
 bool is_null(value& from) { return from.type() == simdjson::ondemand::json_type::null; }
 
-// A number, or a text that is one.
+// A number may be written as a text.
+std::string_view number_text(value from) {
+  if (from.type() == simdjson::ondemand::json_type::string) return from.get_string().value();
+  std::string_view text = from.raw_json_token();
+  while (!text.empty() && static_cast<unsigned char>(text.back()) <= ' ') text.remove_suffix(1);
+  return text;
+}
+
+// Fractions include NaN, Infinity and Inf.
 template <class T>
-T read_number(std::string_view field, value from) {
-  std::string_view text;
-  if (from.type() == simdjson::ondemand::json_type::string) {
-    text = from.get_string().value();
-  } else {
-    text = from.raw_json_token();
-    while (!text.empty() && static_cast<unsigned char>(text.back()) <= ' ') text.remove_suffix(1);
-  }
-  if constexpr (std::is_floating_point_v<T>) {
-    if (text == "NaN") return std::numeric_limits<T>::quiet_NaN();
-    if (text == "Infinity") return std::numeric_limits<T>::infinity();
-    if (text == "-Infinity") return -std::numeric_limits<T>::infinity();
-  }
+std::optional<T> parse_json_number(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
   T number{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) refuse_field(field, "a number");
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return number;
+}
+
+template <class T>
+T read_number(std::string_view field, value from) {
+  const auto number = parse_json_number<T>(number_text(from));
+  if (!number) refuse_field(field, "a number");
+  return *number;
+}
+
+// JavaScript takes 1e21 for an integer. Such a number becomes a fraction, because it must not cost
+// the whole request.
+std::variant<int64_t, double> read_integer(std::string_view field, value from) {
+  const std::string_view text = number_text(from);
+  if (const auto whole = parse_json_number<int64_t>(text)) return *whole;
+  const auto large = parse_json_number<double>(text);
+  if (!large || !std::isfinite(*large) || std::abs(*large) < 0x1p63)
+    refuse_field(field, "a number");
+  return *large;
 }
 
 std::string_view read_text(std::string_view field, value from, Scratch& scratch) {
@@ -102,7 +118,9 @@ AnyValue read_any_value(value from, Scratch& scratch, int depth) {
     } else if (key == "boolValue") {
       read = AnyValue::boolean(inner.get_bool());
     } else if (key == "intValue") {
-      read = AnyValue::integer(read_number<int64_t>(key, inner));
+      const auto number = read_integer(key, inner);
+      read = number.index() == 0 ? AnyValue::integer(std::get<int64_t>(number))
+                                 : AnyValue::real(std::get<double>(number));
     } else if (key == "doubleValue") {
       read = AnyValue::real(read_number<double>(key, inner));
     } else if (key == "bytesValue") {
@@ -219,7 +237,9 @@ struct ReadField {
   void real_or_integer(uint32_t, const char* real_name, uint32_t, const char* integer_name,
                        NumberValue& into) {
     if (is(real_name)) into = NumberValue::of(read_number<double>(real_name, from));
-    if (is(integer_name)) into = NumberValue::of(read_number<int64_t>(integer_name, from));
+    if (!is(integer_name)) return;
+    into = std::visit([](auto number) { return NumberValue::of(number); },
+                      read_integer(integer_name, from));
   }
   void value(uint32_t, const char* name, AnyValue& into) {
     if (is(name)) into = read_any_value(from, scratch, 0);
@@ -300,6 +320,8 @@ bool is_about_text(simdjson::error_code code) {
 }  // namespace
 
 Result<std::string> otlp_from_json(otlp::Signal signal, std::string_view json) {
+  // Clients in C send the end of their string along.
+  while (!json.empty() && static_cast<unsigned char>(json.back()) <= ' ') json.remove_suffix(1);
   try {
     try {
       return convert(signal, json);

@@ -3,6 +3,8 @@
 #include <array>
 
 #include "base/protobuf.h"
+#include "base/text.h"
+#include "base/unicode.h"
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/request_budget.h"
 
@@ -15,6 +17,7 @@ enum Shape : uint8_t {
   fixed64,
   fixed32,
   text,
+  binary,
   packed_fixed64,
   packed_varint,
   any_value,  // The messages begin here.
@@ -56,7 +59,7 @@ enum Shape : uint8_t {
 using Fields = std::array<Shape, 17>;
 constexpr auto fields_of = [] {
   std::array<Fields, shape_count> all = {};
-  all[any_value] = {unknown_field, text, varint, varint, fixed64, array_value, map_value, text};
+  all[any_value] = {unknown_field, text, varint, varint, fixed64, array_value, map_value, binary};
   all[key_value] = {unknown_field, text, any_value};
   all[array_value] = {unknown_field, any_value};
   all[map_value] = {unknown_field, key_value};
@@ -65,17 +68,17 @@ constexpr auto fields_of = [] {
   all[traces_data] = {unknown_field, resource_spans};
   all[resource_spans] = {unknown_field, resource, scope_spans, text};
   all[scope_spans] = {unknown_field, scope, span, text};
-  all[span] = {unknown_field, text,      text,    text,      text,   text,
+  all[span] = {unknown_field, binary,    binary,  text,      binary, text,
                varint,        fixed64,   fixed64, key_value, varint, span_event,
                varint,        span_link, varint,  status,    fixed32};
   all[span_event] = {unknown_field, fixed64, text, key_value, varint};
-  all[span_link] = {unknown_field, text, text, text, key_value, varint, fixed32};
+  all[span_link] = {unknown_field, binary, binary, text, key_value, varint, fixed32};
   all[status] = {unknown_field, unknown_field, text, varint};
   all[logs_data] = {unknown_field, resource_logs};
   all[resource_logs] = {unknown_field, resource, scope_logs, text};
   all[scope_logs] = {unknown_field, scope, log_record, text};
-  all[log_record] = {unknown_field, fixed64, varint, text, unknown_field, any_value, key_value,
-                     varint,        fixed32, text,   text, fixed64,       text};
+  all[log_record] = {unknown_field, fixed64, varint, text,   unknown_field, any_value, key_value,
+                     varint,        fixed32, binary, binary, fixed64,       text};
   all[metrics_data] = {unknown_field, resource_metrics};
   all[resource_metrics] = {unknown_field, resource, scope_metrics, text};
   all[scope_metrics] = {unknown_field, scope, metric, text};
@@ -110,7 +113,8 @@ constexpr auto fields_of = [] {
   all[summary_point] = {unknown_field, unknown_field, fixed64,   fixed64, fixed64,
                         fixed64,       quantile,      key_value, varint};
   all[quantile] = {unknown_field, fixed64, fixed64};
-  all[exemplar] = {unknown_field, unknown_field, fixed64, fixed64, text, text, fixed64, key_value};
+  all[exemplar] = {unknown_field, unknown_field, fixed64, fixed64,
+                   binary,        binary,        fixed64, key_value};
   return all;
 }();
 
@@ -126,6 +130,7 @@ enum Step : uint8_t {
   skip_fixed64,
   skip_fixed32,
   skip_bytes,
+  check_text,
   check_packed_fixed64,
   check_packed_varint,
   check_message,
@@ -141,11 +146,12 @@ constexpr uint8_t step_of(Shape shape, WireType type) {
     case WireType::fixed32:
       return is_anything || shape == fixed32 ? skip_fixed32 : refuse;
     case WireType::bytes:
-      return is_anything || shape == text ? skip_bytes
-             : shape == packed_fixed64    ? check_packed_fixed64
-             : shape == packed_varint     ? check_packed_varint
-             : shape >= any_value         ? static_cast<uint8_t>(check_message + unsigned{shape})
-                                          : refuse;
+      return is_anything || shape == binary ? skip_bytes
+             : shape == text                ? check_text
+             : shape == packed_fixed64      ? check_packed_fixed64
+             : shape == packed_varint       ? check_packed_varint
+             : shape >= any_value           ? static_cast<uint8_t>(check_message + unsigned{shape})
+                                            : refuse;
   }
   return refuse;
 }
@@ -169,7 +175,7 @@ constexpr auto steps = [] {
   return all;
 }();
 
-constexpr int depth_max = 2 * any_value_depth_max + 10;
+constexpr int depth_max = 3 * any_value_depth_max + 10;
 
 // A number, and the place behind it; null if the message ends before.
 struct Varint {
@@ -194,6 +200,22 @@ Varint read_long_varint(const char* at, const char* end) {
   return read_long_varint(at, end);
 }
 
+// Reads eight bytes at a time. The last word may overlap the one before.
+inline bool is_ascii_text(const char* at, size_t size) {
+  uint64_t all = 0;
+  uint64_t word = 0;
+  if (size < sizeof word) {
+    for (size_t i = 0; i < size; ++i) all |= static_cast<unsigned char>(at[i]);
+  } else {
+    std::memcpy(&all, at + size - sizeof word, sizeof word);
+    for (size_t i = 0; i + sizeof word < size; i += sizeof word) {
+      std::memcpy(&word, at + i, sizeof word);
+      all |= word;
+    }
+  }
+  return (all & 0x8080808080808080) == 0;
+}
+
 // Recognises the usual form of an attribute, which most of telemetry consists of: a short key, and
 // a short text, a small number or a double as its value. False says nothing.
 inline bool is_plain_attribute(const char* at, size_t size) {
@@ -207,7 +229,8 @@ inline bool is_plain_attribute(const char* at, size_t size) {
   const size_t content = value + 4;
   const char type = at[value + 2];
   if (type == 0x0a) [[likely]]  // A text.
-    return content + byte(value + 3) == size;
+    return content + byte(value + 3) == size && is_ascii_text(at, size);
+  if (!is_ascii_text(at, value)) return false;
   if (type == 0x21) return value + 3 + sizeof(double) == size;
   // A truth value or a whole number.
   return (type == 0x10 || type == 0x18) && content == size && byte(value + 3) < 0x80;
@@ -216,6 +239,7 @@ inline bool is_plain_attribute(const char* at, size_t size) {
 struct Tally {
   size_t items = 0;
   size_t messages = 0;  // Without plain attributes.
+  bool are_texts_valid = true;
 };
 
 // Goes through a message and what is in it. False if it is broken. Every byte that arrives passes
@@ -245,7 +269,10 @@ bool check(Shape shape, const char* at, const char* end, int depth, Tally& tally
     const char* const content = size.next;
     at = content + size.value;
     if (step == skip_bytes) continue;
-    if (step > check_message) {
+    if (step == check_text) {
+      if (!is_ascii_text(content, size.value) && !is_utf8({content, size.value}))
+        tally.are_texts_valid = false;
+    } else if (step > check_message) {
       const auto message = static_cast<Shape>(step - check_message);
       if (message == key_value && is_plain_attribute(content, size.value)) continue;
       if (is_item(message)) ++tally.items;
@@ -265,6 +292,37 @@ bool check(Shape shape, const char* at, const char* end, int depth, Tally& tally
 
 constexpr Shape shape_of(Signal signal) {
   return signal == Signal::traces ? traces_data : signal == Signal::logs ? logs_data : metrics_data;
+}
+
+Result<Tally> examine(Signal signal, std::string_view encoded) {
+  Tally tally;
+  if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, tally)) {
+    return fail("malformed protobuf message", ErrorKind::invalid);
+  }
+  // Two bytes stand for an empty message, which takes far more once it is decoded.
+  RequestBudget budget(encoded.size());
+  budget.add_items(tally.items);
+  budget.add_bytes(tally.messages * RequestBudget::part_bytes * 2);
+  TRY(budget.check());
+  return tally;
+}
+
+// Returns a message that was checked, with U+FFFD for the bytes of its texts that are no UTF-8.
+std::string with_valid_texts(Shape shape, std::string_view message) {
+  std::string repaired;
+  const Fields& fields = fields_of[shape];
+  for (ProtobufReader reader(message); reader.next();) {
+    const Shape field = reader.field() < fields.size() ? fields[reader.field()] : unknown_field;
+    if (field != text && field < any_value) {
+      repaired += reader.whole_field();
+      continue;
+    }
+    ProtobufWriter written;
+    written.text(reader.field(), field == text ? valid_utf8(reader.bytes())
+                                               : with_valid_texts(field, reader.bytes()));
+    repaired += written.bytes();
+  }
+  return repaired;
 }
 
 // Counts without looking into items.
@@ -377,16 +435,20 @@ std::string_view items_name_of(Signal signal) {
 }
 
 Result<size_t> check_and_count(Signal signal, std::string_view encoded) {
-  Tally tally;
-  if (!check(shape_of(signal), encoded.data(), encoded.data() + encoded.size(), 0, tally)) {
-    return fail("malformed protobuf message", ErrorKind::invalid);
-  }
-  // Two bytes stand for an empty message, which takes far more once it is decoded.
-  RequestBudget budget(encoded.size());
-  budget.add_items(tally.items);
-  budget.add_bytes(tally.messages * RequestBudget::part_bytes * 2);
-  TRY(budget.check());
-  return tally.items;
+  TRY(const Tally found, examine(signal, encoded));
+  return found.items;
+}
+
+Result<size_t> check_and_repair(Signal signal, std::string& encoded) {
+  TRY(const Tally found, examine(signal, encoded));
+  if (!found.are_texts_valid) encoded = with_valid_texts(shape_of(signal), encoded);
+  return found.items;
+}
+
+std::optional<std::string> repair_texts(Signal signal, std::string_view encoded) {
+  const auto found = examine(signal, encoded);
+  if (!found || found->are_texts_valid) return std::nullopt;
+  return with_valid_texts(shape_of(signal), encoded);
 }
 
 size_t count_items(Signal signal, std::string_view encoded) {

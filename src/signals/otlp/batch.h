@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,11 @@ struct Batch {
 // Checks a message that came from outside, down to its values, and counts its items. Who passes
 // this can be read by messages.h without further checks.
 Result<size_t> check_and_count(Signal signal, std::string_view encoded);
+// The same for receivers. It also replaces the bytes of texts that are no UTF-8 by U+FFFD, because
+// a strict backend would refuse the whole request for one of them.
+Result<size_t> check_and_repair(Signal signal, std::string& encoded);
+// Returns the message with such bytes replaced, or nothing if it has none.
+std::optional<std::string> repair_texts(Signal signal, std::string_view encoded);
 // The items of a message that was checked.
 size_t count_items(Signal signal, std::string_view encoded);
 
