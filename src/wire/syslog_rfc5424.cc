@@ -12,6 +12,9 @@
 namespace alloy::wire {
 namespace {
 
+constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+// Elements and parameters are compared with each other, which takes long if there are very many.
+constexpr size_t structured_parts_max = 1000;
 constexpr size_t rfc5424_hostname_bytes_max = 255;
 constexpr size_t app_name_bytes_max = 48;
 constexpr size_t proc_id_bytes_max = 128;
@@ -45,6 +48,9 @@ class Rfc5424Parser {
     if (text_.at_end()) return {};
     TRY(space());
     message_.message = text_.rest();
+    // The byte order mark only announces UTF-8 (section 6.4).
+    if (message_.message.starts_with(byte_order_mark))
+      message_.message.remove_prefix(byte_order_mark.size());
     return {};
   }
 
@@ -85,10 +91,12 @@ class Rfc5424Parser {
 
   Result<> parse_element() {
     TRY(const std::string_view id, name());
+    if (message_.elements.size() == structured_parts_max) return refuse("too many elements");
     if (std::ranges::find(message_.elements, id) != message_.elements.end())
       return refuse("duplicate structured data element id");
     message_.elements.push_back(id);
     while (text_.take(' ')) {
+      if (message_.parameters.size() == structured_parts_max) return refuse("too many parameters");
       SyslogParameter parameter{.element = id};
       TRY(parameter.name, name());
       if (!text_.take('=') || !text_.take('"'))

@@ -47,6 +47,24 @@ TEST_CASE("a message of RFC 5424 is read with all its parts") {
   CHECK(message.message == "An event");
 }
 
+TEST_CASE("the byte order mark of RFC 5424 is no part of the message") {
+  SyslogMessage message;
+  REQUIRE(
+      parse_rfc5424("<34>1 - - - - - - \xef\xbb\xbf"
+                    "ERROR",
+                    message));
+  CHECK(message.message == "ERROR");
+}
+
+TEST_CASE("structured data can't have any number of elements") {
+  std::string text = "<34>1 - - - - - ";
+  for (int i = 0; i < 1000; ++i) text += "[e" + std::to_string(i) + "]";
+  SyslogMessage message;
+  CHECK(parse_rfc5424(text, message));
+  text += "[more]";
+  CHECK_FALSE(parse_rfc5424(text, message));
+}
+
 TEST_CASE("absent parts of RFC 5424 are empty") {
   const auto message = read_5424("<0>1 - - - - - -");
   CHECK(message.severity_name() == "emergency");
