@@ -3,9 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
+
+#include "base/message_pack.h"
 
 namespace alloy::cluster {
 
@@ -34,11 +35,11 @@ class MsgpackWriter {
 // of integers as bytes. After an error every further read fails too.
 class MsgpackReader {
  public:
-  explicit MsgpackReader(std::string_view bytes) : bytes_(bytes) {}
+  explicit MsgpackReader(std::string_view bytes) : reader_(bytes) {}
 
-  bool ok() const { return ok_; }
+  bool ok() const { return !reader_.is_broken(); }
   // Returns the data after the values that have been read.
-  std::string_view rest() const { return bytes_; }
+  std::string_view rest() const { return reader_.rest(); }
 
   // A struct is a map, or an array in the order of declaration.
   struct Header {
@@ -46,32 +47,19 @@ class MsgpackReader {
     bool is_map = true;
   };
   Header map_or_array();
-  bool is_nil() const { return peek() == 0xc0; }
+  bool is_nil() const { return reader_.peek() == PackedType::nil || reader_.at_end(); }
   // nil reads as empty, false or zero.
   std::string raw();
   bool boolean();
   uint64_t unsigned_integer(uint64_t max);
   int64_t signed_integer();
   // Fails this and every further read: the value makes no sense to the caller.
-  void reject() {
-    ok_ = false;
-    bytes_ = {};
-  }
+  void reject() { reader_.refuse(); }
   // Passes over one value of any kind.
-  void skip();
+  void skip() { reader_.skip(); }
 
  private:
-  unsigned take();
-  unsigned peek() const;
-  uint64_t big_endian(unsigned bytes);
-  std::optional<size_t> raw_length(unsigned tag);
-  std::optional<size_t> array_length(unsigned tag);
-  std::optional<size_t> map_length(unsigned tag);
-  void skip(int depth);
-  void skip_raw();
-
-  std::string_view bytes_;
-  bool ok_ = true;
+  MessagePackReader reader_;
 };
 
 }  // namespace alloy::cluster

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/message_pack.h"
 #include "components/otelcol/receiver/fluentforward/events.h"
-#include "components/otelcol/shared/receiving/message_pack.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy;
@@ -14,7 +14,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   MessagePackScanner scanner;
   if (scanner.scan(bytes) != MessagePackScanner::State::complete) return 0;
   const auto event = receiver_fluentforward::read_event(bytes.substr(0, scanner.size()));
-  if (event)
-    ASSERT(otlp::check_and_count(otlp::Signal::logs, event->logs.encoded) == event->logs.items);
+  if (!event) return 0;
+  ASSERT(otlp::check_and_count(otlp::Signal::logs, event->logs.encoded) == event->logs.items);
+  // Without compression, only the tag is written more than once.
+  if (!bytes.contains("compressed"))
+    ASSERT(event->logs.encoded.size() <= (event->logs.items + 16) * (size + 64));
   return 0;
 }

@@ -39,9 +39,12 @@ Result<net::TlsServerOptions> tls_options(const HttpServerTlsArguments& a) {
                             .cert_file = a.cert_file,
                             .key_pem = a.key_pem.value,
                             .key_file = a.key_file,
-                            .client_ca_pem = a.client_ca,
-                            .client_ca_file = a.client_ca_file};
+                            .client_ca_pem = a.client_ca.value_or(""),
+                            .client_ca_file = a.client_ca_file.value_or("")};
   TRY(tls.client_auth, find_in(client_auth_types, a.client_auth_type, "client_auth_type"));
+  // Without authorities, those of the system would let in whoever has a public certificate.
+  if ((a.client_ca || a.client_ca_file) && tls.client_ca_pem.empty() && tls.client_ca_file.empty())
+    tls.client_auth = net::ClientAuth::refuse_all;
   TRY(tls.min_version, find_in(tls_versions, a.min_version, "TLS version"));
   if (!a.cipher_suites.empty()) {
     for (const std::string_view name : split(a.cipher_suites, ',')) {
@@ -49,38 +52,6 @@ Result<net::TlsServerOptions> tls_options(const HttpServerTlsArguments& a) {
     }
   }
   return tls;
-}
-
-// Refuses settings that the server doesn't have.
-Result<> check_http2(const Http2ServerArguments& a) {
-  using Http2 = Http2ServerArguments;
-  const Http2 usual;
-  // Go's server takes a 0 for its default.
-  const auto is_other = [](const auto& given, auto standard) {
-    const auto value = given.value_or(standard);
-    return value != standard && value != decltype(value){};
-  };
-  const std::pair<bool, std::string_view> knobs[] = {
-      {a.max_handlers != usual.max_handlers, "max_handlers"},
-      {is_other(a.max_decoder_header_table_size, Http2::table_size_default),
-       "max_decoder_header_table_size"},
-      {is_other(a.max_encoder_header_table_size, Http2::table_size_default),
-       "max_encoder_header_table_size"},
-      {a.max_read_frame_size != usual.max_read_frame_size, "max_read_frame_size"},
-      {a.permit_prohibited_ciphers, "permit_prohibited_ciphers"},
-      {a.read_idle_timeout != usual.read_idle_timeout, "read_idle_timeout"},
-      {is_other(a.ping_timeout, Http2::ping_timeout_default), "ping_timeout"},
-      {a.max_upload_buffer_per_connection != usual.max_upload_buffer_per_connection,
-       "max_upload_buffer_per_connection"},
-      {a.max_upload_buffer_per_stream != usual.max_upload_buffer_per_stream,
-       "max_upload_buffer_per_stream"},
-  };
-  for (const auto& [is_set, name] : knobs) {
-    if (is_set) {
-      return fail(fmt::format("http2: {} can't be changed", name), ErrorKind::invalid);
-    }
-  }
-  return {};
 }
 
 }  // namespace
@@ -135,8 +106,7 @@ Result<net::HttpServerOptions> HttpServerArguments::options() const {
   if (listener.tls) {
     TRY(options.tls, tls_options(*listener.tls));
   }
-  if (listener.http2) {
-    TRY(check_http2(*listener.http2));
+  if (listener.http2 && listener.http2->enabled) {
     const uint32_t streams_max = listener.http2->max_concurrent_streams.value_or(0);
     options.streams_max = streams_max > 0 ? streams_max : Http2ServerArguments::streams_default;
     if (listener.http2->idle_timeout > 0s) options.idle_timeout = listener.http2->idle_timeout;

@@ -18,8 +18,8 @@ struct HttpServerTlsArguments {
   std::string cert_file;
   std::string key_file;
   std::string client_auth_type;
-  std::string client_ca_file;
-  std::string client_ca;
+  std::optional<std::string> client_ca_file;
+  std::optional<std::string> client_ca;
   std::string cipher_suites;
   std::string min_version;
 
@@ -36,9 +36,11 @@ struct HttpServerTlsArguments {
             "RequireAnyClientCert, VerifyClientCertIfGiven or RequireAndVerifyClientCert."),
         optional<&T::client_ca_file>(
             "client_ca_file",
-            "Path of a file with certificate authorities for client certificates."),
+            "Path of a file with certificate authorities for client certificates.")
+            .guard(),
         optional<&T::client_ca>("client_ca",
-                                "Certificate authorities (PEM) for client certificates."),
+                                "Certificate authorities (PEM) for client certificates.")
+            .guard(),
         optional<&T::cipher_suites>("cipher_suites", "Cipher suites, separated by commas."),
         optional<&T::min_version>("min_version",
                                   "Minimum TLS version: VersionTLS10 to VersionTLS13."));
@@ -69,29 +71,39 @@ struct Http2ServerArguments {
   static constexpr auto schema() {
     using T = Http2ServerArguments;
     return fields(
-        optional<&T::enabled>("enabled", "Whether to allow HTTP/2 without TLS."),
-        optional<&T::max_handlers>("max_handlers", "Maximum number of requests in progress."),
+        optional<&T::enabled>(
+            "enabled", "Whether the settings in this block apply. HTTP/2 is always accepted."),
+        optional<&T::max_handlers>("max_handlers", "Maximum number of requests in progress.")
+            .ignored("Only `conn_limit` and `max_concurrent_streams` limit their number."),
         optional<&T::max_concurrent_streams>(
             "max_concurrent_streams",
             "Maximum number of parallel requests per connection; 100 by default."),
         optional<&T::max_decoder_header_table_size>("max_decoder_header_table_size",
-                                                    "Size of the table of received headers."),
+                                                    "Size of the table of received headers.")
+            .ignored("The table always has 4 KiB."),
         optional<&T::max_encoder_header_table_size>("max_encoder_header_table_size",
-                                                    "Size of the table of sent headers."),
+                                                    "Size of the table of sent headers.")
+            .ignored("The table always has 4 KiB."),
         optional<&T::max_read_frame_size>("max_read_frame_size",
-                                          "Maximum size of a received frame."),
+                                          "Maximum size of a received frame.")
+            .ignored("The server chooses the size of frames."),
         optional<&T::permit_prohibited_ciphers>("permit_prohibited_ciphers",
-                                                "Whether to allow weak cipher suites."),
+                                                "Whether to allow weak cipher suites.")
+            .ignored("Only the block `tls` chooses cipher suites."),
         optional<&T::idle_timeout>("idle_timeout", "How long a connection may be idle."),
         optional<&T::read_idle_timeout>("read_idle_timeout",
-                                        "Idle time after which the client is pinged."),
-        optional<&T::ping_timeout>("ping_timeout", "Timeout for the response to a ping."),
+                                        "Idle time after which the client is pinged.")
+            .ignored("The server sends no pings; idle connections end after `idle_timeout`."),
+        optional<&T::ping_timeout>("ping_timeout", "Timeout for the response to a ping.")
+            .ignored("The server sends no pings."),
         optional<&T::write_byte_timeout>("write_byte_timeout",
                                          "Time without progress after which a write fails."),
         optional<&T::max_upload_buffer_per_connection>(
-            "max_upload_buffer_per_connection", "Size of the flow control window of a connection."),
-        optional<&T::max_upload_buffer_per_stream>(
-            "max_upload_buffer_per_stream", "Size of the flow control window of a request."));
+            "max_upload_buffer_per_connection", "Size of the flow control window of a connection.")
+            .ignored("The server chooses its windows."),
+        optional<&T::max_upload_buffer_per_stream>("max_upload_buffer_per_stream",
+                                                   "Size of the flow control window of a request.")
+            .ignored("The server chooses its windows."));
   }
   bool operator==(const Http2ServerArguments&) const = default;
 };
@@ -146,17 +158,21 @@ struct GrpcListenerArguments {
   static constexpr auto schema() {
     using T = GrpcListenerArguments;
     return fields(
-        optional<&T::listen_address>("listen_address", "Has no effect: there is no gRPC server."),
-        optional<&T::listen_port>("listen_port", "Has no effect."),
-        optional<&T::conn_limit>("conn_limit", "Has no effect."),
-        optional<&T::max_connection_age>("max_connection_age", "Has no effect."),
-        optional<&T::max_connection_age_grace>("max_connection_age_grace", "Has no effect."),
-        optional<&T::max_connection_idle>("max_connection_idle", "Has no effect."),
-        optional<&T::server_max_recv_msg_size>("server_max_recv_msg_size", "Has no effect."),
-        optional<&T::server_max_send_msg_size>("server_max_send_msg_size", "Has no effect."),
-        optional<&T::server_max_concurrent_streams>("server_max_concurrent_streams",
-                                                    "Has no effect."),
-        block<&T::tls>("tls", "Has no effect."));
+        optional<&T::listen_address>("listen_address", "Address to listen on."),
+        optional<&T::listen_port>("listen_port", "Port to listen on."),
+        optional<&T::conn_limit>("conn_limit", "Maximum number of connections."),
+        optional<&T::max_connection_age>("max_connection_age", "Maximum age of a connection."),
+        optional<&T::max_connection_age_grace>("max_connection_age_grace",
+                                               "Additional time for calls in progress."),
+        optional<&T::max_connection_idle>("max_connection_idle",
+                                          "How long a connection may be idle."),
+        optional<&T::server_max_recv_msg_size>("server_max_recv_msg_size",
+                                               "Maximum size of a received message."),
+        optional<&T::server_max_send_msg_size>("server_max_send_msg_size",
+                                               "Maximum size of a sent message."),
+        optional<&T::server_max_concurrent_streams>(
+            "server_max_concurrent_streams", "Maximum number of parallel calls per connection."),
+        block<&T::tls>("tls", "TLS settings of the server."));
   }
   bool operator==(const GrpcListenerArguments&) const = default;
 };
@@ -169,7 +185,8 @@ struct HttpServerArguments {
   static constexpr auto schema() {
     using T = HttpServerArguments;
     return fields(block<&T::http>("http", "Settings of the HTTP server."),
-                  block<&T::grpc>("grpc", "Has no effect: there is no gRPC server."),
+                  block<&T::grpc>("grpc", "Settings of a gRPC server.")
+                      .ignored("There is no gRPC server, because it would have no service."),
                   optional<&T::graceful_shutdown_timeout>(
                       "graceful_shutdown_timeout",
                       "How long to wait for requests in progress when the server stops."));

@@ -28,7 +28,6 @@ struct OwnHttpServer::Metrics {
   std::mutex mutex;  // Guards everything below.
   const net::HttpServer* server = nullptr;
   unsigned connections_max = 0;
-  bool refuses = false;            // The last push was refused.
   std::vector<std::string> paths;  // They are set before the server begins.
   std::map<std::pair<std::string_view, size_t>, Route> routes;  // By method and place in `paths`.
 
@@ -36,18 +35,6 @@ struct OwnHttpServer::Metrics {
     const std::lock_guard lock(mutex);
     server = now;
     connections_max = limit;
-  }
-  // Notes whether a push is refused; true: that has changed.
-  bool note(bool is_refused) {
-    if (is_refused) {
-      registry
-          .counter("alloy_requests_shed_total",
-                   "Requests refused because the program was short of memory.",
-                   {{"reason", "memory"}})
-          .add();
-    }
-    const std::lock_guard lock(mutex);
-    return std::exchange(refuses, is_refused) != is_refused;
   }
   void observe(const net::RequestRecord& record);
 
@@ -64,15 +51,6 @@ struct OwnHttpServer::Metrics {
 };
 
 namespace {
-
-// The delay after which a sender may retry, in seconds.
-constexpr std::string_view retry_after = "5";
-
-Task<net::ServerResponse> refuse() {
-  auto response = net::text_response(503, "short of memory, try again later");
-  response.headers.set("Retry-After", std::string(retry_after));
-  co_return response;
-}
 
 // Names a route as dskit does: letters and digits, with underscores between.
 std::string route_name(std::string_view path) {
@@ -214,8 +192,7 @@ void OwnHttpServer::Metrics::observe(const net::RequestRecord& record) {
 
 OwnHttpServer::OwnHttpServer(const Options& options, std::string prefix, Executor& executor)
     : executor_(executor.any()),
-      memory_(options.services.find<MemoryBudget>()),
-      host_(options.host),
+      admission_(options),
       metrics_(std::make_shared<Metrics>(options.metrics, std::move(prefix))),
       listener_(executor_) {
   const auto gauge = [&](std::string_view name, std::string_view help,
@@ -253,31 +230,16 @@ net::Handler OwnHttpServer::measured(net::Handler handler) const {
   };
 }
 
-net::Handler OwnHttpServer::refusing_when_full(net::Handler handler) {
-  if (memory_ == nullptr || memory_->limit() == 0) return handler;
-  return [=, this, metrics = metrics_](net::ServerRequest request) -> Task<net::ServerResponse> {
-    const bool is_push = request.method == "POST" || request.method == "PUT";
-    const bool is_refused = is_push && memory_->is_at_least(MemoryLevel::high);
-    if (is_push && metrics->note(is_refused)) {
-      if (is_refused) {
-        host_.set_health(HealthState::unhealthy, "requests are refused: memory is short");
-      } else {
-        host_.set_health(HealthState::healthy, "requests are taken again");
-      }
-    }
-    return is_refused ? refuse() : handler(std::move(request));
-  };
-}
-
 Task<Result<>> OwnHttpServer::update(HttpServerArguments arguments, net::Handler handler) {
   CO_TRY(const auto given, arguments.options());
   Listening listening{given.listen_address, given.connections_max, std::move(arguments)};
   if (listener_.is_open() && listener_.arguments() == listening) co_return Result<>();
-  handler = measured(refusing_when_full(std::move(handler)));
+  handler = measured(incoming::admitted(admission_, std::move(handler)));
   metrics_->set(nullptr, 0);
   auto updated = co_await listener_.update(
       std::move(listening), [&](const Listening& now) -> Result<std::unique_ptr<net::HttpServer>> {
         TRY(auto options, now.arguments.options());
+        incoming::count_rejections(admission_, options);
         options.on_request = [metrics = metrics_](const net::RequestRecord& record) {
           metrics->observe(record);
         };

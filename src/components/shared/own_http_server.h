@@ -1,6 +1,5 @@
 // The HTTP server of a component that receives: listens as its arguments say, moves when they
-// change, and tells how busy it is. While memory is short it refuses what is pushed to it: the
-// sender keeps that and comes again.
+// change, and tells how busy it is. Its requests pass through an incoming::Admission.
 #pragma once
 
 #include <memory>
@@ -8,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "base/memory_budget.h"
 #include "component/component.h"
 #include "components/shared/http_server_arguments.h"
+#include "components/shared/incoming/admitted_http.h"
 #include "components/shared/listener.h"
 #include "net/http/server/http_server.h"
 
@@ -51,12 +50,10 @@ class OwnHttpServer {
     bool operator==(const Listening&) const = default;
   };
 
-  net::Handler refusing_when_full(net::Handler handler);
   net::Handler measured(net::Handler handler) const;
 
   AnyExecutor executor_;
-  MemoryBudget* const memory_;  // Null: never short.
-  ComponentHost& host_;
+  incoming::Admission admission_;
   std::shared_ptr<Metrics> metrics_;
   Listener<net::HttpServer, Listening> listener_;
 };

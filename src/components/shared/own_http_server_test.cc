@@ -18,6 +18,7 @@ struct Fixture {
   Services services;
   MetricRegistry metrics;
   MemoryHost host;
+  ManualClock clock;
   std::atomic<uint64_t> used = 0;
   MemoryBudget memory{1000, real_clock(), [this] { return used.load(); }};
   std::optional<OwnHttpServer> server;
@@ -33,7 +34,7 @@ struct Fixture {
                            .metrics = metrics,
                            .executor = executor,
                            .strand = executor.strand(),
-                           .clock = real_clock(),
+                           .clock = clock,
                            .services = services,
                            .stability_min = Stability::experimental,
                            .host = host},
@@ -46,10 +47,13 @@ struct Fixture {
   static Task<> start(Fixture* self) {
     HttpServerArguments arguments;
     arguments.http = HttpListenerArguments{.listen_address = "127.0.0.1", .listen_port = 0};
-    CHECK(co_await self->server->update(arguments, [](net::ServerRequest) { return answer(); }));
+    CHECK(co_await self->server->update(arguments, answer));
     self->server->start();
   }
-  static Task<net::ServerResponse> answer() { co_return net::text_response(200, "taken"); }
+  static Task<net::ServerResponse> answer(net::ServerRequest request) {
+    const auto body = co_await request.body->read_all(1 << 20);
+    co_return body ? net::text_response(200, "taken") : net::text_response(400, "unreadable");
+  }
   static Task<> ask(Fixture* self, std::string method, std::string path, net::Response* response) {
     auto fetched = co_await self->client->fetch(
         {.method = std::move(method), .url = "http://" + self->server->address() + path}, {});
@@ -78,6 +82,23 @@ TEST_CASE("the API shows how a server listens even where nothing says so") {
   CHECK(arguments.grpc->server_max_recv_msg_size == 4 << 20);
 }
 
+TEST_CASE("authorities for clients that are written but empty refuse everybody") {
+  HttpServerArguments arguments;
+  HttpServerTlsArguments& tls = arguments.http.emplace().tls.emplace();
+  CHECK(arguments.options().value().tls->client_auth == net::ClientAuth::no_client_cert);
+  tls.client_ca_file = "";
+  CHECK(arguments.options().value().tls->client_auth == net::ClientAuth::refuse_all);
+}
+
+TEST_CASE("the settings for HTTP/2 apply only if they are enabled") {
+  HttpServerArguments arguments;
+  Http2ServerArguments& http2 = arguments.http.emplace().http2.emplace();
+  http2 = {.max_handlers = 3, .max_concurrent_streams = 7};
+  CHECK(arguments.options().value().streams_max == net::HttpServerOptions().streams_max);
+  http2.enabled = true;
+  CHECK(arguments.options().value().streams_max == 7);
+}
+
 TEST_CASE_FIXTURE(Fixture, "pushes are refused while memory is short, and taken again afterwards") {
   CHECK(ask("POST").status == 200);
   use(900);
@@ -88,6 +109,10 @@ TEST_CASE_FIXTURE(Fixture, "pushes are refused while memory is short, and taken 
   CHECK(ask("GET").status == 200);
   use(100);
   CHECK(ask("POST").status == 200);
+  memory.tidy();
+  CHECK(host.health == HealthState::unhealthy);
+  clock.advance(30s);
+  memory.tidy();
   CHECK(host.health == HealthState::healthy);
   CHECK(metrics.counter("alloy_requests_shed_total", "", {{"reason", "memory"}}).value() == 1);
 }
@@ -97,8 +122,7 @@ TEST_CASE_FIXTURE(Fixture, "arguments that can't work leave the server as it was
     HttpServerArguments arguments;
     arguments.http = HttpListenerArguments{.listen_address = "127.0.0.1", .listen_port = 0};
     arguments.http->tls = HttpServerTlsArguments{.cert_file = "/no/cert", .key_file = "/no/key"};
-    CHECK_FALSE(
-        co_await self->server->update(arguments, [](net::ServerRequest) { return answer(); }));
+    CHECK_FALSE(co_await self->server->update(arguments, answer));
   };
   executor.run(update(this));
   CHECK(ask("POST").body == "taken\n");

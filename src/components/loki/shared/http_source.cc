@@ -103,6 +103,8 @@ Task<HttpSourceResult> HttpSource::read(const Route& route,
     settings = settings_;
   }
   HttpSourceResult result = co_await route.read(request, settings);
+  if (incoming::is_told_to_retry(*request))
+    co_return HttpSourceResult{.status = 503, .error = "short of memory, try again later"};
   const size_t count = result.entries ? result.entries->entries().size() : 0;
   if (!result.error.empty()) {
     logger_.warn(
@@ -131,15 +133,23 @@ Task<Result<std::string>> read_body(std::shared_ptr<net::ServerRequest> request,
   if (encoding == "gzip") decoder = net::make_gzip_decoder();
   if (encoding == "deflate") decoder = net::make_deflate_decoder();
   if (!decoder) co_return fail(fmt::format("Content-Encoding {:?} not supported", encoding));
+  CO_TRY(const std::string packed, co_await request->body->read_all(size_max));
   std::string body;
-  net::BodySink sink(body, size_max);
-  while (true) {
-    CO_TRY(const std::string piece, co_await request->body->read());
-    if (piece.empty()) break;
-    CO_TRY(decoder->decode(piece, sink));
-  }
+  const auto append = [&](std::string_view piece) -> Result<> {
+    TRY(incoming::reserve(*request, std::max(packed.size(), body.size() + piece.size())));
+    body += piece;
+    return {};
+  };
+  net::BodySink sink(append, size_max);
+  CO_TRY(decoder->decode(packed, sink));
   CO_TRY(decoder->finish());
   co_return body;
+}
+
+Task<Result<std::string>> read_text(std::shared_ptr<net::ServerRequest> request, size_t size_max) {
+  CO_TRY(std::string text, co_await read_body(request, size_max));
+  CO_TRY(incoming::reserve_for_values(*request, text));
+  co_return text;
 }
 
 }  // namespace alloy::loki

@@ -94,5 +94,7 @@ SeriesRef finish_labels(SeriesStore& store, LabelBuilder& labels, const RelabelR
 // The body as the client wrote it: plain, or compressed with gzip, deflate or (for protobuf)
 // snappy.
 Task<Result<std::string>> read_body(std::shared_ptr<net::ServerRequest> request, size_t size_max);
+// The same for JSON or lines, whose values get their memory too.
+Task<Result<std::string>> read_text(std::shared_ptr<net::ServerRequest> request, size_t size_max);
 
 }  // namespace alloy::loki

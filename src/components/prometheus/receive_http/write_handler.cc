@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "components/prometheus/receive_http/content_type.h"
 #include "components/prometheus/shared/exemplar_labels.h"
+#include "components/shared/incoming/admitted_http.h"
 
 namespace alloy::prometheus::receive_http {
 
@@ -91,7 +92,8 @@ WriteHandler::WriteHandler(SeriesStore& store, MetricRegistry& metrics, Clock& c
       clock_(clock),
       logger_(std::move(logger)),
       invalid_(metrics.counter("prometheus_api_remote_write_invalid_labels_samples_total",
-                               "Samples refused because their labels are not valid.")),
+                               "Samples refused because their labels are not valid.",
+                               flow::lost(flow::metrics, "invalid_labels"))),
       keeper_(store),
       fanout_(metrics) {
   metrics.counter("prometheus_api_remote_write_without_metadata_appended_samples_total",
@@ -140,10 +142,11 @@ Task<net::ServerResponse> WriteHandler::answer(std::shared_ptr<WriteHandler> sel
     const bool is_too_large = body.error().kind() == ErrorKind::full;
     co_return net::text_response(is_too_large ? 413 : 400, body.error().message());
   }
-  co_return self->write(*protocol, *body);
+  co_return self->write(*protocol, *body, request);
 }
 
-net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std::string& body) {
+net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std::string& body,
+                                        const net::ServerRequest& request) {
   size_t unpacked_size = 0;
   if (!snappy::GetUncompressedLength(body.data(), body.size(), &unpacked_size)) {
     return net::text_response(400, "s2: corrupt input");
@@ -152,10 +155,14 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
     return net::text_response(400, fmt::format("the request is larger than {} bytes unpacked: {}",
                                                body_bytes_max, unpacked_size));
   }
+  if (const auto reserved = incoming::reserve(request, unpacked_size); !reserved)
+    return net::text_response(413, reserved.error().message());
   std::string message;
   if (!snappy::Uncompress(body.data(), body.size(), &message)) {
     return net::text_response(400, "s2: corrupt input");
   }
+  if (const auto reserved = incoming::reserve_for_messages(request, message); !reserved)
+    return net::text_response(413, reserved.error().message());
   const Settings settings = this->settings();
   const bool is_v2 = protocol == RemoteWriteProtocol::v2;
   if (!(is_v2 ? settings.accepts_v2 : settings.accepts_v1)) {

@@ -39,7 +39,8 @@ class WriteHandler {
   struct Building;
 
   Settings settings() const;
-  net::ServerResponse write(wire::RemoteWriteProtocol protocol, const std::string& body);
+  net::ServerResponse write(wire::RemoteWriteProtocol protocol, const std::string& body,
+                            const net::ServerRequest& request);
   net::ServerResponse store(const wire::WriteRequest& request, wire::RemoteWriteProtocol protocol);
   bool take_series(const wire::WriteRequest& request, const wire::WriteRequest::Series& series,
                    Building& out);

@@ -3,15 +3,16 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/shared/incoming/admitted_http.h"
 #include "net/grpc/compression.h"
 #include "net/grpc/message_reader.h"
 #include "net/grpc/status.h"
-#include "net/http/body_codec.h"
 
 namespace alloy::pyroscope::receive_http {
 namespace {
 
-Result<std::string> unframe(std::string_view body, std::string_view compression, size_t size_max) {
+Result<std::string> unframe(const net::ServerRequest& request, std::string_view body,
+                            size_t size_max) {
   net::grpc::MessageReader reader(size_max);
   if (const auto status = reader.add(body); !status.is_ok())
     return fail(status.message, ErrorKind::invalid);
@@ -20,9 +21,12 @@ Result<std::string> unframe(std::string_view body, std::string_view compression,
   net::grpc::Status broken;
   net::grpc::Message message = reader.take(broken);
   if (message.packing == net::grpc::Packing::plain) return std::move(message.bytes);
+  const std::string_view compression = request.headers.get("grpc-encoding");
   const auto known = net::grpc::compression_by_name(compression);
   if (!known) return fail("unknown compression", ErrorKind::invalid);
-  return net::grpc::decompress(message.bytes, *known, size_max);
+  return incoming::unpack(
+      request, *known == net::grpc::Compression::snappy ? "x-snappy-framed" : compression,
+      message.bytes, size_max);
 }
 
 // gRPC says how a call ended behind the body.
@@ -55,11 +59,15 @@ std::optional<RpcEncoding> rpc_encoding_of(const net::Headers& headers) {
 Task<Result<std::string>> read_rpc_message(net::ServerRequest* request, RpcEncoding encoding,
                                            size_t size_max) {
   CO_TRY(std::string body, co_await request->body->read_all(size_max));
-  if (encoding == RpcEncoding::grpc)
-    co_return unframe(body, request->headers.get("grpc-encoding"), size_max);
   const std::string_view packing = request->headers.get("Content-Encoding");
-  if (packing.empty() || packing == "identity") co_return body;
-  co_return net::unpack_body(packing, body, size_max);
+  if (encoding == RpcEncoding::grpc) {
+    CO_TRY(body, unframe(*request, body, size_max));
+  } else if (!packing.empty() && packing != "identity") {
+    CO_TRY(body, incoming::unpack(*request, packing, body, size_max));
+  }
+  CO_TRY(encoding == RpcEncoding::json ? incoming::reserve_for_values(*request, body)
+                                       : incoming::reserve_for_messages(*request, body));
+  co_return body;
 }
 
 net::ServerResponse answer_rpc(RpcEncoding encoding, std::string message) {

@@ -14,6 +14,8 @@ namespace alloy::pyroscope::receive_http {
 namespace {
 
 constexpr std::string_view no_endpoint = "no downstream endpoints available";
+// The details name the backend's address and user, so only the log has them.
+constexpr std::string_view unreachable = "the backend can't be reached";
 constexpr size_t message_bytes_max = 1 << 20;
 constexpr size_t upload_bytes_max = 256 << 20;
 
@@ -85,7 +87,10 @@ Task<net::ServerResponse> Service::pass_call(std::shared_ptr<Service> self,
   const auto response = co_await endpoint->client->fetch(std::move(call), request.stop);
   const bool is_success = response && response->status == 200;
   self->count_call(method, is_success ? "success" : "error");
-  if (!response) co_return refuse_rpc(*encoding, rpc_unavailable, response.error().message());
+  if (!response) {
+    self->logger_.warn(unreachable, {{"err", response.error()}});
+    co_return refuse_rpc(*encoding, rpc_unavailable, std::string(unreachable));
+  }
   if (!is_success) {
     co_return refuse_rpc(*encoding, rpc_internal,
                          fmt::format("the backend answered {}", response->status_line));
@@ -115,7 +120,10 @@ Task<net::ServerResponse> Service::pass_upload(std::shared_ptr<Service> self,
   const auto response = co_await endpoint->client->fetch(std::move(call), request.stop);
   const bool is_success = response && response->status == 200;
   self->count_call("Upload", is_success ? "success" : "error");
-  if (!response) co_return net::text_response(502, response.error().message());
+  if (!response) {
+    self->logger_.warn(unreachable, {{"err", response.error()}});
+    co_return net::text_response(502, unreachable);
+  }
   if (!is_success) co_return net::text_response(response->status, trim(response->body));
   self->metrics_
       .counter("pyroscope_ebpf_debug_info_upload_bytes_total",

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace alloy::incoming {
 namespace {
 
@@ -100,7 +102,7 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self, Par
       patience == Duration::max() ? SteadyTime::max() : clock.steady() + patience;
   auto attempt = std::make_shared<Attempt>();
   DeliveryPointer delivery = make_delivery(self, attempt);
-  Duration pause = pause_min;
+  Backoff backoff(pause_min, pause_max);
   while (true) {
     Outcome outcome{parcel->hand_on(delivery)};
     if (outcome.result) {
@@ -123,9 +125,9 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self, Par
       attempt = std::make_shared<Attempt>();
       delivery = make_delivery(self, attempt);
     }
+    const Duration pause = backoff.next();
     if (stop.stop_requested() || clock.steady() + pause >= deadline) co_return outcome;
     co_await clock.sleep(pause, stop);
-    pause = std::min(2 * pause, pause_max);
   }
 }
 
@@ -146,14 +148,13 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   const auto attempt = std::make_shared<Attempt>();
   attempt->number = number;
   const DeliveryPointer delivery = make_delivery(self, attempt);
-  Duration pause = pause_min;
+  Backoff backoff(pause_min, pause_max);
   while (!(*parcel)->hand_on(delivery)) {
     if (stop.stop_requested()) {
       delivery->fail();
       co_return;
     }
-    co_await self->clock_.sleep(pause, stop);
-    pause = std::min(2 * pause, pause_max);
+    co_await self->clock_.sleep(backoff.next(), stop);
   }
 }
 

@@ -56,7 +56,8 @@ class Reader {
   }
 
  private:
-  Result<> read_protobuf(wire::LokiPushRequest& push, std::string body) const;
+  Result<> read_protobuf(wire::LokiPushRequest& push, std::string body,
+                         const net::ServerRequest& request) const;
   std::string label(wire::LokiPushRequest& push, const HttpSourceSettings& settings,
                     std::string_view tenant) const;
   int64_t now_ns() const { return clock_.wall().time_since_epoch().count(); }
@@ -78,7 +79,8 @@ Result<std::string> media_type(const net::ServerRequest& request) {
   return type;
 }
 
-Result<> Reader::read_protobuf(wire::LokiPushRequest& push, std::string body) const {
+Result<> Reader::read_protobuf(wire::LokiPushRequest& push, std::string body,
+                               const net::ServerRequest& request) const {
   size_t size = 0;
   if (!snappy::GetUncompressedLength(body.data(), body.size(), &size))
     return fail("snappy: corrupt input");
@@ -86,8 +88,10 @@ Result<> Reader::read_protobuf(wire::LokiPushRequest& push, std::string body) co
     return fail(fmt::format("received message larger than max ({} vs {})", size,
                             message_bytes_max_.load()));
   }
+  TRY(incoming::reserve(request, std::max(size, body.size())));
   std::string message;
   if (!snappy::Uncompress(body.data(), body.size(), &message)) return fail("snappy: corrupt input");
+  TRY(incoming::reserve_for_messages(request, message));
   return push.read_protobuf(std::move(message));
 }
 
@@ -124,11 +128,12 @@ Task<HttpSourceResult> Reader::push(std::shared_ptr<const Reader> self,
   if (!type) co_return HttpSourceResult{.status = 400, .error = type.error().message()};
   const bool is_json = *type == "application/json";
   const size_t size_max = self->message_bytes_max_;
-  auto body = co_await read_body(request, is_json ? std::max(size_max, text_bytes_max) : size_max);
+  auto body = co_await (is_json ? read_text(request, std::max(size_max, text_bytes_max))
+                                : read_body(request, size_max));
   if (!body) co_return HttpSourceResult{.status = 400, .error = body.error().message()};
   auto push = std::make_shared<wire::LokiPushRequest>();
-  const auto parsed =
-      is_json ? push->read_json(*std::move(body)) : self->read_protobuf(*push, *std::move(body));
+  const auto parsed = is_json ? push->read_json(*std::move(body))
+                              : self->read_protobuf(*push, *std::move(body), *request);
   if (!parsed) co_return HttpSourceResult{.status = 400, .error = parsed.error().message()};
   HttpSourceResult result;
   result.error =
@@ -143,6 +148,8 @@ Task<HttpSourceResult> Reader::raw(std::shared_ptr<const Reader> self,
                                    HttpSourceSettingsPointer settings) {
   auto body = co_await request->body->read_all(text_bytes_max);
   if (!body) co_return HttpSourceResult{.status = 400, .error = body.error().message()};
+  if (const auto reserved = incoming::reserve_for_values(*request, *body); !reserved)
+    co_return HttpSourceResult{.status = 400, .error = reserved.error().message()};
   const auto text = std::make_shared<const std::string>(*std::move(body));
   HttpSourceResult result{.entries = std::make_shared<LogBatchBuilder>(), .memory = text};
   LabelBuilder labels;
@@ -181,7 +188,8 @@ Api::Api(Options options)
       reader_(std::make_shared<Reader>(this->options().services.get<SeriesStore>(), clock())),
       source_(std::make_shared<HttpSource>(
           this->options(), this->options().metrics.counter("loki_source_api_entries_written",
-                                                           "Total number of entries written."))),
+                                                           "Total number of entries written.",
+                                                           flow::in(flow::logs)))),
       server_(this->options(), "loki_source_api") {
   const auto push = [reader = reader_](auto request, auto settings) {
     return Reader::push(reader, std::move(request), std::move(settings));

@@ -5,33 +5,33 @@
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
 #include "components/loki/source/awsfirehose/records.h"
-#include "services/http/basic_auth.h"
+#include "components/shared/incoming/access_key.h"
 
 namespace alloy::loki::source_awsfirehose {
 namespace {
 
 struct Arguments {
   HttpServerArguments server;
-  Secret access_key;
+  std::optional<Secret> access_key;
   bool use_incoming_timestamp = false;
   std::vector<LogsReceiverPointer> forward_to;
   RelabelRulesPointer relabel_rules;
 
   static constexpr auto schema() {
     using T = Arguments;
-    return fields(
-        inlined<&T::server>(),
-        optional<&T::access_key>("access_key", "Key that requests must have; empty means none."),
-        optional<&T::use_incoming_timestamp>(
-            "use_incoming_timestamp",
-            "Whether entries keep their time instead of getting the current time."),
-        required<&T::forward_to>("forward_to", "Components that receive the entries."),
-        optional<&T::relabel_rules>("relabel_rules",
-                                    "Relabelling rules for the labels of each entry."));
+    return fields(inlined<&T::server>(),
+                  optional<&T::access_key>("access_key", "Key that requests must have.").guard(),
+                  optional<&T::use_incoming_timestamp>(
+                      "use_incoming_timestamp",
+                      "Whether entries keep their time instead of getting the current time."),
+                  required<&T::forward_to>("forward_to", "Components that receive the entries."),
+                  optional<&T::relabel_rules>("relabel_rules",
+                                              "Relabelling rules for the labels of each entry."));
   }
 };
 
 constexpr size_t body_bytes_max = 128 << 20;
+constexpr size_t unpacked_bytes_max = 512 << 20;
 constexpr std::string_view tenant_label = "__tenant_id__";
 
 class Reader {
@@ -44,7 +44,7 @@ class Reader {
                                       "AWS Firehose received batch size in number of records",
                                       default_buckets())) {}
 
-  void set_access_key(std::string key) {
+  void set_access_key(std::optional<Secret> key) {
     const std::lock_guard lock(mutex_);
     access_key_ = std::move(key);
   }
@@ -67,8 +67,11 @@ class Reader {
         .add(1);
   }
   void count_record_error(std::string_view reason) const {
-    count("record_errors", "Number of errors while decoding AWS Firehose records",
-          {{"reason", std::string(reason)}});
+    metrics_
+        .counter("loki_source_awsfirehose_record_errors",
+                 "Number of errors while decoding AWS Firehose records", flow::lost(flow::logs),
+                 {{"reason", std::string(reason)}})
+        .add(1);
   }
   int64_t now_ns() const { return clock_.wall().time_since_epoch().count(); }
 
@@ -77,12 +80,12 @@ class Reader {
   MetricRegistry& metrics_;
   Histogram& batch_size_;
   mutable std::mutex mutex_;  // Guards everything below.
-  std::string access_key_;
+  std::optional<Secret> access_key_;
 };
 
 bool Reader::is_allowed(std::string_view key) const {
   const std::lock_guard lock(mutex_);
-  return access_key_.empty() || equal_in_constant_time(key, access_key_);
+  return !access_key_ || incoming::is_right_key(key, access_key_->value);
 }
 
 Reader::Common Reader::common_labels(const net::ServerRequest& request) const {
@@ -145,7 +148,8 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
                 {{"reason", std::string(reason)}});
     return HttpSourceResult{.status = 400, .error = error.message()};
   };
-  const auto body = co_await read_body(request, body_bytes_max);
+  const auto body = co_await read_text(request, body_bytes_max);
+  if (incoming::is_told_to_retry(*request)) co_return HttpSourceResult();
   if (!body) co_return refuse("pre_read", body.error());
   const auto parsed = parse_request(*body);
   if (!parsed) co_return refuse("read_or_format", parsed.error());
@@ -155,8 +159,19 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
   const int64_t time = settings->use_incoming_timestamp
                            ? parsed->timestamp_ms / 1000 * 1'000'000'000
                            : self->now_ns();
+  // All records of a request share one limit, however well they are compressed.
+  size_t unpacked_bytes = 0;
+  Result<> reserved;
+  const auto make_room = [&](size_t bytes) -> Result<> {
+    unpacked_bytes += bytes;
+    return reserved =
+               unpacked_bytes > unpacked_bytes_max
+                   ? fail("the records are too large when they are unpacked", ErrorKind::full)
+                   : incoming::reserve(*request, body->size() + unpacked_bytes);
+  };
   for (const std::string& data : parsed->records) {
-    const auto record = decode_record(data);
+    const auto record = decode_record(data, make_room);
+    if (!reserved) co_return refuse("pre_read", reserved.error());
     if (!record) {
       self->count_record_error(record.error().message());
       continue;
@@ -201,9 +216,9 @@ class AwsFirehose final : public AwaitingComponentWith<Arguments> {
 AwsFirehose::AwsFirehose(Options options)
     : AwaitingComponentWith(std::move(options)),
       source_(std::make_shared<HttpSource>(
-          this->options(),
-          this->options().metrics.counter("loki_source_awsfirehose_entries_written",
-                                          "Total number of entries written."))),
+          this->options(), this->options().metrics.counter(
+                               "loki_source_awsfirehose_entries_written",
+                               "Total number of entries written.", flow::in(flow::logs)))),
       server_(this->options(), "loki_source_awsfirehose") {
   auto* store = this->options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
@@ -224,7 +239,7 @@ AwsFirehose::AwsFirehose(Options options)
 }
 
 Task<Result<>> AwsFirehose::update(Arguments arguments) {
-  reader_->set_access_key(std::move(arguments.access_key.value));
+  reader_->set_access_key(std::move(arguments.access_key));
   source_->configure({.relabel_rules = std::move(arguments.relabel_rules),
                       .use_incoming_timestamp = arguments.use_incoming_timestamp},
                      std::move(arguments.forward_to));

@@ -40,6 +40,11 @@ TEST_CASE_FIXTURE(Fixture, "without the key a request is refused") {
   CHECK(collector->lines() == Lines{"{} hi"});
 }
 
+TEST_CASE_FIXTURE(Fixture, "an access key that is written but empty refuses everybody") {
+  start("access_key = \"\"");
+  CHECK(push(R"({"records": [{"data": "aGk="}]})").status == 401);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a body that is no request is refused with the reason") {
   start();
   const Answer answer = push("[");

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "components/loki/shared/snake_case.h"
+#include "components/shared/incoming/request_weight.h"
 #include "net/http/content_decoder.h"
 #include "signals/relabel.h"
 #include "text/base64.h"
@@ -33,14 +34,19 @@ Result<Request> parse_request(std::string_view body) {
   return request;
 }
 
-Result<Record> decode_record(std::string_view base64) {
+Result<Record> decode_record(std::string_view base64, const MakeRoom& make_room) {
   auto bytes = decode_base64(base64, Base64Alphabet::standard);
   if (!bytes) return fail("base64-decode");
   Record record{.bytes = *std::move(bytes)};
   if (!record.bytes.starts_with(gzip_magic)) return record;
   record.origin = Origin::cloudwatch_logs;
   std::string unpacked;
-  net::BodySink sink(unpacked, record_bytes_max);
+  const auto append = [&](std::string_view piece) -> Result<> {
+    if (make_room) TRY(make_room(piece.size()));
+    unpacked += piece;
+    return {};
+  };
+  net::BodySink sink(append, record_bytes_max);
   const auto decoder = net::make_gzip_decoder();
   if (!decoder->decode(record.bytes, sink) || !decoder->finish()) return fail("gzip-deflate");
   record.bytes = std::move(unpacked);
@@ -48,6 +54,7 @@ Result<Record> decode_record(std::string_view base64) {
 }
 
 Result<CloudwatchLogs> parse_cloudwatch_logs(std::string_view text) {
+  TRY(incoming::weigh_text(text));
   TRY(const auto document, JsonDocument::parse(text));
   const JsonNode root = document.root();
   CloudwatchLogs logs{.owner = std::string(root["owner"].text()),

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -26,8 +27,10 @@ struct Record {
   Origin origin = Origin::direct_put;
   std::string bytes;
 };
+// It is asked before so many more bytes are unpacked, and may refuse them.
+using MakeRoom = std::function<Result<>(size_t bytes)>;
 // On failure the error's message is the reason to count.
-Result<Record> decode_record(std::string_view base64);
+Result<Record> decode_record(std::string_view base64, const MakeRoom& make_room = {});
 
 struct CloudwatchLogs {
   struct Event {

@@ -120,7 +120,8 @@ Listener::Listener(const Options& options, std::shared_ptr<Forwarder> forwarder)
       source(std::make_shared<HttpSource>(
           options,
           options.metrics.counter("loki_source_gcplog_push_entries_total",
-                                  "Number of entries received by the gcplog target"),
+                                  "Number of entries received by the gcplog target",
+                                  flow::in(flow::logs)),
           std::move(forwarder))),
       server(options, "loki_source_gcplog_push") {
   source->add(

@@ -53,10 +53,11 @@ Puller::Puller(const Options& options, Subscription subscription, EntryOptions e
       store_(options.services.get<SeriesStore>()),
       entries_(options.metrics.counter("loki_source_gcplog_pull_entries_total",
                                        "Number of entries received by the gcplog target",
-                                       {{"project", subscription_.project}})),
+                                       flow::in(flow::logs), {{"project", subscription_.project}})),
       errors_(options.metrics.counter("loki_source_gcplog_pull_parsing_errors_total",
                                       "Total number of parsing errors while receiving gcplog "
                                       "messages",
+                                      flow::lost(flow::logs, "malformed"),
                                       {{"project", subscription_.project}})),
       last_success_(options.metrics.gauge(
           "loki_source_gcplog_pull_last_success_scrape",

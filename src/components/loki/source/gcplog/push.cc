@@ -56,7 +56,8 @@ Task<HttpSourceResult> PushReader::read(std::shared_ptr<PushReader> self,
                                         std::shared_ptr<net::ServerRequest> request) {
   HttpSourceResult result{.entries = std::make_shared<LogBatchBuilder>()};
   std::string_view reason = "read_error";
-  const auto body = co_await read_body(request, body_bytes_max);
+  const auto body = co_await read_text(request, body_bytes_max);
+  if (incoming::is_told_to_retry(*request)) co_return result;
   const auto added =
       body ? self->add(*body, request->headers.get("X-Scope-OrgID"), *result.entries, &reason)
            : std::unexpected(body.error());
@@ -66,7 +67,7 @@ Task<HttpSourceResult> PushReader::read(std::shared_ptr<PushReader> self,
     self->metrics_
         .counter("loki_source_gcplog_push_parsing_errors_total",
                  "Number of parsing errors while receiving gcplog messages",
-                 {{"reason", std::string(reason)}})
+                 flow::lost(flow::logs, "malformed"), {{"reason", std::string(reason)}})
         .add(1);
   }
   co_return result;

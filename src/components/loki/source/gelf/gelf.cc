@@ -2,8 +2,8 @@
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/gelf/message.h"
+#include "components/shared/incoming/line_server.h"
 #include "components/shared/listener.h"
-#include "net/socket/udp_socket.h"
 #include "signals/log_batch_builder.h"
 #include "signals/relabel.h"
 
@@ -31,149 +31,152 @@ struct Arguments {
 constexpr std::string_view default_address = ":12201";
 constexpr std::array<std::string_view, 8> severities = {
     "emergency", "alert", "critical", "error", "warning", "notice", "informational", "debug"};
-constexpr int buffer_bytes = 1 << 20;
-constexpr size_t datagram_bytes_max = 64 << 10;
-constexpr int datagrams_at_once = 64;
-// Entries wait this long for full receivers. Meanwhile, the kernel buffers the next datagrams.
-constexpr Duration patience = 5s;
+// A small datagram can become a large message.
+constexpr size_t gathered_bytes_max = 1 << 20;
 
-class Gelf final : public AwaitingComponentWith<Arguments> {
- public:
-  explicit Gelf(Options options);
-  Task<Result<>> update(Arguments arguments) override;
-  Task<> run(StopToken stop) override;
-
- private:
-  // For Listener.
-  struct Server {
-    Gelf* gelf;  // Outlives it.
-    std::unique_ptr<net::UdpSocket> socket;
-
-    std::string address() const { return socket->address(); }
-    Task<> run(StopToken stop) { return gelf->receive(socket.get(), std::move(stop)); }
-  };
-  struct Listening {
-    std::string endpoint;
-    bool operator==(const Listening&) const = default;
-  };
-  Task<> receive(net::UdpSocket* socket, StopToken stop);
-  void add(std::string_view datagram, Assembler& assembler, LogBatchBuilder& batch);
-  void add(const Message& message, LogBatchBuilder& batch);
-  void count_errors(size_t errors, std::string_view why);
-
-  SeriesStore& store_;
-  const std::shared_ptr<Forwarder> forwarder_;
-  Counter& entries_;
-  Counter& errors_;
-  Arguments arguments_;
-  Listener<Server, Listening> listener_;  // On the component's strand, as update() is.
+// The state of the component that its servers use, on its strand.
+struct Shared {
+  const Options& options;
+  const std::shared_ptr<Forwarder> forwarder = Forwarder::create(options);
+  Counter& entries = options.metrics.counter(
+      "loki_source_gelf_target_entries_total",
+      "Total number of successful entries sent to the gelf target", flow::in(flow::logs));
+  Counter& errors =
+      options.metrics.counter("loki_source_gelf_target_parsing_errors_total",
+                              "Total number of parsing errors while receiving gelf messages",
+                              flow::lost(flow::logs, "malformed"));
+  Arguments arguments = {};
 };
 
-Gelf::Gelf(Options options)
-    : AwaitingComponentWith(std::move(options)),
-      store_(this->options().services.get<SeriesStore>()),
-      forwarder_(Forwarder::create(this->options())),
-      entries_(this->options().metrics.counter(
-          "loki_source_gelf_target_entries_total",
-          "Total number of successful entries sent to the gelf target")),
-      errors_(this->options().metrics.counter(
-          "loki_source_gelf_target_parsing_errors_total",
-          "Total number of parsing errors while receiving gelf messages")),
-      listener_(this->options().strand, TaskGroup::Strands::shared) {}
+class GelfSink final : public incoming::LineSink {
+ public:
+  explicit GelfSink(const Shared& shared)
+      : shared_(shared),
+        store_(shared.options.services.get<SeriesStore>()),
+        assembler_(shared.options.clock) {}
 
-Task<Result<>> Gelf::update(Arguments arguments) {
-  if (arguments.listen_address.empty()) arguments.listen_address = default_address;
-  const std::string former = listener_.address();
-  CO_TRY(co_await listener_.update(
-      Listening{arguments.listen_address},
-      [this](const Listening& given) -> Result<std::unique_ptr<Server>> {
-        TRY(auto socket,
-            net::UdpSocket::open(options().executor.any(), given.endpoint, buffer_bytes));
-        return std::make_unique<Server>(this, std::move(socket));
-      }));
-  if (listener_.address() != former)
-    logger().info("listening for GELF UDP messages", {{"listen_address", listener_.address()}});
-  forwarder_->set_receivers(arguments.forward_to);
-  arguments_ = std::move(arguments);
-  co_return Result<>();
-}
-
-Task<> Gelf::run(StopToken stop) {
-  TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
-  tasks.spawn(Forwarder::run(forwarder_, stop));
-  listener_.start();
-  co_await tasks.join();
-  co_await listener_.stop();
-}
-
-Task<> Gelf::receive(net::UdpSocket* socket, StopToken stop) {
-  const auto buffer = std::make_unique<char[]>(datagram_bytes_max);
-  const auto batch = std::make_shared<LogBatchBuilder>();
-  Assembler assembler(clock());
-  while (!stop.stop_requested()) {
-    auto datagram = co_await socket->receive(buffer.get(), datagram_bytes_max, stop);
-    if (!datagram) {
-      if (!stop.stop_requested()) co_await sleep_for(100ms, stop);
-      continue;
-    }
-    batch->clear();
-    for (int i = 0; i < datagrams_at_once && !datagram->sender.empty(); ++i) {
-      add({buffer.get(), datagram->size}, assembler, *batch);
-      datagram = socket->receive_now(buffer.get(), datagram_bytes_max);
-    }
-    count_errors(assembler.take_lost(), "chunks of a message are missing");
-    const size_t count = batch->entries().size();
-    if (count == 0) continue;
-    const auto taken =
-        co_await Forwarder::deliver(forwarder_, batch->entries(), batch, patience, stop);
-    if (taken) {
-      entries_.add(static_cast<double>(count));
-    } else {
-      options()
-          .metrics
-          .counter("loki_source_gelf_target_dropped_entries_total",
-                   "Entries that no receiver would take in time", {{"reason", "full"}})
-          .add(static_cast<double>(count));
-      logger().error("no receiver takes the entries", {{"err", taken.error()}});
-    }
+  void add(std::string_view datagram, const incoming::Ends&) override {
+    if (const auto added = read(datagram); !added) count_errors(1, added.error().message());
+    count_errors(assembler_.take_lost(), "chunks of a message are missing");
   }
-}
+  Task<Result<>> pass_on(Duration patience, StopToken stop) override {
+    const std::span<const LogEntry> entries = batch_->entries();
+    CO_TRY(co_await Forwarder::deliver(shared_.forwarder, entries, batch_, patience, stop));
+    shared_.entries.add(static_cast<double>(entries.size()));
+    clear();
+    co_return Result<>();
+  }
+  void drop(std::string_view reason, const Error& error) override {
+    if (batch_->entries().empty()) return;
+    shared_.options.metrics
+        .counter("loki_source_gelf_target_dropped_entries_total",
+                 "Entries that no receiver would take in time", flow::lost(flow::logs),
+                 {{"reason", std::string(reason)}})
+        .add(static_cast<double>(batch_->entries().size()));
+    shared_.options.logger.error("no receiver takes the entries", {{"err", error}});
+    clear();
+  }
+  bool is_full() const override { return gathered_bytes_ >= gathered_bytes_max; }
 
-void Gelf::count_errors(size_t errors, std::string_view why) {
+ private:
+  Result<> read(std::string_view datagram);
+  void gather(const Message& message);
+  void count_errors(size_t errors, std::string_view why) const;
+  void clear() {
+    batch_->clear();
+    gathered_bytes_ = 0;
+  }
+
+  const Shared& shared_;
+  SeriesStore& store_;
+  Assembler assembler_;
+  const std::shared_ptr<LogBatchBuilder> batch_ = std::make_shared<LogBatchBuilder>();
+  size_t gathered_bytes_ = 0;
+};
+
+void GelfSink::count_errors(size_t errors, std::string_view why) const {
   if (errors == 0) return;
-  errors_.add(static_cast<double>(errors));
-  logger().error("error while reading gelf message",
-                 {{"listen_address", arguments_.listen_address}, {"err", why}});
+  shared_.errors.add(static_cast<double>(errors));
+  shared_.options.logger.error(
+      "error while reading gelf message",
+      {{"listen_address", shared_.arguments.listen_address}, {"err", why}});
 }
 
-void Gelf::add(std::string_view datagram, Assembler& assembler, LogBatchBuilder& batch) {
-  auto payload = assembler.add(datagram);
-  if (!payload) return count_errors(1, payload.error().message());
-  if (!*payload) return;
-  const auto unpacked = unpack(**payload);
-  if (!unpacked) return count_errors(1, unpacked.error().message());
-  const auto message = parse_message(*unpacked);
-  if (!message) return count_errors(1, message.error().message());
-  if (*message) add(**message, batch);
+Result<> GelfSink::read(std::string_view datagram) {
+  TRY(const auto payload, assembler_.add(datagram));
+  if (!payload) return {};
+  TRY(const std::string unpacked, unpack(*payload));
+  TRY(const auto message, parse_message(unpacked));
+  if (message) gather(*message);
+  return {};
 }
 
-void Gelf::add(const Message& message, LogBatchBuilder& batch) {
+void GelfSink::gather(const Message& message) {
   LabelBuilder labels;
   if (message.level >= 0 && message.level < std::ssize(severities))
     labels.set("__gelf_message_level", severities[static_cast<size_t>(message.level)]);
   labels.set("__gelf_message_host", message.host);
   labels.set("__gelf_message_version", message.version);
   labels.set("__gelf_message_facility", message.facility);
-  const auto& rules = arguments_.relabel_rules;
+  const auto& rules = shared_.arguments.relabel_rules;
   if (rules && !rules->apply(labels)) labels.reset();
   labels.erase_if([](const Label& label) { return label.name.starts_with("__"); });
-  const bool has_time = arguments_.use_incoming_timestamp && message.timestamp != 0;
-  batch.entries().push_back({.labels = batch.hold(store_.intern(labels.labels())),
-                             .timestamp_ns = has_time
-                                                 ? static_cast<int64_t>(message.timestamp * 1e9)
-                                                 : clock().wall().time_since_epoch().count(),
-                             .line = batch.keep(to_json(message))});
+  const double time_ns = message.timestamp * 1e9;
+  const bool has_time = shared_.arguments.use_incoming_timestamp && time_ns != 0 &&
+                        time_ns > -0x1p63 && time_ns < 0x1p63;
+  const std::string_view line = batch_->keep(to_json(message));
+  batch_->entries().push_back(
+      {.labels = batch_->hold(store_.intern(labels.labels())),
+       .timestamp_ns = has_time ? static_cast<int64_t>(time_ns)
+                                : shared_.options.clock.wall().time_since_epoch().count(),
+       .line = line});
+  gathered_bytes_ += line.size();
 }
+
+class Gelf final : public AwaitingComponentWith<Arguments> {
+ public:
+  explicit Gelf(Options options)
+      : AwaitingComponentWith(std::move(options)),
+        shared_{this->options()},
+        admission_(this->options()),
+        listener_(this->options().strand, TaskGroup::Strands::shared) {}
+
+  Task<Result<>> update(Arguments arguments) override {
+    if (arguments.listen_address.empty()) arguments.listen_address = default_address;
+    const std::string former = listener_.address();
+    CO_TRY(co_await listener_.update(Listening{arguments.listen_address},
+                                     [this](const Listening& given) { return open(given); }));
+    if (listener_.address() != former)
+      logger().info("listening for GELF UDP messages", {{"listen_address", listener_.address()}});
+    shared_.forwarder->set_receivers(arguments.forward_to);
+    shared_.arguments = std::move(arguments);
+    co_return Result<>();
+  }
+
+  Task<> run(StopToken stop) override {
+    listener_.start();
+    co_await Forwarder::run(shared_.forwarder, stop);
+    co_await listener_.stop();
+  }
+
+ private:
+  struct Listening {
+    std::string endpoint;
+    bool operator==(const Listening&) const = default;
+  };
+
+  Result<std::unique_ptr<incoming::LineServer>> open(const Listening& given) {
+    return incoming::LineServer::create(
+        {.protocol = incoming::LineServerOptions::Protocol::udp,
+         .listen_address = given.endpoint,
+         .make_sink = [this](net::RequestMemory&) { return std::make_unique<GelfSink>(shared_); }},
+        admission_, options().executor, logger());
+  }
+
+  Shared shared_;
+  incoming::Admission admission_;
+  Listener<incoming::LineServer, Listening> listener_;  // On the component's strand.
+};
 
 }  // namespace
 }  // namespace alloy::loki::source_gelf

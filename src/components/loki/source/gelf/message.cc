@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "components/shared/incoming/request_weight.h"
 #include "net/http/content_decoder.h"
 #include "text/json/json_parser.h"
 #include "text/number_text.h"
@@ -24,6 +25,9 @@ constexpr size_t message_bytes_max = 16 << 20;
 // An incomplete message waits this long for its rest, and only that many can wait at once.
 constexpr Duration assembly_time_max = 5s;
 constexpr size_t messages_max = 1000;
+constexpr size_t waiting_bytes_max = 32 << 20;
+// A message is one record. With more values than a text of this weight has, it is none.
+constexpr uint64_t parsed_bytes_max = 16 << 20;
 
 // RFC 1950: compression method 8, and a checksum over the first two bytes.
 bool is_zlib(std::string_view payload) {
@@ -48,6 +52,8 @@ int32_t to_level(double level) {
 }  // namespace
 
 Result<std::optional<Message>> parse_message(std::string_view json) {
+  TRY(const uint64_t weight, incoming::weigh_text(json));
+  if (weight > parsed_bytes_max) return fail("the message has too many values", ErrorKind::invalid);
   Scratch scratch(4096);
   const auto root = parse_first_json(json, scratch);
   if (!root) return fail("cannot parse JSON", ErrorKind::invalid);
@@ -143,22 +149,30 @@ Result<std::optional<std::string>> Assembler::add(std::string_view datagram) {
   std::string& part = parts.parts[number];
   if (!part.empty()) return std::nullopt;
   part = datagram.substr(chunk_head_bytes);
+  parts.bytes += part.size();
+  bytes_ += part.size();
   if (--parts.missing > 0) return std::nullopt;
   std::string whole;
   for (const std::string& piece : parts.parts) whole += piece;
-  messages_.erase(found);
+  forget(found);
   return whole;
 }
 
 void Assembler::forget_old() {
   const SteadyTime now = clock_.steady();
-  lost_ += std::erase_if(
-      messages_, [&](const auto& entry) { return now - entry.second.begun > assembly_time_max; });
-  if (messages_.size() < messages_max) return;
-  const auto oldest =
-      std::ranges::min_element(messages_, {}, [](const auto& entry) { return entry.second.begun; });
-  messages_.erase(oldest);
-  ++lost_;
+  const size_t before = messages_.size();
+  for (auto each = messages_.begin(); each != messages_.end();)
+    each = now - each->second.begun > assembly_time_max ? forget(each) : std::next(each);
+  while (messages_.size() >= messages_max || bytes_ > waiting_bytes_max) {
+    forget(std::ranges::min_element(messages_, {},
+                                    [](const auto& entry) { return entry.second.begun; }));
+  }
+  lost_ += before - messages_.size();
+}
+
+Assembler::Messages::iterator Assembler::forget(Messages::iterator message) {
+  bytes_ -= message->second.bytes;
+  return messages_.erase(message);
 }
 
 size_t Assembler::take_lost() { return std::exchange(lost_, 0); }

@@ -50,12 +50,16 @@ class Assembler {
   struct Parts {
     std::vector<std::string> parts;
     size_t missing = 0;
+    size_t bytes = 0;
     SteadyTime begun;
   };
+  using Messages = std::map<std::string, Parts, std::less<>>;  // The key is the id.
   void forget_old();
+  Messages::iterator forget(Messages::iterator message);
 
   Clock& clock_;
-  std::map<std::string, Parts, std::less<>> messages_;  // The key is the id.
+  Messages messages_;
+  size_t bytes_ = 0;  // The size of all their parts.
   size_t lost_ = 0;
 };
 

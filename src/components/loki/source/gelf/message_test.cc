@@ -77,6 +77,15 @@ TEST_CASE("chunks are put together in their order, however they come") {
   CHECK_FALSE(assembler.add("\x1e\x0f short"));
 }
 
+TEST_CASE("chunks that wait for others have a limit together") {
+  ManualClock clock;
+  Assembler assembler(clock);
+  const std::string part(60'000, 'x');
+  for (int i = 0; i < 600; ++i)
+    CHECK_FALSE(*assembler.add(chunk(std::to_string(10'000'000 + i), 0, 2, part)));
+  CHECK(assembler.take_lost() == 40);
+}
+
 TEST_CASE("messages whose rest never comes are given up and counted") {
   ManualClock clock;
   Assembler assembler(clock);

@@ -181,6 +181,8 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<const Reader> self,
                                     HttpSourceSettingsPointer settings) {
   auto body = co_await request->body->read_all(body_bytes_max);
   if (!body) co_return HttpSourceResult{.status = 400, .error = body.error().message()};
+  if (const auto reserved = incoming::reserve_for_values(*request, *body); !reserved)
+    co_return HttpSourceResult{.status = 400, .error = reserved.error().message()};
   const auto text = std::make_shared<const std::string>(*std::move(body));
   Drained drained = parse_messages(*text);
   const auto parameters = parse_query(request->query);
@@ -232,16 +234,18 @@ class Heroku final : public AwaitingComponentWith<Arguments> {
 Heroku::Heroku(Options options)
     : AwaitingComponentWith(std::move(options)),
       source_(std::make_shared<HttpSource>(
-          this->options(), this->options().metrics.counter(
-                               "loki_source_heroku_drain_entries_total",
-                               "Number of successful entries received by the Heroku target"))),
+          this->options(),
+          this->options().metrics.counter(
+              "loki_source_heroku_drain_entries_total",
+              "Number of successful entries received by the Heroku target", flow::in(flow::logs)))),
       server_(this->options(), "loki_source_heroku_drain_target") {
   auto* store = this->options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
   const auto reader = std::make_shared<const Reader>(
       *store, clock(),
       this->options().metrics.counter("loki_source_heroku_drain_parsing_errors_total",
-                                      "Number of parsing errors while receiving Heroku messages"));
+                                      "Number of parsing errors while receiving Heroku messages",
+                                      flow::lost(flow::logs, "malformed")));
   source_->add({"POST", "/heroku/api/v1/drain", [reader](auto request, auto settings) {
                   return Reader::read(reader, std::move(request), std::move(settings));
                 }});

@@ -48,9 +48,11 @@ struct CiscoArguments {
                                       "Whether messages have a counter before the time."),
         optional<&T::sequence_number>("sequence_number",
                                       "Whether messages have a sequence number."),
-        optional<&T::hostname>("hostname", "Whether messages have a host name before the time."),
+        optional<&T::hostname>("hostname", "Whether messages have a host name before the time.")
+            .ignored("A host name is always recognised, once any of these settings is on."),
         optional<&T::second_fractions>("second_fractions",
-                                       "Whether times have fractions of a second."));
+                                       "Whether times have fractions of a second.")
+            .ignored("Fractions are always recognised."));
   }
   Result<> validate() const;
   bool operator==(const CiscoArguments&) const = default;
@@ -90,8 +92,8 @@ struct ListenerArguments {
         optional<&T::use_rfc5424_message>("use_rfc5424_message",
                                           "Whether the line is the whole message."),
         optional<&T::rfc3164_default_to_current_year>(
-            "rfc3164_default_to_current_year",
-            "Has no effect: times without a year always get the year that fits."),
+            "rfc3164_default_to_current_year", "Whether times without a year get the current one.")
+            .ignored("Such times always get the year that fits."),
         optional<&T::rfc5424_allow_empty_msg>("rfc5424_allow_empty_msg",
                                               "Whether to accept messages without text."),
         optional<&T::max_message_length>("max_message_length",

@@ -11,9 +11,11 @@ namespace alloy::loki::source_syslog {
 
 Metrics::Metrics(MetricRegistry& own)
     : entries(own.counter("loki_source_syslog_entries_total",
-                          "Total number of successful entries sent to the syslog target")),
+                          "Total number of successful entries sent to the syslog target",
+                          flow::in(flow::logs))),
       parsing_errors(own.counter("loki_source_syslog_parsing_errors_total",
-                                 "Total number of parsing errors while receiving syslog messages")),
+                                 "Total number of parsing errors while receiving syslog messages",
+                                 flow::lost(flow::logs, "malformed"))),
       empty_messages(own.counter("loki_source_syslog_empty_messages_total",
                                  "Total number of empty messages received from syslog")),
       registry_(own) {}
@@ -21,7 +23,7 @@ Metrics::Metrics(MetricRegistry& own)
 void Metrics::count_dropped(std::string_view reason, double count) {
   registry_
       .counter("loki_source_syslog_dropped_entries_total", "Entries that no receiver took",
-               {{"reason", std::string(reason)}})
+               flow::lost(flow::logs), {{"reason", std::string(reason)}})
       .add(count);
 }
 

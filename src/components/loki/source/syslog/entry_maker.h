@@ -24,7 +24,7 @@ class Metrics {
   Counter& parsing_errors;
   Counter& empty_messages;
 
-  // Entries that no receiver took: of datagrams in time ("full"), at the end ("stopped"). This
+  // Counts entries that no receiver took, by the reasons of incoming::LineSink::drop(). This
   // counter and the next are there once there is something to count.
   void count_dropped(std::string_view reason, double count);
   // Counts refused connections: "too_many_connections", "tls_handshake".
@@ -63,8 +63,6 @@ class EntryMaker {
   const ListenerArguments& listener() const { return options_.listener; }
   Metrics& metrics() const { return *options_.metrics; }
   const Logger& logger() const { return options_.logger; }
-  Clock& clock() const { return options_.clock; }
-  bool wants_hostnames() const { return options_.rules && !options_.rules->empty(); }
 
  private:
   enum class Verdict : unsigned char { pass, drop, unparsed };

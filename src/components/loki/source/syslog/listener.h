@@ -2,27 +2,17 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
-#include "base/executor.h"
-#include "base/task.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/syslog/entry_maker.h"
+#include "components/shared/incoming/line_server.h"
 
 namespace alloy::loki::source_syslog {
 
-class Listener {
- public:
-  virtual ~Listener() = default;
-
-  // Binds; messages wait until run().
-  static Result<std::unique_ptr<Listener>> open(EntryMaker::Options options,
-                                                std::shared_ptr<Forwarder> forwarder,
-                                                Executor& executor);
-
-  virtual std::string address() const = 0;
-  // Until asked to stop, which the listener outlives.
-  virtual Task<> run(StopToken stop) = 0;
-};
+// Binds; messages wait until the server runs.
+Result<std::unique_ptr<incoming::LineServer>> open_listener(EntryMaker::Options options,
+                                                            std::shared_ptr<Forwarder> forwarder,
+                                                            incoming::Admission& admission,
+                                                            Executor& executor);
 
 }  // namespace alloy::loki::source_syslog

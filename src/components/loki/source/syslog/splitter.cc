@@ -28,6 +28,8 @@ size_t length_digits(std::string_view text, bool& is_cut) {
 void Splitter::add(std::string_view bytes) {
   buffer_.erase(0, begin_);
   begin_ = 0;
+  // A connection doesn't keep the memory of one long line for ever.
+  if (buffer_.empty() && buffer_.capacity() > line_bytes_max / 4) buffer_.shrink_to_fit();
   buffer_ += bytes;
 }
 

@@ -25,6 +25,7 @@ class Splitter {
   void finish() { is_finished_ = true; }
   // The next message, valid until the next call of add(); none: wait for more bytes.
   std::optional<std::string_view> next();
+  size_t unfinished_bytes() const { return rest().size(); }
   // Returns the reason why the stream can't be read any further, or an empty text.
   const std::string& error() const { return error_; }
   // Returns the reasons for dropping messages since the last call.

@@ -43,7 +43,8 @@ class Syslog final : public ComponentWith<Arguments> {
   explicit Syslog(Options options)
       : ComponentWith(std::move(options)),
         forwarder_(Forwarder::create(this->options())),
-        metrics_(std::make_shared<Metrics>(this->options().metrics)) {}
+        metrics_(std::make_shared<Metrics>(this->options().metrics)),
+        admission_(this->options()) {}
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
@@ -58,17 +59,18 @@ class Syslog final : public ComponentWith<Arguments> {
       return arguments == other.arguments && same_rules(rules, other.rules);
     }
   };
-  using Port = alloy::Listener<Listener, Listening>;
+  using Port = Listener<incoming::LineServer, Listening>;
   using Ports = std::vector<std::unique_ptr<Port>>;
 
   Task<> reconcile();
   Ports choose_ports(const std::vector<Listening>& wanted);
-  Result<std::unique_ptr<Listener>> open(const Listening& listening);
+  Result<std::unique_ptr<incoming::LineServer>> open(const Listening& listening);
   void show_ports();
   Task<> try_again(StopToken stop);
 
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<Metrics> metrics_;
+  incoming::Admission admission_;
   Event changed_;
   Arguments arguments_;
   std::string problem_;  // Why a listener is missing.
@@ -176,17 +178,17 @@ Task<> Syslog::try_again(StopToken stop) {
     if (!problem_.empty()) changed_.notify();
 }
 
-Result<std::unique_ptr<Listener>> Syslog::open(const Listening& listening) {
+Result<std::unique_ptr<incoming::LineServer>> Syslog::open(const Listening& listening) {
   auto* store = options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
-  return Listener::open({.store = *store,
-                         .clock = clock(),
-                         .logger = logger(),
-                         .metrics = metrics_,
-                         .live = LiveLogs(options()),
-                         .rules = listening.rules,
-                         .listener = listening.arguments.with_defaults()},
-                        forwarder_, options().executor);
+  return open_listener({.store = *store,
+                        .clock = clock(),
+                        .logger = logger(),
+                        .metrics = metrics_,
+                        .live = LiveLogs(options()),
+                        .rules = listening.rules,
+                        .listener = listening.arguments.with_defaults()},
+                       forwarder_, admission_, options().executor);
 }
 
 void Syslog::show_ports() {

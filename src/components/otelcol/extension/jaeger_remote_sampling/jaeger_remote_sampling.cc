@@ -8,10 +8,8 @@
 namespace alloy::otelcol::extension_jaeger_remote_sampling {
 namespace {
 
-Task<net::grpc::Reply> answer_sampling(std::shared_ptr<Source> source, GrpcGate gate,
-                                       net::grpc::Call call, std::string message) {
-  const auto client = gate.admit(call);
-  if (!client) co_return client.error();
+Task<net::grpc::Reply> answer_sampling(std::shared_ptr<Source> source, net::grpc::Call call,
+                                       std::string message) {
   std::string service;
   ProtobufReader fields(message);
   while (fields.next())
@@ -50,7 +48,10 @@ class SamplingService final : public HttpService {
 class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
  public:
   explicit JaegerRemoteSampling(Options options)
-      : AwaitingComponentWith(std::move(options)), grpc_(executor()), http_(executor()) {}
+      : AwaitingComponentWith(std::move(options)),
+        entrance_(this->options()),
+        grpc_(executor()),
+        http_(executor()) {}
 
   Task<Result<>> update(Arguments arguments) override {
     CO_TRY(check(arguments));
@@ -131,33 +132,28 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
     }
     std::optional<Listening<GrpcArguments>> grpc;
     if (arguments.grpc) grpc = {arguments.grpc->server.endpoint, *arguments.grpc, source_};
-    CO_TRY(co_await grpc_.update(
-        std::move(grpc),
-        [this](
-            const Listening<GrpcArguments>& given) -> Result<std::unique_ptr<net::grpc::Server>> {
-          TRY(auto server, given.arguments.server.options());
-          server.methods[std::string(sampling_method)] =
-              net::grpc::unary([source = given.source, gate = GrpcGate(given.arguments.server)](
-                                   net::grpc::Call call, std::string message) {
-                return answer_sampling(source, gate, std::move(call), std::move(message));
-              });
-          return net::grpc::Server::create(executor(), std::move(server), clock());
-        }));
+    entrance_.check_handlers({arguments.grpc ? arguments.grpc->server.auth : std::nullopt,
+                              arguments.http ? arguments.http->server.auth : std::nullopt});
+    CO_TRY(co_await grpc_.update(std::move(grpc), [this](const Listening<GrpcArguments>& given) {
+      const auto answer = [source = given.source](net::grpc::Call call, std::string message) {
+        return answer_sampling(source, std::move(call), std::move(message));
+      };
+      return entrance_.open_grpc(given.arguments.server,
+                                 {{std::string(sampling_method), net::grpc::unary(answer)}});
+    }));
     std::optional<Listening<HttpArguments>> http;
     if (arguments.http) http = {arguments.http->server.endpoint, *arguments.http, source_};
-    co_return co_await http_.update(
-        std::move(http),
-        [this](const Listening<HttpArguments>& given) -> Result<std::unique_ptr<net::HttpServer>> {
-          TRY(auto server, given.arguments.server.options());
-          return net::HttpServer::create(executor(), std::move(server),
-                                         HttpService::handler(std::make_shared<SamplingService>(
-                                             given.source, given.arguments.server)));
-        });
+    co_return co_await http_.update(std::move(http), [this](const Listening<HttpArguments>& given) {
+      const HttpServerArguments& server = given.arguments.server;
+      return entrance_.open_http(
+          server, HttpService::handler(std::make_shared<SamplingService>(given.source, server)));
+    });
   }
 
   std::shared_ptr<Source> source_;
   SourceArguments source_arguments_;
   Event changed_;  // There is another source.
+  Entrance entrance_;
   Listener<net::grpc::Server, Listening<GrpcArguments>> grpc_;
   Listener<net::HttpServer, Listening<HttpArguments>> http_;
   std::string problem_;

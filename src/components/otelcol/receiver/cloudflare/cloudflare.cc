@@ -8,8 +8,9 @@
 #include "base/time_text.h"
 #include "components/otelcol/shared/json_value.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
-#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "components/shared/incoming/access_key.h"
+#include "signals/otlp/request_budget.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::receiver_cloudflare {
@@ -30,7 +31,6 @@ struct ServerArguments {
   bool operator==(const ServerArguments&) const = default;
 
   HttpServerArguments http() const { return {.endpoint = endpoint, .tls = tls}; }
-  Result<net::HttpServerOptions> options() const { return http().options(); }
 };
 
 enum class TimeFormat : uint8_t { rfc3339, unix_seconds, unix_nanoseconds };
@@ -42,7 +42,7 @@ constexpr auto enum_names(TimeFormat) {
 
 struct Arguments {
   ServerArguments server;
-  std::string secret;
+  std::optional<std::string> secret;
   std::string timestamp_field;
   std::string timestamp_format;
   std::string separator;
@@ -53,7 +53,9 @@ struct Arguments {
     using T = Arguments;
     return fields(
         inlined<&T::server>(),
-        optional<&T::secret>("secret", "Secret that requests must have in the header X-CF-Secret."),
+        optional<&T::secret>("secret", "Secret that requests must have in the header X-CF-Secret.")
+            .guard()
+            .hidden(),
         optional<&T::timestamp_field>(
             "timestamp_field", "Field that contains the time; `EdgeStartTimestamp` by default."),
         optional<&T::timestamp_format>(
@@ -126,13 +128,14 @@ Severity severity_of(int64_t status) {
 
 class LogWriter {
  public:
-  LogWriter(const Arguments& arguments, TimeFormat format, WallTime now)
+  LogWriter(const Arguments& arguments, TimeFormat format, WallTime now, size_t request_bytes)
       : arguments_(arguments),
         separator_(arguments.separator.empty() ? "." : arguments.separator),
         time_field_(arguments.timestamp_field.empty() ? "EdgeStartTimestamp"
                                                       : arguments.timestamp_field),
         format_(format),
-        now_(static_cast<uint64_t>(now.time_since_epoch().count())) {}
+        now_(static_cast<uint64_t>(now.time_since_epoch().count())),
+        budget_(request_bytes) {}
 
   // A JSON object.
   Result<> add(std::string_view line) {
@@ -166,7 +169,7 @@ class LogWriter {
   }
   // Fails if the names of nested fields, which each field in them has, come to too much.
   Result<otlp::Part> build() const {
-    TRY(repeated_.check());
+    TRY(budget_.check());
     return builder_.build();
   }
 
@@ -193,7 +196,7 @@ class LogWriter {
     if (!value.is(AnyKind::map))
       return put(builder_.scratch(), record.attributes, builder_.scratch().keep(name), value);
     for (const otlp::KeyValue& member : value.as_map()) {
-      if (!repeated_.add(name.size())) return;
+      if (!budget_.add_repeated(name.size())) return;
       std::string inner(member.key);
       std::ranges::replace(inner, '-', '_');
       add_attribute(fmt::format("{}{}{}", name, separator_, inner), member.value, record);
@@ -207,7 +210,7 @@ class LogWriter {
   const uint64_t now_;
   Builder builder_;
   std::map<std::string_view, Builder::ScopeItems*> scopes_;  // The key is the zone.
-  RepeatedTexts repeated_;
+  otlp::RequestBudget budget_;
 };
 
 class LogpushService final : public HttpService {
@@ -224,13 +227,14 @@ class LogpushService final : public HttpService {
         logger_(options.logger) {}
 
   Task<net::ServerResponse> answer(const net::ServerRequest& request) override {
-    if (!arguments_.secret.empty() && request.headers.get("X-CF-Secret") != arguments_.secret)
+    if (arguments_.secret &&
+        !incoming::is_right_key(request.headers.get("X-CF-Secret"), *arguments_.secret))
       co_return net::ServerResponse{.status = 401};
     const auto admitted = co_await gate().admit(request);
     if (!admitted) co_return admitted.error();
     // Cloudflare's question whether anybody is there, before it sends logs.
     if (admitted->body == "test") co_return net::ServerResponse{.status = 200};
-    LogWriter writer(arguments_, format_, clock_.wall());
+    LogWriter writer(arguments_, format_, clock_.wall(), admitted->body.size());
     for (const std::string_view line : split(admitted->body, '\n')) {
       const auto added = trim(line).empty() ? Result<>() : writer.add(line);
       if (!added) {

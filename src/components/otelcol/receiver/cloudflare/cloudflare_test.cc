@@ -50,6 +50,14 @@ TEST_CASE("otelcol.receiver.cloudflare takes only fields it is told, from who kn
       R"("attributes":[{"key":"client.address","value":{"stringValue":"89.163.253.200"}}])"));
 }
 
+TEST_CASE("otelcol.receiver.cloudflare refuses everybody if its secret is empty") {
+  otelcol::TestReceiver receiver(otelcol_receiver_cloudflare, R"(
+      endpoint = "ADDRESS"
+      secret   = ""
+      output { logs = [test] })");
+  CHECK(receiver.post("/", two_requests, "text/plain").status == 401);
+}
+
 TEST_CASE("otelcol.receiver.cloudflare refuses names that would take all memory") {
   otelcol::TestReceiver receiver(otelcol_receiver_cloudflare, R"(
       endpoint = "ADDRESS"

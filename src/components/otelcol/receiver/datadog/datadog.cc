@@ -154,7 +154,7 @@ class DatadogService final : public HttpService {
     if (work == Work::logs) return read_logs(body, clock_.wall(), arguments_.decode_json_message);
     if (work == Work::stats) return read_stats(body, tracer);
     if (work == Work::agent_stats) return read_agent_stats(body, tracer);
-    MetricWriter writer(series_times_, version_);
+    MetricWriter writer(series_times_, version_, body.size());
     const bool is_json = media_type(request.headers) == "application/json";
     TRY(work == Work::series_v1   ? read_series_v1(body, writer)
         : work == Work::series_v3 ? read_series_v3(body, writer)
@@ -167,7 +167,7 @@ class DatadogService final : public HttpService {
 
   Result<otlp::Part> read_traces(const net::ServerRequest& request, const Tracer& tracer,
                                  std::string_view body) {
-    SpanWriter writer(upper_halves_);
+    SpanWriter writer(upper_halves_, body.size());
     if (request.path.starts_with("/api/v0.2")) {
       TRY(const auto payloads, read_agent_payload(body, writer.scratch()));
       for (const TracerPayload& payload : payloads)

@@ -146,7 +146,7 @@ TEST_CASE("otelcol.receiver.datadog refuses distributions that would take all me
   const auto answer =
       receiver.post("/api/beta/sketches", payload.bytes(), "application/x-protobuf");
   CHECK(answer.status == 400);
-  CHECK(answer.body.contains("repeats"));
+  CHECK(answer.body.contains("too large to process"));
 }
 
 TEST_CASE("otelcol.receiver.datadog refuses what it can't read") {

@@ -151,7 +151,7 @@ void MetricWriter::add_status(const Series& series, int64_t seconds, int64_t val
 }
 
 Result<> MetricWriter::add(const Series& series, const Sketch& sketch) {
-  if (!repeat(series.key.size())) return repeated_.check();
+  if (!repeat(series.key.size())) return budget_.check();
   Buckets positive;
   Buckets negative;
   uint64_t zeros = 0;
@@ -167,7 +167,7 @@ Result<> MetricWriter::add(const Series& series, const Sketch& sketch) {
   }
   // All buckets between the first and the last one are written out, into lists that grow.
   constexpr size_t bucket_bytes = 2 * sizeof(uint64_t);
-  if (!repeat((width_of(positive) + width_of(negative)) * bucket_bytes)) return repeated_.check();
+  if (!repeat((width_of(positive) + width_of(negative)) * bucket_bytes)) return budget_.check();
   auto& data = series.metric->exponential_histogram.edit();
   data.temporality = otlp::Temporality::delta;
   otlp::ExponentialHistogramDataPoint& point = builder_.append(data.points);

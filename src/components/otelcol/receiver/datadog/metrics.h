@@ -9,8 +9,8 @@
 
 #include "base/clock.h"
 #include "components/otelcol/receiver/datadog/tags.h"
-#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_datadog {
 
@@ -65,7 +65,8 @@ class MetricWriter {
   };
 
   // `version` is the program's.
-  MetricWriter(SeriesTimes& times, std::string_view version) : times_(times), version_(version) {}
+  MetricWriter(SeriesTimes& times, std::string_view version, size_t request_bytes = 0)
+      : times_(times), version_(version), budget_(request_bytes) {}
 
   Scratch& scratch() { return builder_.scratch(); }
   Series series(std::string_view name, SeriesType type, const TagAttributes& attributes,
@@ -75,10 +76,10 @@ class MetricWriter {
   // Nothing if it has buckets that there can't be.
   Result<> add(const Series& series, const Sketch& sketch);
   // Counts a text of a series that the request may have for many; false if it is too much.
-  bool repeat(size_t bytes) { return repeated_.add(bytes); }
+  bool repeat(size_t bytes) { return budget_.add_repeated(bytes); }
   // Fails if the series' own texts, which each of their points has, come to too much.
   Result<otlp::Part> build() const {
-    TRY(repeated_.check());
+    TRY(budget_.check());
     return builder_.build();
   }
 
@@ -90,7 +91,7 @@ class MetricWriter {
   Builder builder_;
   std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;  // The key is the resource.
   std::map<std::string, otlp::Metric*, std::less<>> metrics_;
-  RepeatedTexts repeated_;
+  otlp::RequestBudget budget_;
 };
 
 // The API's: /api/v1/series, /api/v2/series, /api/v1/check_run.

@@ -1,7 +1,7 @@
 // Spans in MessagePack, as tracers send them.
 #include "components/otelcol/receiver/datadog/span.h"
-#include "components/otelcol/shared/receiving/message_pack.h"
-#include "components/otelcol/shared/receiving/repeated_texts.h"
+#include "components/otelcol/shared/receiving/packed_value.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_datadog {
 namespace {
@@ -17,20 +17,24 @@ void each_packed_member(MessagePackReader& reader, const OnMember& on_member) {
 }
 
 template <class T, class Read>
-otlp::List<T> read_packed_list(MessagePackReader& reader, Scratch& scratch, const Read& read,
+otlp::List<T> read_packed_list(MessagePackReader& reader, Scratch& scratch,
+                               otlp::RequestBudget& budget, const Read& read,
                                uint64_t bytes_each = 1) {
   otlp::List<T> list;
   const uint32_t size = reader.array(bytes_each);
+  if (!budget.add_bytes(size * sizeof(T))) reader.refuse();
   for (uint32_t i = 0; i < size && !reader.is_broken(); ++i) list.push_back(scratch, read());
   return list;
 }
 
 class PackedReader {
  public:
-  PackedReader(std::string_view body, Scratch& scratch) : reader_(body), scratch_(scratch) {}
+  PackedReader(std::string_view body, Scratch& scratch)
+      : reader_(body), scratch_(scratch), budget_(body.size()) {}
 
   otlp::List<Chunk> traces() {
-    return read_packed_list<Chunk>(reader_, scratch_, [this] { return Chunk{.spans = spans()}; });
+    return read_packed_list<Chunk>(reader_, scratch_, budget_,
+                                   [this] { return Chunk{.spans = spans()}; });
   }
 
   TracerPayload payload() {
@@ -50,7 +54,7 @@ class PackedReader {
         payload.tags = tags();
       } else if (name == "chunks") {
         payload.chunks =
-            read_packed_list<Chunk>(reader_, scratch_, [this] { return packed_chunk(); });
+            read_packed_list<Chunk>(reader_, scratch_, budget_, [this] { return packed_chunk(); });
       } else {
         return false;
       }
@@ -60,6 +64,7 @@ class PackedReader {
   }
 
   bool is_broken() const { return reader_.is_broken(); }
+  Result<> check() const { return budget_.check(); }
 
  private:
   uint64_t number() { return static_cast<uint64_t>(reader_.integer()); }
@@ -76,7 +81,7 @@ class PackedReader {
   }
   otlp::List<DatadogSpan> spans() {
     return read_packed_list<DatadogSpan>(
-        reader_, scratch_, [this] { return span(); }, span_bytes_min);
+        reader_, scratch_, budget_, [this] { return span(); }, span_bytes_min);
   }
   otlp::List<Tag> tags() {
     otlp::List<Tag> list;
@@ -115,9 +120,10 @@ class PackedReader {
           return true;
         });
       } else if (name == "span_links") {
-        span.links = read_packed_list<Link>(reader_, scratch_, [this] { return link(); });
+        span.links = read_packed_list<Link>(reader_, scratch_, budget_, [this] { return link(); });
       } else if (name == "span_events") {
-        span.events = read_packed_list<Event>(reader_, scratch_, [this] { return event(); });
+        span.events =
+            read_packed_list<Event>(reader_, scratch_, budget_, [this] { return event(); });
       } else {
         return false;
       }
@@ -162,7 +168,7 @@ class PackedReader {
     AnyValue value;
     each_packed_member(reader_, [&](std::string_view name) {
       if (!name.ends_with("_value") || reader_.peek() == PackedType::nil) return false;
-      value = reader_.value(scratch_);
+      value = read_packed_value(reader_, scratch_, budget_);
       if (name != "array_value" || !value.is(otlp::AnyKind::map)) return true;
       const AnyValue list = AnyValue::array(scratch_);
       const AnyValue* elements = value.as_map().find("values");
@@ -181,29 +187,31 @@ class PackedReader {
 
   MessagePackReader reader_;
   Scratch& scratch_;
+  otlp::RequestBudget budget_;
 };
 
 // Each text stands once in a list in front; spans are lists whose texts are places in it.
 class DictionaryReader {
  public:
-  DictionaryReader(std::string_view body, Scratch& scratch) : reader_(body), scratch_(scratch) {}
+  DictionaryReader(std::string_view body, Scratch& scratch)
+      : reader_(body), scratch_(scratch), budget_(body.size()) {}
 
   otlp::List<Chunk> traces() {
     if (reader_.array() != 2) reader_.refuse();
-    texts_ =
-        read_packed_list<std::string_view>(reader_, scratch_, [this] { return reader_.text(); });
-    return read_packed_list<Chunk>(reader_, scratch_, [this] {
-      return Chunk{.spans = read_packed_list<DatadogSpan>(reader_, scratch_,
+    texts_ = read_packed_list<std::string_view>(reader_, scratch_, budget_,
+                                                [this] { return reader_.text(); });
+    return read_packed_list<Chunk>(reader_, scratch_, budget_, [this] {
+      return Chunk{.spans = read_packed_list<DatadogSpan>(reader_, scratch_, budget_,
                                                           [this] { return listed_span(); })};
     });
   }
   bool is_broken() const { return reader_.is_broken(); }
-  Result<> check() const { return repeated_.check(); }
+  Result<> check() const { return budget_.check(); }
 
  private:
   std::string_view listed_text() {
     const auto place = static_cast<uint64_t>(reader_.integer());
-    if (place < texts_.size() && repeated_.add(texts_[place].size())) return texts_[place];
+    if (place < texts_.size() && budget_.add_repeated(texts_[place].size())) return texts_[place];
     reader_.refuse();
     return {};
   }
@@ -236,7 +244,7 @@ class DictionaryReader {
   MessagePackReader reader_;
   Scratch& scratch_;
   otlp::List<std::string_view> texts_;
-  RepeatedTexts repeated_;
+  otlp::RequestBudget budget_;
 };
 
 constexpr std::string_view broken_pack = "spans are no valid MessagePack";
@@ -246,6 +254,7 @@ constexpr std::string_view broken_pack = "spans are no valid MessagePack";
 Result<TracerPayload> read_packed_traces(std::string_view body, Scratch& scratch) {
   PackedReader reader(body, scratch);
   TracerPayload payload{.chunks = reader.traces()};
+  TRY(reader.check());
   if (reader.is_broken()) return fail(std::string(broken_pack), ErrorKind::invalid);
   return payload;
 }
@@ -261,6 +270,7 @@ Result<TracerPayload> read_dictionary_traces(std::string_view body, Scratch& scr
 Result<TracerPayload> read_packed_payload(std::string_view body, Scratch& scratch) {
   PackedReader reader(body, scratch);
   TracerPayload payload = reader.payload();
+  TRY(reader.check());
   if (reader.is_broken()) return fail(std::string(broken_pack), ErrorKind::invalid);
   return payload;
 }

@@ -154,7 +154,7 @@ SpanWriter::Builder::ScopeItems& SpanWriter::scope_of(std::string_view service,
   resource.schema_url = schema_url;
   otlp::Attributes& own = resource.resource.edit().attributes;
   for (const otlp::KeyValue& each : attributes) {
-    if (!repeated_.add(each.key.size() + each.value.as_text().size())) break;
+    if (!budget_.add_repeated(each.key.size() + each.value.as_text().size())) break;
     own.push_back(scratch(), each);
   }
   put(scratch(), own, "service.name", AnyValue::text(service));

@@ -10,9 +10,9 @@
 #include <unordered_map>
 #include <utility>
 
-#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_datadog {
 
@@ -107,7 +107,8 @@ class UpperHalves {
 
 class SpanWriter {
  public:
-  explicit SpanWriter(UpperHalves& upper_halves) : upper_halves_(upper_halves) {}
+  explicit SpanWriter(UpperHalves& upper_halves, size_t request_bytes = 0)
+      : upper_halves_(upper_halves), budget_(request_bytes) {}
 
   Scratch& scratch() { return builder_.scratch(); }
   // Headers of the request take precedence over its body. Empty ones are ignored.
@@ -115,7 +116,7 @@ class SpanWriter {
            std::string_view header_language);
   // Fails if what a tracer says of itself, which each of its services has, comes to too much.
   Result<otlp::Part> build() const {
-    TRY(repeated_.check());
+    TRY(budget_.check());
     return builder_.build();
   }
 
@@ -134,7 +135,7 @@ class SpanWriter {
 
   UpperHalves& upper_halves_;
   Builder builder_;
-  RepeatedTexts repeated_;
+  otlp::RequestBudget budget_;
 };
 
 // Each form in which tracers and agents send spans. Texts stay in the body.

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/message_pack.h"
 #include "base/protobuf.h"
-#include "components/otelcol/shared/receiving/message_pack.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_datadog {

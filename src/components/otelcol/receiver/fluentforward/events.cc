@@ -1,8 +1,9 @@
 #include "components/otelcol/receiver/fluentforward/events.h"
 
+#include <algorithm>
 #include <string>
 
-#include "components/otelcol/shared/receiving/message_pack.h"
+#include "components/otelcol/shared/receiving/packed_value.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "net/http/body_codec.h"
 
@@ -12,6 +13,11 @@ namespace {
 using otlp::AnyValue;
 
 constexpr size_t unpacked_bytes_max = 256 << 20;
+// A small event may be unpacked to this size, and a larger one to so many times its own.
+constexpr size_t unpacked_bytes_min = 32 << 20;
+constexpr size_t packing_ratio_max = 200;
+// Only so much of the unpacked size raises the budget.
+constexpr size_t packing_ratio_usual = 32;
 
 struct EventOptions {
   std::string_view chunk;
@@ -20,7 +26,8 @@ struct EventOptions {
 
 class EventReader {
  public:
-  Result<Event> read(std::string_view message) {
+  Result<Event> read(std::string_view message, net::RequestMemory* memory) {
+    budget_ = otlp::RequestBudget(message.size());
     MessagePackReader reader(message);
     const uint32_t size = reader.array();
     tag_ = reader.text();
@@ -35,6 +42,7 @@ class EventReader {
       read_record(reader);
     }
     const uint32_t read = second == PackedType::array || second == PackedType::text ? 2 : 3;
+    TRY(budget_.check());
     EventOptions options;
     if (size == read + 1) {
       options = read_options(reader);
@@ -44,11 +52,16 @@ class EventReader {
     if (reader.is_broken()) return fail("an event is malformed", ErrorKind::invalid);
     std::string unpacked;  // Texts of records lie in it.
     if (options.compressed == "gzip" || options.compressed == "zstd") {
-      TRY(unpacked, net::unpack_body(options.compressed, packed, unpacked_bytes_max));
+      const size_t size_max =
+          std::clamp(packed.size() * packing_ratio_max, unpacked_bytes_min, unpacked_bytes_max);
+      TRY(unpacked, memory != nullptr ? memory->unpack(options.compressed, packed, size_max)
+                                      : net::unpack_body(options.compressed, packed, size_max));
+      budget_ = otlp::RequestBudget(std::min(unpacked.size(), packed.size() * packing_ratio_usual));
       packed = unpacked;
     }
     for (MessagePackReader entries(packed); !entries.at_end();) {
       read_entry(entries);
+      TRY(budget_.check());
       if (entries.is_broken()) return fail("packed records are malformed", ErrorKind::invalid);
     }
     return Event{.logs = builder_.build(), .chunk = options.chunk};
@@ -81,6 +94,7 @@ class EventReader {
   }
 
   void read_record(MessagePackReader& reader) {
+    if (!budget_.add_items(1) || !budget_.add_repeated(tag_.size())) return reader.refuse();
     if (scope_ == nullptr) scope_ = &builder_.add_scope(builder_.add_resource());
     otlp::LogRecord& record = builder_.add(*scope_);
     Scratch& scratch = builder_.scratch();
@@ -88,7 +102,7 @@ class EventReader {
     const uint32_t size = reader.map();
     for (uint32_t i = 0; i < size && !reader.is_broken(); ++i) {
       const std::string_view key = reader.text();
-      const AnyValue value = reader.value(scratch);
+      const AnyValue value = read_packed_value(reader, scratch, budget_);
       // Fluentd says "message", Fluent Bit "log".
       if (key == "message" || key == "log") {
         record.body = value;
@@ -118,10 +132,13 @@ class EventReader {
   TelemetryBuilder<otlp::LogRecord> builder_;
   TelemetryBuilder<otlp::LogRecord>::ScopeItems* scope_ = nullptr;
   std::string_view tag_;
+  otlp::RequestBudget budget_;
 };
 
 }  // namespace
 
-Result<Event> read_event(std::string_view message) { return EventReader().read(message); }
+Result<Event> read_event(std::string_view message, net::RequestMemory* memory) {
+  return EventReader().read(message, memory);
+}
 
 }  // namespace alloy::otelcol::receiver_fluentforward

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "net/http/server/request_memory.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::receiver_fluentforward {
@@ -15,7 +16,7 @@ struct Event {
   std::string_view chunk;  // To be acknowledged by this name; borrowed from the message.
 };
 
-// `message` is one whole value of MessagePack.
-Result<Event> read_event(std::string_view message);
+// `message` is one whole value of MessagePack. `memory`, if any, is asked before it is unpacked.
+Result<Event> read_event(std::string_view message, net::RequestMemory* memory = nullptr);
 
 }  // namespace alloy::otelcol::receiver_fluentforward

@@ -1,10 +1,11 @@
 // otelcol.receiver.fluentforward takes logs of Fluentd and Fluent Bit.
+#include <set>
+
+#include "base/message_pack.h"
 #include "components/otelcol/receiver/fluentforward/events.h"
 #include "components/otelcol/shared/receiving/listening_receiver.h"
-#include "components/otelcol/shared/receiving/message_pack.h"
+#include "components/shared/incoming/line_server.h"
 #include "components/shared/listener.h"
-#include "net/socket/stream_server.h"
-#include "net/socket/udp_socket.h"
 
 namespace alloy::otelcol::receiver_fluentforward {
 namespace {
@@ -39,7 +40,6 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-constexpr size_t read_bytes = 64 << 10;
 constexpr size_t event_bytes_max = 256 << 20;
 
 struct Meters {
@@ -56,141 +56,142 @@ struct Meters {
   Gauge& records;
 };
 
-// Events on connections, and answers to the datagrams by which clients find out who is there.
-class ForwardServer {
+struct Shared {
+  std::shared_ptr<Intake> intake;
+  Logger logger;
+  Meters meters;
+};
+
+// The events of one connection.
+class EventSink final : public incoming::LineSink {
  public:
-  struct Shared {
-    std::shared_ptr<Intake> intake;
-    Logger logger;
-    Meters meters;
-  };
+  EventSink(std::shared_ptr<Shared> shared, net::RequestMemory& memory)
+      : shared_(std::move(shared)), memory_(memory) {
+    shared_->meters.opened.add(1);
+  }
+  ~EventSink() override { shared_->meters.closed.add(1); }
 
-  static Result<std::unique_ptr<ForwardServer>> create(AnyExecutor executor,
-                                                       std::string_view endpoint,
-                                                       std::shared_ptr<Shared> shared) {
-    auto made = std::unique_ptr<ForwardServer>(new ForwardServer(executor));
-    net::StreamServerOptions options;
-    constexpr std::string_view unix_scheme = "unix://";
-    if (endpoint.starts_with(unix_scheme)) endpoint.remove_prefix(unix_scheme.size());
-    (endpoint.starts_with('/') ? options.unix_socket : options.listen_address) = endpoint;
-    options.on_refused = [shared](std::string_view, std::string_view remote,
-                                  std::string_view detail) {
-      shared->logger.warn("connection refused", {{"remote", remote}, {"err", detail}});
-    };
-    TRY(made->streams_,
-        net::StreamServer::create(
-            executor, options, [shared](std::shared_ptr<net::Transport> transport, StopToken stop) {
-              return serve(shared, std::move(transport), std::move(stop));
-            }));
-    if (options.unix_socket.empty()) {
-      TRY(made->heartbeats_,
-          net::UdpSocket::open(executor, made->streams_->address(), static_cast<int>(read_bytes)));
+  void add(std::string_view bytes, const incoming::Ends& ends) override {
+    if (remote_.empty()) remote_ = ends.peer.ip + ":" + ends.peer.port;
+    buffer_ += bytes;
+  }
+  void finish(const incoming::Ends&, const Result<>& ending) override {
+    if (!ending) drop({}, ending.error());
+  }
+
+  // If an event can't be passed on, the connection ends, and the client sends it again.
+  Task<Result<>> pass_on(Duration, StopToken stop) override {
+    std::string_view rest = buffer_;
+    MessagePackScanner::State state = scanner_.scan(rest);
+    for (; state == MessagePackScanner::State::complete; state = scanner_.scan(rest)) {
+      const size_t size = std::exchange(scanner_, {}).size();
+      CO_TRY(co_await take(rest.substr(0, size), stop));
+      rest.remove_prefix(size);
     }
-    return made;
+    if (state == MessagePackScanner::State::malformed) {
+      shared_->meters.failures.add(1);
+      co_return fail("what came is no MessagePack");
+    }
+    if (rest.size() > event_bytes_max) co_return fail("an event is too large");
+    // A new string gives the memory of a large event back.
+    if (rest.size() < buffer_.size()) std::string(rest).swap(buffer_);
+    co_return Result<>();
+  }
+  void drop(std::string_view, const Error& error) override {
+    shared_->logger.warn("closing a connection", {{"remote", remote_}, {"err", error}});
+    is_broken_ = true;
   }
 
-  std::string address() const { return streams_->address(); }
-  Task<> run(StopToken stop) {
-    TaskGroup tasks(executor_);
-    if (heartbeats_) tasks.spawn(answer_heartbeats(heartbeats_.get(), stop));
-    co_await streams_->run(stop);
-    co_await tasks.join();
-  }
+  size_t unfinished_bytes() const override { return buffer_.size(); }
+  bool is_broken() const override { return is_broken_; }
+  std::string take_answer() override { return std::exchange(answer_, {}); }
 
  private:
-  explicit ForwardServer(AnyExecutor executor) : executor_(std::move(executor)) {}
-
-  static Task<> answer_heartbeats(net::UdpSocket* socket, StopToken stop) {
-    char buffer[64];
-    while (!stop.stop_requested()) {
-      const auto datagram = co_await socket->receive(buffer, sizeof buffer, stop);
-      if (datagram) socket->answer({buffer, datagram->size});
-      if (!datagram && !stop.stop_requested()) co_await sleep_for(100ms, stop);
-    }
-  }
-
-  static Task<> serve(std::shared_ptr<Shared> shared, std::shared_ptr<net::Transport> transport,
-                      StopToken stop) {
-    shared->meters.opened.add(1);
-    const auto ended = co_await read_events(shared, transport, stop);
-    if (!ended && !stop.stop_requested()) {
-      shared->logger.warn("closing a connection",
-                          {{"remote", transport->remote_address()}, {"err", ended.error()}});
-    }
-    shared->meters.closed.add(1);
-  }
-
-  static Task<Result<>> read_events(std::shared_ptr<Shared> shared,
-                                    std::shared_ptr<net::Transport> transport, StopToken stop) {
-    std::string buffer;
-    size_t begin = 0;  // The position of the current event.
-    MessagePackScanner scanner;
-    for (;;) {
-      const std::string_view rest = std::string_view(buffer).substr(begin);
-      const auto state = scanner.scan(rest);
-      if (state == MessagePackScanner::State::malformed) {
-        shared->meters.failures.add(1);
-        co_return fail("what came is no MessagePack");
-      }
-      if (state == MessagePackScanner::State::complete) {
-        CO_TRY(co_await take(shared, transport, rest.substr(0, scanner.size()), stop));
-        begin += scanner.size();
-        scanner = {};
-        continue;
-      }
-      if (rest.size() > event_bytes_max) co_return fail("an event is too large");
-      buffer.erase(0, std::exchange(begin, 0));
-      const size_t size = buffer.size();
-      buffer.resize(size + read_bytes);
-      const auto got = co_await transport->read(buffer.data() + size, read_bytes, Duration());
-      buffer.resize(size + got.value_or(0));
-      if (!got) co_return std::unexpected(got.error());
-      if (*got == 0) co_return Result<>();
-    }
-  }
-
-  // A client that asks for it hears of its records once they are durable. If they can't be passed
-  // on, the connection ends, and the client sends them again. The protocol has no word for records
-  // that are refused for good: they are acknowledged, or they would come again for ever.
-  static Task<Result<>> take(std::shared_ptr<Shared> shared,
-                             std::shared_ptr<net::Transport> transport, std::string_view message,
-                             StopToken stop) {
-    const auto event = read_event(message);
+  // A client that asks for it hears of its records once they are durable. The protocol has no word
+  // for records that are refused for good: they are acknowledged, or they would come again for
+  // ever.
+  Task<Result<>> take(std::string_view message, StopToken stop) {
+    const auto event = read_event(message, &memory_);
     if (!event) {
-      shared->meters.failures.add(1);
+      if (!memory_.has_refused()) shared_->meters.failures.add(1);
       co_return std::unexpected(event.error());
     }
-    shared->meters.events.add(1);
-    shared->meters.records.add(static_cast<double>(event->logs.items));
+    shared_->meters.events.add(1);
+    shared_->meters.records.add(static_cast<double>(event->logs.items));
     const auto refusal =
-        co_await shared->intake->take(otlp::Signal::logs, event->logs.encoded, event->logs.items,
-                                      nullptr, "http", std::move(stop));
+        co_await shared_->intake->take(otlp::Signal::logs, event->logs.encoded, event->logs.items,
+                                       nullptr, "http", std::move(stop));
     if (refusal && !refusal->is_permanent) co_return fail(refusal->message);
     if (refusal) {
-      shared->logger.error("the next component refuses records for good",
-                           {{"records", event->logs.items}, {"err", refusal->message}});
-      shared->intake->count_dropped_records("refused", event->logs.items);
+      shared_->logger.error("the next component refuses records for good",
+                            {{"records", event->logs.items}, {"err", refusal->message}});
+      shared_->intake->count_dropped_records("refused", event->logs.items);
     }
     if (event->chunk.empty()) co_return Result<>();
     // A map of one pair: {"ack": chunk}.
-    std::string answer(
-        "\x81\xa3"
-        "ack");
-    append_packed_text(answer, event->chunk);
-    co_return co_await transport->write(answer, {}, 30s);
+    answer_ += '\x81';
+    append_packed_text(answer_, "ack");
+    append_packed_text(answer_, event->chunk);
+    co_return Result<>();
   }
 
-  AnyExecutor executor_;
-  std::unique_ptr<net::StreamServer> streams_;
-  std::unique_ptr<net::UdpSocket> heartbeats_;
+  const std::shared_ptr<Shared> shared_;
+  net::RequestMemory& memory_;
+  std::string remote_;
+  std::string buffer_;  // It begins with the event that the scanner is in.
+  MessagePackScanner scanner_;
+  std::string answer_;
+  bool is_broken_ = false;
+};
+
+// Answers the datagrams by which clients find out who is there. The answer is a heartbeat itself,
+// so a sender gets only a few per second: a forged one would bounce between two receivers for ever.
+class HeartbeatSink final : public incoming::LineSink {
+ public:
+  explicit HeartbeatSink(Clock& clock) : clock_(clock) {}
+
+  void add(std::string_view datagram, const incoming::Ends& ends) override {
+    constexpr Duration answer_interval = 200ms;
+    if (const SteadyTime now = clock_.steady(); now - forgotten_at_ >= answer_interval) {
+      answered_.clear();
+      forgotten_at_ = now;
+    }
+    if (datagram == heartbeat && answered_.emplace(ends.peer.ip, ends.peer.port).second)
+      answer_ = heartbeat;
+  }
+  std::string take_answer() override { return std::exchange(answer_, {}); }
+  Task<Result<>> pass_on(Duration, StopToken) override { co_return Result<>(); }
+  void drop(std::string_view, const Error&) override {}
+
+ private:
+  static constexpr std::string_view heartbeat{"\0", 1};
+
+  Clock& clock_;
+  std::set<std::pair<std::string, std::string>> answered_;
+  SteadyTime forgotten_at_;
+  std::string answer_;
+};
+
+// The ports for events and for heartbeats, which have the same number.
+struct ForwardServer {
+  AnyExecutor executor;
+  std::unique_ptr<incoming::LineServer> events = nullptr;
+  std::unique_ptr<incoming::LineServer> heartbeats = nullptr;  // A unix socket has none.
+
+  std::string address() const { return events->address(); }
+  Task<> run(StopToken stop) const {
+    TaskGroup tasks(executor);
+    if (heartbeats) tasks.spawn(heartbeats->run(stop));
+    co_await events->run(stop);
+    co_await tasks.join();
+  }
 };
 
 class FluentForward final : public ListeningReceiver<Arguments> {
  public:
   explicit FluentForward(Options options)
       : ListeningReceiver(std::move(options), "fluent_forward"),
-        shared_(std::make_shared<ForwardServer::Shared>(intake(), logger(),
-                                                        Meters(this->options().metrics))),
+        shared_(std::make_shared<Shared>(intake(), logger(), Meters(this->options().metrics))),
         server_(this->options().executor.any()) {}
 
  private:
@@ -202,14 +203,39 @@ class FluentForward final : public ListeningReceiver<Arguments> {
   Task<Result<>> listen(Arguments arguments) override {
     std::optional<Listening> listening;
     if (has_output()) listening = Listening{arguments.endpoint};
-    return server_.update(std::move(listening), [this](const Listening& given) {
-      return ForwardServer::create(options().executor.any(), given.endpoint, shared_);
-    });
+    return server_.update(std::move(listening),
+                          [this](const Listening& given) { return open(given.endpoint); });
   }
+
+  Result<std::unique_ptr<ForwardServer>> open(std::string_view endpoint) {
+    const auto create = [this](incoming::LineServerOptions given) {
+      return incoming::LineServer::create(std::move(given), entrance().admission(),
+                                          options().executor, logger());
+    };
+    constexpr std::string_view unix_scheme = "unix://";
+    if (endpoint.starts_with(unix_scheme)) endpoint.remove_prefix(unix_scheme.size());
+    incoming::LineServerOptions events{.make_sink = [shared = shared_](net::RequestMemory& memory) {
+      return std::make_unique<EventSink>(shared, memory);
+    }};
+    const bool is_unix = endpoint.starts_with('/');
+    (is_unix ? events.unix_socket : events.listen_address) = endpoint;
+    auto server = std::make_unique<ForwardServer>(options().executor.any());
+    TRY(server->events, create(std::move(events)));
+    if (is_unix) return server;
+    TRY(server->heartbeats, create({.protocol = incoming::LineServerOptions::Protocol::udp,
+                                    .listen_address = server->address(),
+                                    .make_sink =
+                                        [this](net::RequestMemory&) {
+                                          return std::make_unique<HeartbeatSink>(clock());
+                                        },
+                                    .datagram_bytes_max = 64}));
+    return server;
+  }
+
   void start_listeners() override { server_.start(); }
   Task<> stop_listeners() override { return server_.stop(); }
 
-  const std::shared_ptr<ForwardServer::Shared> shared_;
+  const std::shared_ptr<Shared> shared_;
   Listener<ForwardServer, Listening> server_;
 };
 

@@ -1,9 +1,10 @@
 #include <doctest/doctest.h>
 
+#include "base/message_pack.h"
 #include "components/otelcol/receiver/fluentforward/events.h"
 #include "components/otelcol/receiver/fluentforward/testing/test_payloads.h"
-#include "components/otelcol/shared/receiving/message_pack.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
+#include "signals/otlp/request_budget.h"
 #include "text/base64.h"
 
 namespace alloy {
@@ -59,6 +60,24 @@ TEST_CASE("a time may be in a list with metadata, but in no list of lists") {
   for (int i = 0; i < 1'000'000; ++i) nested += '\x92';
   nested.append(1'000'000, '\x05') += "\x05\x80";
   CHECK_FALSE(read_event(nested));
+}
+
+TEST_CASE("a map that is the key of a map is refused") {
+  // ["t", 1, {"a": {{{...: 1}: 1}: 1}}]
+  const std::string event =
+      "\x93\xa1t\x01\x81\xa1z" + std::string(12, '\x81') + "\xa1z" + std::string(12, '\x01');
+  CHECK_FALSE(read_event(event));
+  CHECK(json_of(read_event("\x93\xa1t\x01\x81\xa1z\x81\x07\x01").value()).contains(R"("key":"7")"));
+}
+
+TEST_CASE("a long tag isn't repeated for any number of records") {
+  std::string event = "\x92";
+  append_packed_text(event, std::string(60'000, 't'));
+  event += "\xdc\xff\xff";
+  for (int i = 0; i < 0xffff; ++i) event += "\x92\x01\x80";
+  const auto read = read_event(event);
+  REQUIRE_FALSE(read);
+  CHECK(otlp::RequestBudget::is_refusal(read.error()));
 }
 
 TEST_CASE("the end of a value is found wherever its bytes are cut") {

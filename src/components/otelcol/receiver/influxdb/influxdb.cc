@@ -83,7 +83,7 @@ class WriteService final : public HttpService {
 
  private:
   Result<otlp::Part> read(std::string_view body, int64_t unit) const {
-    MetricWriter writer;
+    MetricWriter writer(body.size());
     LineReader reader(body, writer.scratch());
     const int64_t now = clock_.wall().time_since_epoch().count();
     for (Point point;;) {

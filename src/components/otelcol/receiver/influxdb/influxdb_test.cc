@@ -46,7 +46,16 @@ TEST_CASE("fields of the line protocol become gauges") {
 TEST_CASE("long tags of very many fields are refused before they take all memory") {
   std::string line = "m,tag=" + std::string(1 << 20, 'x') + " ";
   for (int i = 0; i < 300; ++i) line += fmt::format("f{}=1,", i);
-  CHECK(convert(line + "last=1") == "the request repeats its texts too often");
+  CHECK(convert(line + "last=1").starts_with("the request is too large to process"));
+}
+
+TEST_CASE("a backslash in a tag doesn't escape another one") {
+  Scratch scratch;
+  receiver_influxdb::LineReader reader(R"(share,name=srv\\ one,path=C:\\\ data used=8)", scratch);
+  receiver_influxdb::Point point;
+  REQUIRE(reader.next(point));
+  CHECK(point.tags.at(0).value == R"(srv\ one)");
+  CHECK(point.tags.at(1).value == R"(C:\\ data)");
 }
 
 TEST_CASE("errors name the part and the line") {

@@ -46,9 +46,8 @@ bool LineReader::skip(char c) {
 }
 
 // Up to one of `ends` or the end of the line. A backslash makes the character behind it ordinary if
-// it has a meaning; otherwise it is one itself.
-std::string_view LineReader::take_name(std::string_view ends) {
-  constexpr std::string_view escaped = ",= \\";
+// that is one of `escaped`; otherwise it is one itself, also before another backslash.
+std::string_view LineReader::take_name(std::string_view ends, std::string_view escaped) {
   size_t size = 0;
   bool has_escapes = false;
   while (size < rest_.size() && !ends_line(rest_[size]) && !ends.contains(rest_[size])) {
@@ -112,7 +111,7 @@ Result<bool> LineReader::next(Point& point) {
   point.tags.clear();
   point.fields.clear();
   point.time.reset();
-  point.measurement = take_name(", ");
+  point.measurement = take_name(", ", ", ");
   if (point.measurement.empty()) return refuse("measurement");
   while (skip(',')) {
     const std::string_view key = take_name("=, ");

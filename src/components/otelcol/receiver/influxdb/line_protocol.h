@@ -53,7 +53,7 @@ class LineReader {
 
  private:
   std::unexpected<Error> refuse(std::string_view what) const;
-  std::string_view take_name(std::string_view ends);
+  std::string_view take_name(std::string_view ends, std::string_view escaped = ",= ");
   std::optional<FieldValue> take_value();
   std::optional<std::string_view> take_quoted();
   bool skip(char c);

@@ -242,7 +242,7 @@ void MetricWriter::add(const Point& point, uint64_t time_ns) {
   size_t bytes_each = point.measurement.size();
   for (const Point::Tag& tag : point.tags) bytes_each += tag.key.size() + tag.value.size();
   for (size_t i = 0; i < point.fields.size(); ++i) {
-    if (!repeated_.add(bytes_each)) return;
+    if (!budget_.add_repeated(bytes_each)) return;
   }
   const Place place = place_of(point);
   const bool is_prometheus = point.measurement == "prometheus";
@@ -267,7 +267,7 @@ void MetricWriter::add(const Point& point, uint64_t time_ns) {
 }
 
 Result<otlp::Part> MetricWriter::build() {
-  TRY(repeated_.check());
+  TRY(budget_.check());
   for (auto& [key, waiting] : waiting_) write(waiting.place, waiting.name, waiting.distribution);
   waiting_.clear();
   return builder_.build();

@@ -8,13 +8,15 @@
 #include <vector>
 
 #include "components/otelcol/receiver/influxdb/line_protocol.h"
-#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_influxdb {
 
 class MetricWriter {
  public:
+  explicit MetricWriter(size_t request_bytes = 0) : budget_(request_bytes) {}
+
   Scratch& scratch() { return builder_.scratch(); }
   void add(const Point& point, uint64_t time_ns);
   // Fields that are neither numbers nor part of a metric: texts and booleans have no place in one.
@@ -65,7 +67,7 @@ class MetricWriter {
   // The key is the place, name, time and attributes.
   std::map<std::string, Waiting, std::less<>> waiting_;
   size_t left_out_ = 0;
-  RepeatedTexts repeated_;
+  otlp::RequestBudget budget_;
 };
 
 }  // namespace alloy::otelcol::receiver_influxdb

@@ -5,14 +5,12 @@
 #include <optional>
 
 #include "components/otelcol/receiver/jaeger/thrift_batch.h"
-#include "net/socket/udp_socket.h"
+#include "components/shared/incoming/line_server.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 namespace {
 
 constexpr int socket_buffer_default = 4 << 20;
-// Datagrams that have come already become one batch.
-constexpr int joined_max = 64;
 
 }  // namespace
 
@@ -46,7 +44,7 @@ struct DatagramServer::State {
   void count_dropped(std::string_view reason, size_t datagrams = 1) const {
     metrics
         .counter("otelcol_receiver_jaeger_dropped_datagrams_total",
-                 "Datagrams that were not passed on.",
+                 "Datagrams that were not passed on.", flow::lost(flow::traces),
                  {{"transport", std::string(options.transport)}, {"reason", std::string(reason)}})
         .add(static_cast<double>(datagrams));
   }
@@ -80,16 +78,40 @@ struct DatagramServer::State {
 
   static Task<> work(State* self, Batch first, StopToken stop) {
     for (std::optional<Batch> batch = std::move(first); batch; batch = self->next()) {
-      co_await self->intake->take(otlp::Signal::traces, batch->spans.encoded, batch->spans.items,
-                                  nullptr, self->options.transport, stop);
+      const auto refusal =
+          co_await self->intake->take(otlp::Signal::traces, batch->spans.encoded,
+                                      batch->spans.items, nullptr, self->options.transport, stop);
+      if (refusal)
+        self->count_dropped(refusal->is_permanent ? "refused" : "full", batch->datagrams);
     }
   }
+
+  // Datagrams that have come already become one batch.
+  class Sink final : public incoming::LineSink {
+   public:
+    explicit Sink(State& state) : state_(state) {}
+    void add(std::string_view datagram, const incoming::Ends&) override {
+      state_.read(datagram, batch_);
+    }
+    Task<Result<>> pass_on(Duration, StopToken stop) override {
+      if (Batch batch = std::exchange(batch_, {}); batch.spans.items > 0)
+        state_.pass_on(std::move(batch), stop);
+      co_return Result<>();
+    }
+    void drop(std::string_view reason, const Error&) override {
+      state_.count_dropped(reason, std::exchange(batch_, {}).datagrams);
+    }
+
+   private:
+    State& state_;
+    Batch batch_;
+  };
 
   const DatagramServerOptions options;
   const std::shared_ptr<Intake> intake;
   const Logger logger;
   MetricRegistry& metrics;
-  std::unique_ptr<net::UdpSocket> socket;
+  std::unique_ptr<incoming::LineServer> server;
   TaskGroup tasks;
   std::mutex mutex;  // Guards everything below.
   size_t working = 0;
@@ -100,40 +122,31 @@ struct DatagramServer::State {
 DatagramServer::DatagramServer(std::unique_ptr<State> state) : state_(std::move(state)) {}
 DatagramServer::~DatagramServer() = default;
 
-Result<std::unique_ptr<DatagramServer>> DatagramServer::create(AnyExecutor executor,
-                                                               DatagramServerOptions options,
+Result<std::unique_ptr<DatagramServer>> DatagramServer::create(DatagramServerOptions options,
                                                                std::shared_ptr<Intake> intake,
-                                                               Logger logger,
-                                                               MetricRegistry& metrics) {
-  const int buffer_bytes = options.socket_buffer_bytes > 0
-                               ? static_cast<int>(options.socket_buffer_bytes)
-                               : socket_buffer_default;
-  TRY(auto socket, net::UdpSocket::open(executor, options.endpoint, buffer_bytes));
-  auto state = std::make_unique<State>(std::move(executor), std::move(options), std::move(intake),
-                                       std::move(logger), metrics);
-  state->socket = std::move(socket);
+                                                               incoming::Admission& admission,
+                                                               const Options& component) {
+  auto state = std::make_unique<State>(component.executor.any(), options, std::move(intake),
+                                       component.logger, component.metrics);
+  TRY(state->server,
+      incoming::LineServer::create(
+          {.protocol = incoming::LineServerOptions::Protocol::udp,
+           .listen_address = options.endpoint,
+           .make_sink = [&shared = *state](
+                            net::RequestMemory&) { return std::make_unique<State::Sink>(shared); },
+           // One more byte reveals datagrams that are too large.
+           .datagram_bytes_max = options.packet_bytes_max + 1,
+           .socket_buffer_bytes = options.socket_buffer_bytes > 0
+                                      ? static_cast<int>(options.socket_buffer_bytes)
+                                      : socket_buffer_default},
+          admission, component.executor, component.logger));
   return std::unique_ptr<DatagramServer>(new DatagramServer(std::move(state)));
 }
 
-std::string DatagramServer::address() const { return state_->socket->address(); }
+std::string DatagramServer::address() const { return state_->server->address(); }
 
 Task<> DatagramServer::run(StopToken stop) {
-  // One more byte reveals datagrams that are too large.
-  const size_t size = state_->options.packet_bytes_max + 1;
-  const auto buffer = std::make_unique<char[]>(size);
-  while (!stop.stop_requested()) {
-    auto datagram = co_await state_->socket->receive(buffer.get(), size, stop);
-    if (!datagram) {
-      if (!stop.stop_requested()) co_await sleep_for(100ms, stop);
-      continue;
-    }
-    State::Batch batch;
-    for (int i = 0; i < joined_max && !datagram->sender.empty(); ++i) {
-      state_->read({buffer.get(), datagram->size}, batch);
-      datagram = state_->socket->receive_now(buffer.get(), size);
-    }
-    if (batch.spans.items > 0) state_->pass_on(std::move(batch), stop);
-  }
+  co_await state_->server->run(std::move(stop));
   co_await state_->tasks.join();
 }
 

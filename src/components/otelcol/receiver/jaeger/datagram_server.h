@@ -7,10 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/log.h"
-#include "base/metrics.h"
-#include "base/task.h"
 #include "components/otelcol/shared/receiving/intake.h"
+#include "components/shared/incoming/admission.h"
 #include "wire/thrift.h"
 
 namespace alloy::otelcol::receiver_jaeger {
@@ -27,10 +25,10 @@ struct DatagramServerOptions {
 
 class DatagramServer {
  public:
-  static Result<std::unique_ptr<DatagramServer>> create(AnyExecutor executor,
-                                                        DatagramServerOptions options,
+  static Result<std::unique_ptr<DatagramServer>> create(DatagramServerOptions options,
                                                         std::shared_ptr<Intake> intake,
-                                                        Logger logger, MetricRegistry& metrics);
+                                                        incoming::Admission& admission,
+                                                        const Options& component);
   ~DatagramServer();
   DatagramServer(const DatagramServer&) = delete;
   DatagramServer& operator=(const DatagramServer&) = delete;

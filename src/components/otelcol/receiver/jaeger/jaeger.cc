@@ -8,20 +8,21 @@
 #include "components/otelcol/shared/call_metrics.h"
 #include "components/otelcol/shared/receiving/grpc_gate.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
+#include "components/shared/incoming/request_weight.h"
 
 namespace alloy::otelcol::receiver_jaeger {
 namespace {
 
 constexpr std::string_view post_spans = "/jaeger.api_v2.CollectorService/PostSpans";
 
-Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Intake> intake, GrpcGate gate,
-                                         net::grpc::Call call, std::string message) {
-  const auto client = gate.admit(call);
-  if (!client) co_return client.error();
+Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Intake> intake, net::grpc::Call call,
+                                         std::string message) {
+  if (const auto weight = incoming::weigh_protobuf(message); !weight)
+    co_return net::grpc::Status{net::grpc::Code::resource_exhausted, weight.error().message()};
   const auto spans = read_post_spans(message);
   if (!spans) co_return unreadable(spans.error());
   const auto refusal = co_await intake->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                             *client, "grpc", call.stop);
+                                             client_of(call), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string());
 }
@@ -33,7 +34,7 @@ class BatchService final : public HttpService {
       : HttpService(arguments), intake_(std::move(intake)) {}
 
   Task<net::ServerResponse> answer(const net::ServerRequest& request) override {
-    auto admitted = co_await gate().admit(request);
+    auto admitted = co_await gate().admit(request, HttpGate::Form::other);
     if (!admitted) co_return std::move(admitted).error();
     if (request.path != "/api/traces") co_return net::text_response(404, "404 page not found");
     if (request.method != "POST") co_return net::ServerResponse{.status = 405};
@@ -95,6 +96,10 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   }
   Task<Result<>> listen(Arguments arguments) override {
     if (!has_output()) arguments.protocols = {};
+    const ProtocolArguments& wanted = arguments.protocols;
+    entrance().check_handlers(
+        {wanted.grpc ? wanted.grpc->server.auth : std::nullopt,
+         wanted.thrift_http ? wanted.thrift_http->server.auth : std::nullopt});
     CO_TRY(co_await grpc_.update(
         listening_of(arguments.protocols.grpc),
         [this](const Listening<GrpcArguments>& given) { return make_grpc(given.arguments); }));
@@ -125,20 +130,16 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   }
 
   Result<std::unique_ptr<net::grpc::Server>> make_grpc(const GrpcArguments& given) {
-    TRY(auto server, given.server.options());
-    server.methods[std::string(post_spans)] =
-        measured(options().metrics, [intake = intake(), gate = GrpcGate(given.server)](
-                                        net::grpc::Call call, std::string message) {
-          return answer_post_spans(intake, gate, std::move(call), std::move(message));
-        });
-    return net::grpc::Server::create(executor(), std::move(server), clock());
+    const auto answer = [intake = intake()](net::grpc::Call call, std::string message) {
+      return answer_post_spans(intake, std::move(call), std::move(message));
+    };
+    return entrance().open_grpc(given.server,
+                                {{std::string(post_spans), measured(options().metrics, answer)}});
   }
 
   Result<std::unique_ptr<net::HttpServer>> make_http(const HttpServerArguments& given) {
-    TRY(auto server, given.options());
-    return net::HttpServer::create(
-        executor(), std::move(server),
-        HttpService::handler(std::make_shared<BatchService>(intake(), given)));
+    return entrance().open_http(
+        given, HttpService::handler(std::make_shared<BatchService>(intake(), given)));
   }
 
   template <class Given>
@@ -146,7 +147,6 @@ class Jaeger final : public ListeningReceiver<Arguments> {
                                                          ThriftReader::Protocol protocol,
                                                          std::string_view transport) {
     return DatagramServer::create(
-        executor(),
         {.protocol = protocol,
          .transport = transport,
          .endpoint = given.endpoint,
@@ -154,7 +154,7 @@ class Jaeger final : public ListeningReceiver<Arguments> {
          .packet_bytes_max = static_cast<size_t>(given.max_packet_size.bytes),
          .workers = static_cast<size_t>(given.workers),
          .socket_buffer_bytes = static_cast<size_t>(given.socket_buffer_size.bytes)},
-        intake(), logger(), options().metrics);
+        intake(), entrance().admission(), options());
   }
 
   Listener<net::grpc::Server, Listening<GrpcArguments>> grpc_;

@@ -6,6 +6,7 @@
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "signals/logs_receiver.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_loki {
 namespace {
@@ -46,12 +47,18 @@ class Converter final : public ExportedReceiver<LogBatch> {
     auto& scopes = resources.back().edit().scopes;
     scopes.push_back(scratch, otlp::Lazy<otlp::ScopeItems<otlp::LogRecord>>::create(scratch));
     auto& records = scopes.back().edit().items;
+    size_t batch_bytes = 0;
+    for (const LogEntry& entry : batch.entries) batch_bytes += sizeof entry + entry.line.size();
+    otlp::RequestBudget budget(batch_bytes);
     for (const LogEntry& entry : batch.entries) {
       records.push_back(scratch, otlp::Lazy<otlp::LogRecord>::create(scratch));
-      fill(records.back().edit(), entry, scratch);
+      fill(records.back().edit(), entry, scratch, budget);
+      if (budget.is_exceeded()) return budget.check();
     }
     std::string encoded;
     logs.append_to(encoded);
+    if (auto repaired = otlp::repair_texts(otlp::Signal::logs, encoded))
+      encoded = *std::move(repaired);
     return outputs_.receive({.signal = otlp::Signal::logs,
                              .encoded = encoded,
                              .items = batch.entries.size(),
@@ -61,13 +68,15 @@ class Converter final : public ExportedReceiver<LogBatch> {
 
   // Labels are attributes with a hint that lists them, so that otelcol.exporter.loki makes them
   // labels again.
-  void fill(otlp::LogRecord& record, const LogEntry& entry, Scratch& scratch) const {
+  void fill(otlp::LogRecord& record, const LogEntry& entry, Scratch& scratch,
+            otlp::RequestBudget& budget) const {
     record.time_unix_nano = static_cast<uint64_t>(entry.timestamp_ns);
     record.observed_time_unix_nano =
         static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
     record.body = otlp::AnyValue::text(entry.line);
     std::string hint;
     for (const Label& label : store_.labels_of(*entry.labels)) {
+      if (!budget.add_bytes(label.name.size() + label.value.size())) return;
       const std::string_view value = scratch.keep(label.value);
       if (label.name == "filename") {
         const size_t slash = value.rfind('/');
@@ -102,6 +111,7 @@ extern constexpr ComponentType otelcol_receiver_loki = {
     .doc = "Converts entries of loki components to OpenTelemetry log records.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::receiver_loki::Arguments>,
     .exports = &schema_of<otelcol::receiver_loki::Exports>,
     .create = create<otelcol::ConverterComponent<otelcol::receiver_loki::Converter,

@@ -7,6 +7,8 @@
 #include "components/otelcol/shared/call_metrics.h"
 #include "components/otelcol/shared/receiving/grpc_gate.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
+#include "net/url.h"
+#include "services/http/http_router.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::receiver_otlp {
@@ -30,17 +32,15 @@ std::string_view service_of(otlp::Signal signal) {
 }
 
 Task<net::grpc::Reply> answer_call(std::shared_ptr<Intake> intake, otlp::Signal signal,
-                                   GrpcGate gate, net::grpc::Call call, std::string message) {
+                                   net::grpc::Call call, std::string message) {
   if (!intake->has(signal)) {
     co_return net::grpc::Status{.code = net::grpc::Code::unimplemented,
                                 .message = fmt::format("unknown service {}", service_of(signal))};
   }
-  auto client = gate.admit(call);
-  if (!client) co_return std::move(client).error();
-  const auto items = otlp::check_and_count(signal, message);
+  const auto items = otlp::check_and_repair(signal, message);
   if (!items) co_return unreadable(items.error());
   const auto refusal = co_await intake->take_whole(signal, std::move(message), *items,
-                                                   *std::move(client), "grpc", call.stop);
+                                                   client_of(call), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string(success_protobuf));
 }
@@ -106,8 +106,11 @@ net::ServerResponse refuse(int status, StatusCode code, std::string_view message
 
 net::ServerResponse refuse(const Refusal& refusal, Encoding encoding) {
   int status = http_status_of(refusal.code);
-  // A backend may also refuse for good with such a code: a message is too large for it.
-  if (refusal.is_permanent && (status == 429 || status == 503)) status = 400;
+  // RESOURCE_EXHAUSTED is mostly a limit of the rate, even if it names no delay. Only its text
+  // tells that a message is too large, which no retry would change.
+  const bool is_too_large =
+      refusal.message.contains("larger than") || refusal.message.contains("too large");
+  if (refusal.is_permanent && (status == 503 || (status == 429 && is_too_large))) status = 400;
   auto response = refuse(status, refusal.code, refusal.message, encoding);
   if (refusal.retry_after && *refusal.retry_after > 0s) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(*refusal.retry_after);
@@ -116,16 +119,33 @@ net::ServerResponse refuse(const Refusal& refusal, Encoding encoding) {
   return response;
 }
 
+// An endpoint with a final slash gives a path like "//v1/traces". The status keeps the method.
+net::ServerResponse redirect_or_refuse(const net::ServerRequest& request) {
+  std::string clean = clean_path(request.path);
+  if (clean == request.path) return net::text_response(404, "404 page not found");
+  clean = net::Url{.path = std::move(clean)}.escaped_path();
+  if (!request.query.empty()) clean += "?" + request.query;
+  return {.status = 307, .headers = {{"Location", std::move(clean)}}};
+}
+
+// Readers of OTLP pass over fields that they don't know, so such a request is a success by which
+// nothing arrives.
+bool is_in_foreign_form(otlp::Signal signal, std::string_view json, std::string_view converted) {
+  if (otlp::count_items(signal, converted) > 0) return false;
+  return json.contains("\"instrumentation") || (json.contains(':') && !json.contains("\"resource"));
+}
+
 class ExportService final : public HttpService {
  public:
-  ExportService(std::shared_ptr<Intake> intake, const HttpArguments& arguments)
+  ExportService(std::shared_ptr<Intake> intake, const HttpArguments& arguments, Logger logger)
       : HttpService(arguments.server),
         intake_(std::move(intake)),
+        logger_(std::move(logger)),
         paths_{arguments.traces_url_path, arguments.metrics_url_path, arguments.logs_url_path} {}
 
   Task<net::ServerResponse> answer(const net::ServerRequest& request) override {
     const auto signal = signal_of(request.path);
-    if (!signal) co_return net::text_response(404, "404 page not found");
+    if (!signal) co_return redirect_or_refuse(request);
     if (request.method != "POST") {
       co_return plain(405, "405 method not allowed, supported: [POST]");
     }
@@ -135,10 +155,13 @@ class ExportService final : public HttpService {
                       "415 unsupported media type, supported: [application/json, "
                       "application/x-protobuf]");
     }
-    auto admitted = co_await gate().admit(request);
+    auto admitted = co_await gate().admit(request, *encoding == Encoding::json
+                                                       ? HttpGate::Form::text_or_protobuf
+                                                       : HttpGate::Form::other);
     if (!admitted) {
       const net::ServerResponse& refused = admitted.error();
       const auto code = refused.status == 401   ? StatusCode::unauthenticated
+                        : refused.status == 503 ? StatusCode::unavailable
                         : refused.status == 413 ? StatusCode::resource_exhausted
                                                 : StatusCode::invalid_argument;
       co_return refuse(refused.status, code, trim(refused.body), *encoding);
@@ -149,9 +172,13 @@ class ExportService final : public HttpService {
       if (!converted) {
         co_return refuse(400, StatusCode::invalid_argument, converted.error().message(), *encoding);
       }
+      if (is_in_foreign_form(*signal, encoded, *converted)) {
+        logger_.warn("a request in JSON has no telemetry in the fields of OTLP",
+                     {{"path", request.path}, {"remote", request.remote_address}});
+      }
       encoded = *std::move(converted);
     }
-    const auto items = otlp::check_and_count(*signal, encoded);
+    const auto items = otlp::check_and_repair(*signal, encoded);
     if (!items) {
       co_return refuse(400, StatusCode::invalid_argument, items.error().message(), *encoding);
     }
@@ -178,24 +205,28 @@ class ExportService final : public HttpService {
   }
 
   const std::shared_ptr<Intake> intake_;
+  const Logger logger_;
   const std::array<std::string, otlp::signal_count> paths_;  // The index is the signal.
 };
 
 }  // namespace
 
-void add_grpc_methods(net::grpc::ServerOptions& options, const std::shared_ptr<Intake>& intake,
-                      const GrpcServerArguments& arguments, MetricRegistry& metrics) {
+Entrance::Methods make_grpc_methods(const std::shared_ptr<Intake>& intake,
+                                    MetricRegistry& metrics) {
+  Entrance::Methods methods;
   for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
-    options.methods[fmt::format("/{}/Export", service_of(signal))] = measured(
-        metrics,
-        [intake, signal, gate = GrpcGate(arguments)](net::grpc::Call call, std::string message) {
-          return answer_call(intake, signal, gate, std::move(call), std::move(message));
+    methods[fmt::format("/{}/Export", service_of(signal))] =
+        measured(metrics, [intake, signal](net::grpc::Call call, std::string message) {
+          return answer_call(intake, signal, std::move(call), std::move(message));
         });
   }
+  return methods;
 }
 
-net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments) {
-  return HttpService::handler(std::make_shared<ExportService>(std::move(intake), arguments));
+net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments,
+                               Logger logger) {
+  return HttpService::handler(
+      std::make_shared<ExportService>(std::move(intake), arguments, std::move(logger)));
 }
 
 }  // namespace alloy::otelcol::receiver_otlp

@@ -4,15 +4,14 @@
 #include <memory>
 
 #include "components/otelcol/receiver/otlp/arguments.h"
+#include "components/otelcol/shared/receiving/entrance.h"
 #include "components/otelcol/shared/receiving/intake.h"
-#include "net/grpc/server.h"
-#include "net/http/server/http_server.h"
 
 namespace alloy::otelcol::receiver_otlp {
 
-void add_grpc_methods(net::grpc::ServerOptions& options, const std::shared_ptr<Intake>& intake,
-                      const GrpcServerArguments& arguments, MetricRegistry& metrics);
+Entrance::Methods make_grpc_methods(const std::shared_ptr<Intake>& intake, MetricRegistry& metrics);
 
-net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments);
+net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments,
+                               Logger logger);
 
 }  // namespace alloy::otelcol::receiver_otlp

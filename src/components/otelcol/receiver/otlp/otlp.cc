@@ -40,24 +40,18 @@ class Otlp final : public ListeningReceiver<Arguments> {
 
  private:
   Task<Result<>> listen(Arguments arguments) override {
-    using GrpcServer = net::grpc::Server;
     if (!has_output()) arguments.grpc = std::nullopt, arguments.http = std::nullopt;
-    CO_TRY(co_await grpc_.update(
-        arguments.grpc,
-        [this](const GrpcServerArguments& given) -> Result<std::unique_ptr<GrpcServer>> {
-          TRY(auto options, given.options());
-          add_grpc_methods(options, intake(), given, this->options().metrics);
-          return GrpcServer::create(this->options().executor.any(), std::move(options), clock());
-        }));
+    entrance().check_handlers({arguments.grpc ? arguments.grpc->auth : std::nullopt,
+                               arguments.http ? arguments.http->server.auth : std::nullopt});
+    CO_TRY(co_await grpc_.update(arguments.grpc, [this](const GrpcServerArguments& given) {
+      return entrance().open_grpc(given, make_grpc_methods(intake(), options().metrics));
+    }));
     std::optional<HttpListening> http;
     if (arguments.http) http = HttpListening{arguments.http->server.endpoint, *arguments.http};
-    co_return co_await http_.update(
-        std::move(http),
-        [this](const HttpListening& given) -> Result<std::unique_ptr<net::HttpServer>> {
-          TRY(auto options, given.arguments.server.options());
-          return net::HttpServer::create(this->options().executor.any(), std::move(options),
-                                         make_http_handler(intake(), given.arguments));
-        });
+    co_return co_await http_.update(std::move(http), [this](const HttpListening& given) {
+      return entrance().open_http(given.arguments.server,
+                                  make_http_handler(intake(), given.arguments, logger()));
+    });
   }
   void start_listeners() override {
     grpc_.start();

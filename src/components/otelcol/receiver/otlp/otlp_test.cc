@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "components/otelcol/shared/receiving/http_gate.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
@@ -62,7 +63,54 @@ TEST_CASE("otelcol.receiver.otlp says what the next component said") {
     return receiver.post("/v1/logs", log_json, "application/json").status;
   };
   CHECK(status(StatusCode::aborted, false) == 503);
-  CHECK(status(StatusCode::resource_exhausted, true) == 400);
+  CHECK(status(StatusCode::resource_exhausted, true) == 429);
+  receiver.consumer->refuse(Refusal{.code = StatusCode::resource_exhausted,
+                                    .message = "grpc: received message larger than max (5 vs. 4)",
+                                    .is_permanent = true});
+  CHECK(receiver.post("/v1/logs", log_json, "application/json").status == 400);
+}
+
+TEST_CASE("an OTLP endpoint with a final slash works") {
+  TestReceiver receiver(otelcol_receiver_otlp, configuration);
+  CHECK(receiver.post("//v1/logs", log_json, "application/json").status == 200);
+  CHECK(receiver.consumer->items() == 1);
+}
+
+TEST_CASE("a null handler, or one that only serves clients, refuses every OTLP request") {
+  AuthHandlerPointer handler;
+  SUBCASE("null") {}
+  SUBCASE("for clients") { handler = std::make_shared<AuthHandler>(); }
+  ComponentHarness harness(otelcol_receiver_otlp);
+  if (handler) {
+    use_as_output(harness.variables(), std::make_shared<TestConsumer>());
+    harness.variables().set("handler", encapsulate<AuthHandler>(handler));
+    const auto with = [](std::string auth) {
+      return "grpc {\nendpoint = \"127.0.0.1:0\"\n" + auth + "\n}\noutput { logs = [test] }";
+    };
+    REQUIRE(harness.update(with("auth = handler")));
+    CHECK(harness.health().message.contains("only serves clients"));
+    REQUIRE(harness.update(with("")));
+    CHECK(harness.health().state == HealthState::healthy);
+  }
+  const auto known = authenticate_quickly(handler, {});
+  REQUIRE(known);
+  CHECK_FALSE(*known);
+}
+
+TEST_CASE("bytes that are no UTF-8 are replaced in texts, but not in ids") {
+  const auto span_with = [](const std::string& letter) {
+    const std::string span = R"({"spanId":"ffffffffffffffff","name":"caf)" + letter +
+                             R"(","attributes":[{"key":"k","value":{"stringValue":"longer caf)" +
+                             letter + R"("}}]})";
+    return wire::otlp_from_json(otlp::Signal::traces,
+                                R"({"resourceSpans":[{"scopeSpans":[{"spans":[)" + span + "]}]}]}")
+        .value();
+  };
+  CHECK_FALSE(otlp::repair_texts(otlp::Signal::traces, span_with("\xc3\xa9")));
+  std::string latin = span_with("~");
+  std::ranges::replace(latin, '~', '\xe9');
+  CHECK(otlp::check_and_repair(otlp::Signal::traces, latin) == 1);
+  CHECK(latin == span_with("\xef\xbf\xbd"));
 }
 
 TEST_CASE("what is no telemetry is refused, and the receiver goes on") {

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/float_text.h"
-#include "components/otelcol/shared/receiving/repeated_texts.h"
 #include "ottl/json_text.h"
+#include "signals/otlp/request_budget.h"
 #include "text/go_strings.h"
 
 namespace alloy::otelcol::receiver_splunkhec {
@@ -175,7 +175,7 @@ void add_log(const Event& event, Writer<otlp::LogRecord>& writer) {
 }
 
 // Numbers, or texts that are some, become gauges; the other fields are their attributes.
-void add_metrics(const Event& event, Writer<otlp::Metric>& writer, RepeatedTexts& repeated) {
+void add_metrics(const Event& event, Writer<otlp::Metric>& writer, otlp::RequestBudget& budget) {
   Scratch& scratch = writer.builder().scratch();
   Attributes attributes;
   size_t attribute_bytes = 0;
@@ -200,7 +200,7 @@ void add_metrics(const Event& event, Writer<otlp::Metric>& writer, RepeatedTexts
                        : field.value.is(AnyKind::text) ? parse_number(field.value.as_text())
                                                        : std::nullopt;
     if (!value) continue;
-    if (!repeated.add(attribute_bytes)) return;
+    if (!budget.add_repeated(attribute_bytes)) return;
     otlp::Metric& metric = writer.builder().add(writer.scope_of(event.origin));
     metric.name = name;
     auto& point = writer.builder().append(metric.gauge.edit().points);
@@ -216,7 +216,7 @@ Result<Telemetry> read_events(std::string_view body, const Context& context) {
   Scratch scratch;
   Writer<otlp::LogRecord> logs(context);
   Writer<otlp::Metric> metrics(context);
-  RepeatedTexts repeated;
+  otlp::RequestBudget budget(body.size());
   size_t count = 0;
   const auto add = [&](const AnyValue& value) -> Result<> {
     TRY(const Event event, read_event(value));
@@ -229,8 +229,8 @@ Result<Telemetry> read_events(std::string_view body, const Context& context) {
     ++count;
     if (is_metric(event)) {
       if (!context.takes_metrics) return refuse("\"Unsupported metric event\"");
-      add_metrics(event, metrics, repeated);
-      if (repeated.is_too_much()) return refuse(too_large);
+      add_metrics(event, metrics, budget);
+      if (budget.is_exceeded()) return refuse(too_large);
       return {};
     }
     if (event.event.is(AnyKind::none))
@@ -269,12 +269,12 @@ Result<otlp::Part> read_raw(std::string_view body, Splitting splitting, const Or
     add(body);
     return writer.builder().build();
   }
-  RepeatedTexts empty_lines;
+  otlp::RequestBudget budget(body.size());
   while (!body.empty()) {
     const size_t end = std::min(body.find('\n'), body.size());
     std::string_view line = body.substr(0, end);
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line.empty() && !empty_lines.add(sizeof(otlp::LogRecord))) return refuse(too_large);
+    if (!budget.add_bytes(sizeof(otlp::LogRecord))) return refuse(too_large);
     add(line);
     body.remove_prefix(std::min(end + 1, body.size()));
   }

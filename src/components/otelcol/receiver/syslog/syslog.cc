@@ -68,12 +68,13 @@ struct AsyncArguments {
 
   static constexpr auto schema() {
     using T = AsyncArguments;
-    return fields(
-        optional<&T::readers>("readers", "Has no effect: one reader is sufficient."),
-        optional<&T::processors>("processors", "Has no effect: datagrams are processed together."),
-        optional<&T::max_queue_length>(
-            "max_queue_length",
-            "Maximum number of datagrams that are processed at once; 0 means 100."));
+    return fields(optional<&T::readers>("readers", "Number of readers of the socket.")
+                      .ignored("One reader is sufficient."),
+                  optional<&T::processors>("processors", "Number of workers for datagrams.")
+                      .ignored("Datagrams are processed together."),
+                  optional<&T::max_queue_length>(
+                      "max_queue_length",
+                      "Maximum number of datagrams that are processed at once; 0 means 100."));
   }
   bool operator==(const AsyncArguments&) const = default;
 };

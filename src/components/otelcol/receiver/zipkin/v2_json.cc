@@ -2,16 +2,17 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/otelcol/receiver/zipkin/internet_address.h"
 #include "components/otelcol/receiver/zipkin/v2_span.h"
 #include "text/json_document.h"
 
 namespace alloy::otelcol::receiver_zipkin {
 namespace {
 
-Endpoint endpoint_of(const JsonNode& node) {
+Endpoint endpoint_of(const JsonNode& node, Scratch& scratch) {
   return {.service = node["serviceName"].text(),
           .ipv4 = node["ipv4"].text(),
-          .ipv6 = node["ipv6"].text(),
+          .ipv6 = keep_ipv6_text(scratch, node["ipv6"].text()),
           .port = node["port"].integer()};
 }
 
@@ -38,8 +39,8 @@ Result<> add_span(const JsonNode& node, V2Writer& writer) {
   if (duration < 0) return fail("valid duration required");
   span.start_ns = start > 0 ? static_cast<uint64_t>(start) * 1000 : 0;
   span.duration_ns = static_cast<uint64_t>(duration) * 1000;
-  span.local = endpoint_of(node["localEndpoint"]);
-  span.remote = endpoint_of(node["remoteEndpoint"]);
+  span.local = endpoint_of(node["localEndpoint"], writer.scratch());
+  span.remote = endpoint_of(node["remoteEndpoint"], writer.scratch());
   for (const JsonNode& each : node["annotations"].elements()) {
     span.annotations.push_back(
         writer.scratch(), {.time_ns = static_cast<uint64_t>(each["timestamp"].integer()) * 1000,

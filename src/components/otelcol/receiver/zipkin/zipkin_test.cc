@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "components/otelcol/receiver/zipkin/formats.h"
+#include "components/otelcol/receiver/zipkin/internet_address.h"
 #include "components/otelcol/receiver/zipkin/testing/test_payloads.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
 #include "text/base64.h"
@@ -44,6 +45,15 @@ TEST_CASE("tags become numbers and booleans if that is asked for") {
   CHECK(json.contains(R"({"key":"http.status_code","value":{"intValue":"200"}})"));
   CHECK(json.contains(R"({"key":"ok","value":{"boolValue":true}})"));
   CHECK(json.contains(R"({"key":"rate","value":{"doubleValue":0.5}})"));
+}
+
+TEST_CASE("addresses of IPv6 get their canonical form") {
+  Scratch scratch;
+  using receiver_zipkin::keep_ipv6_text;
+  CHECK(keep_ipv6_text(scratch, "2001:0DB8:0:0:0:0:0:0042") == "2001:db8::42");
+  CHECK(keep_ipv6_text(scratch, "::10.0.0.1") == "::a00:1");
+  CHECK(keep_ipv6_text(scratch, "::ffff:10.0.0.1") == "10.0.0.1");
+  CHECK(keep_ipv6_text(scratch, "none") == "none");
 }
 
 TEST_CASE("a status of version 2 is in the tags") {

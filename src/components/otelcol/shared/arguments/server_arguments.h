@@ -13,6 +13,9 @@
 
 namespace alloy::otelcol {
 
+// Without a value, everybody is let in. A null handler refuses everybody.
+using ServerAuth = std::optional<AuthHandlerPointer>;
+
 struct ServerKeepaliveParameters {
   Duration max_connection_idle = 0s;
   Duration max_connection_age = 0s;
@@ -76,7 +79,7 @@ struct GrpcServerArguments {
   ByteSize read_buffer_size = ByteSize::kib(512);
   ByteSize write_buffer_size;
   std::optional<ServerKeepaliveArguments> keepalive;
-  AuthHandlerPointer auth;
+  ServerAuth auth;
   bool include_metadata = false;
 
   static constexpr auto schema() {
@@ -95,7 +98,8 @@ struct GrpcServerArguments {
         optional<&T::write_buffer_size>("write_buffer_size", "Size of the write buffer."),
         block<&T::keepalive>("keepalive", "Settings for pings and the age of connections."),
         optional<&T::auth>("auth",
-                           "How clients authenticate: the handler of an otelcol.auth component."),
+                           "How clients authenticate: the handler of an otelcol.auth component.")
+            .guard(),
         optional<&T::include_metadata>(
             "include_metadata", "Whether to pass on the metadata of calls to other components."));
   }
@@ -127,7 +131,7 @@ struct HttpServerArguments {
   std::string endpoint = "0.0.0.0:4318";
   std::optional<TlsServerArguments> tls;
   std::optional<CorsArguments> cors;
-  AuthHandlerPointer auth;
+  ServerAuth auth;
   ByteSize max_request_body_size;
   bool include_metadata = false;
   std::vector<std::string> compression_algorithms = {"",       "gzip",    "zstd", "zlib",
@@ -145,7 +149,8 @@ struct HttpServerArguments {
         block<&T::tls>("tls", "TLS settings of the server."),
         block<&T::cors>("cors", "Rules for pages from other origins."),
         optional<&T::auth>("auth",
-                           "How clients authenticate: the handler of an otelcol.auth component."),
+                           "How clients authenticate: the handler of an otelcol.auth component.")
+            .guard(),
         optional<&T::max_request_body_size>(
             "max_request_body_size", "Maximum size of an uncompressed body; 0 means 20 MiB."),
         optional<&T::include_metadata>(

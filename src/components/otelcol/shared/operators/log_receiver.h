@@ -56,16 +56,17 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
     });
   }
 
-  Task<Result<>> open(Listener<LogServer, Listening>& listener,
+  Task<Result<>> open(Listener<incoming::LineServer, Listening>& listener,
                       std::optional<LogServerOptions> options) {
     std::optional<Listening> listening;
     if (options && this->has_output())
       listening = Listening{options->listen_address, *options, chain_};
     return listener.update(std::move(listening), [this](const Listening& given) {
       const Options& own = this->options();
-      return LogServer::create(given.options, std::make_shared<const LogServerShared>(
-                                                  this->intake(), given.chain, own.clock,
-                                                  own.logger, own.metrics, own.executor, names_));
+      return open_log_server(given.options,
+                             std::make_shared<const LogServerShared>(
+                                 this->intake(), given.chain, own.clock, own.logger, own.metrics,
+                                 own.executor, this->entrance().admission(), names_));
     });
   }
   void start_listeners() override {
@@ -80,8 +81,8 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
   const std::shared_ptr<const net::HostNames> names_;
   OperatorList operators_;
   std::shared_ptr<Chain> chain_;
-  Listener<LogServer, Listening> tcp_;
-  Listener<LogServer, Listening> udp_;
+  Listener<incoming::LineServer, Listening> tcp_;
+  Listener<incoming::LineServer, Listening> udp_;
 };
 
 }  // namespace alloy::otelcol::operators

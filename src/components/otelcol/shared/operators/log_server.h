@@ -9,7 +9,7 @@
 #include "components/otelcol/shared/operators/chain.h"
 #include "components/otelcol/shared/operators/line_splitter.h"
 #include "components/otelcol/shared/receiving/intake.h"
-#include "net/socket/host_names.h"
+#include "components/shared/incoming/line_server.h"
 
 namespace alloy::otelcol::operators {
 
@@ -34,7 +34,8 @@ struct RetryArguments {
 };
 
 struct LogServerOptions {
-  enum class Protocol : uint8_t { tcp, udp } protocol = Protocol::tcp;
+  using Protocol = incoming::LineServerOptions::Protocol;
+  Protocol protocol = Protocol::tcp;
   std::string listen_address;
   std::optional<TlsServerArguments> tls;
   SplitterOptions splitting;
@@ -53,23 +54,14 @@ struct LogServerShared {
   Logger logger;
   MetricRegistry& metrics;
   Executor& executor;
+  incoming::Admission& admission;
   std::shared_ptr<const net::HostNames> names;
 };
 
 // Checks where a server is to listen. `name` is that of the block in front, such as "tcp.".
 Result<> check_listening(std::string_view name, std::string_view listen_address);
 
-class LogServer {
- public:
-  virtual ~LogServer() = default;
-
-  static Result<std::unique_ptr<LogServer>> create(LogServerOptions options,
-                                                   std::shared_ptr<const LogServerShared> shared);
-
-  // "127.0.0.1:41234": where it really listens.
-  virtual std::string address() const = 0;
-  // Takes records until asked to stop.
-  virtual Task<> run(StopToken stop) = 0;
-};
+Result<std::unique_ptr<incoming::LineServer>> open_log_server(
+    const LogServerOptions& options, std::shared_ptr<const LogServerShared> shared);
 
 }  // namespace alloy::otelcol::operators

@@ -4,19 +4,25 @@
 
 namespace alloy::otelcol {
 
-std::expected<std::shared_ptr<const otlp::ClientContext>, net::grpc::Status> GrpcGate::admit(
-    const net::grpc::Call& call) const {
-  AuthHandler::Attributes authenticated;
-  if (auth_) {
-    auto known = auth_->authenticate(call.metadata);
-    if (!known) {
-      return std::unexpected(net::grpc::Status{.code = net::grpc::Code::unauthenticated,
-                                               .message = known.error().message()});
-    }
-    authenticated = *std::move(known);
-  }
-  return make_context(call.metadata, call.remote_address, std::move(authenticated),
-                      include_metadata_);
+std::optional<GrpcGate::Sender> GrpcGate::identify(const net::grpc::Call& call) const {
+  auto known = authenticate_quickly(auth_, call.metadata);
+  if (!known) return std::nullopt;
+  return sender_of(call, *std::move(known));
+}
+
+Task<GrpcGate::Sender> GrpcGate::identify_slowly(net::grpc::Call call) const {
+  auto known = co_await (*auth_)->authenticate_slowly(call.metadata);
+  co_return sender_of(call, std::move(known));
+}
+
+GrpcGate::Sender GrpcGate::sender_of(const net::grpc::Call& call,
+                                     Result<AuthHandler::Attributes> known) const {
+  if (known)
+    return make_context(call.metadata, call.remote_address, *std::move(known), include_metadata_);
+  const bool is_busy = known.error().kind() == ErrorKind::full;
+  return std::unexpected(net::grpc::Status{
+      .code = is_busy ? net::grpc::Code::unavailable : net::grpc::Code::unauthenticated,
+      .message = known.error().message()});
 }
 
 net::grpc::Status unreadable(const Error& error) {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/shared/incoming/admitted_http.h"
 #include "net/http/body_codec.h"
 
 namespace alloy::otelcol {
@@ -50,6 +51,14 @@ std::shared_ptr<const otlp::ClientContext> make_context(const net::Headers& head
     }
   }
   return context;
+}
+
+std::optional<Result<AuthHandler::Attributes>> authenticate_quickly(const ServerAuth& auth,
+                                                                    const net::Headers& headers) {
+  if (!auth) return AuthHandler::Attributes();
+  if (!*auth) return fail("authentication is not available");
+  if ((*auth)->is_slow_to_authenticate(headers)) return std::nullopt;
+  return (*auth)->authenticate(headers);
 }
 
 std::string media_type(const net::Headers& headers) {
@@ -111,12 +120,12 @@ void HttpGate::open_to_origin(const net::Headers& request, net::Headers& respons
 }
 
 Task<std::expected<Admitted, net::ServerResponse>> HttpGate::admit(
-    const net::ServerRequest& request) const {
-  AuthHandler::Attributes authenticated;
-  if (arguments_.auth) {
-    auto known = arguments_.auth->authenticate(request.headers);
-    if (!known) co_return std::unexpected(net::text_response(401, "Unauthorized"));
-    authenticated = *std::move(known);
+    const net::ServerRequest& request, Form form) const {
+  auto known = authenticate_quickly(arguments_.auth, request.headers);
+  if (!known) known = co_await (*arguments_.auth)->authenticate_slowly(request.headers);
+  if (!*known) {
+    const int status = known->error().kind() == ErrorKind::full ? 503 : 401;
+    co_return std::unexpected(net::text_response(status, net::status_text(status)));
   }
   const std::string encoding = lower(request.headers.get("Content-Encoding"));
   const auto& accepted = arguments_.compression_algorithms;
@@ -131,14 +140,22 @@ Task<std::expected<Admitted, net::ServerResponse>> HttpGate::admit(
                               ? static_cast<size_t>(arguments_.max_request_body_size.bytes)
                               : body_default_max;
   auto body = co_await request.body->read_all(size_max);
-  if (body && !encoding.empty()) body = net::unpack_body(encoding, *body, size_max);
+  if (body && !encoding.empty() && encoding != "identity")
+    body = incoming::unpack(request, encoding, *body, size_max);
+  if (body && form == Form::text_or_protobuf) {
+    auto reserved = incoming::reserve_for_values(request, *body);
+    if (reserved) reserved = incoming::reserve_for_messages(request, *body);
+    if (!reserved) body = std::unexpected(std::move(reserved).error());
+  }
   if (!body) {
-    const bool is_large = body.error().kind() == ErrorKind::full;
-    co_return std::unexpected(net::text_response(is_large ? 413 : 400, body.error().message()));
+    const int status = incoming::is_told_to_retry(request)      ? 503
+                       : body.error().kind() == ErrorKind::full ? 413
+                                                                : 400;
+    co_return std::unexpected(net::text_response(status, body.error().message()));
   }
   co_return Admitted{.body = *std::move(body),
                      .client = make_context(request.headers, request.remote_address,
-                                            std::move(authenticated), arguments_.include_metadata)};
+                                            **std::move(known), arguments_.include_metadata)};
 }
 
 }  // namespace alloy::otelcol

@@ -20,8 +20,14 @@ class HttpGate {
  public:
   explicit HttpGate(HttpServerArguments arguments) : arguments_(std::move(arguments)) {}
 
+  const HttpServerArguments& arguments() const { return arguments_; }
+
+  // The values of a body get their memory before it is parsed, unless it is passed on as it is or
+  // its reader counts them.
+  enum class Form : uint8_t { text_or_protobuf, other };
   // The body and its sender, or the answer if the request goes no further.
-  Task<std::expected<Admitted, net::ServerResponse>> admit(const net::ServerRequest& request) const;
+  Task<std::expected<Admitted, net::ServerResponse>> admit(
+      const net::ServerRequest& request, Form form = Form::text_or_protobuf) const;
   // Returns the response to a browser's preflight request, or nothing for other requests.
   std::optional<net::ServerResponse> preflight(const net::ServerRequest& request) const;
   // Lets pages of allowed origins see the answer.
@@ -32,6 +38,11 @@ class HttpGate {
 
   const HttpServerArguments arguments_;
 };
+
+// Returns the attributes of the sender, or the error if it is refused. Returns nothing if only
+// AuthHandler::authenticate_slowly() can tell.
+std::optional<Result<AuthHandler::Attributes>> authenticate_quickly(const ServerAuth& auth,
+                                                                    const net::Headers& headers);
 
 // Returns the content type in lower case and without parameters: "application/json".
 std::string media_type(const net::Headers& headers);

@@ -38,7 +38,6 @@ class HttpService {
     };
   }
 
- protected:
   const HttpGate& gate() const { return gate_; }
 
  private:
@@ -80,14 +79,12 @@ class HttpReceiver final : public ListeningReceiver<typename Service::Arguments>
       arguments.output = {};  // A change of it needs no new server.
       listening = Listening{arguments.server.endpoint, std::move(arguments)};
     }
-    return server_.update(
-        std::move(listening),
-        [this](const Listening& given) -> Result<std::unique_ptr<net::HttpServer>> {
-          TRY(auto options, given.arguments.server.options());
-          return net::HttpServer::create(this->options().executor.any(), std::move(options),
-                                         HttpService::handler(std::make_shared<Service>(
-                                             this->options(), this->intake(), given.arguments)));
-        });
+    return server_.update(std::move(listening), [this](const Listening& given) {
+      auto service = std::make_shared<Service>(this->options(), this->intake(), given.arguments);
+      const HttpServerArguments& server = service->gate().arguments();
+      this->entrance().check_handlers({server.auth});
+      return this->entrance().open_http(server, HttpService::handler(service));
+    });
   }
   void start_listeners() override { server_.start(); }
   Task<> stop_listeners() override { return server_.stop(); }

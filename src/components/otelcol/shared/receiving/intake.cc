@@ -14,15 +14,21 @@ Intake::Counters& Intake::counters(otlp::Signal signal, std::string_view transpo
   const auto key = std::pair(signal, std::string(transport));
   const auto known = counters_.find(key);
   if (known != counters_.end()) return known->second;
-  const auto counter = [&](std::string_view outcome, std::string_view help) {
+  const flow::Signal books = signal == otlp::Signal::traces ? flow::traces
+                             : signal == otlp::Signal::logs ? flow::logs
+                                                            : flow::metrics;
+  const auto counter = [&](std::string_view outcome, std::string_view help, FlowMeaning meaning) {
     return &metrics_.counter(
         fmt::format("otelcol_receiver_{}_{}_total", outcome, otlp::items_name_of(signal)), help,
-        {{"receiver", receiver_}, {"transport", std::string(transport)}});
+        meaning, {{"receiver", receiver_}, {"transport", std::string(transport)}});
   };
   return counters_
-      .emplace(key, Counters{counter("accepted", "Items that were taken and passed on."),
-                             counter("refused", "Items that could not be passed on."),
-                             counter("failed", "Items that the receiver itself failed on.")})
+      .emplace(
+          key,
+          Counters{counter("accepted", "Items that were taken and passed on.", flow::in(books)),
+                   counter("refused", "Items that could not be passed on.", flow::refused(books)),
+                   counter("failed", "Items that the receiver itself failed on.",
+                           flow::lost(books, "failed"))})
       .first->second;
 }
 
@@ -31,12 +37,13 @@ Task<std::optional<Refusal>> Intake::take(otlp::Signal signal, std::string_view 
                                           std::shared_ptr<const otlp::ClientContext> client,
                                           std::string_view transport, StopToken stop,
                                           std::shared_ptr<void>* kept) {
-  return take_batch({.signal = signal,
-                     .encoded = encoded,
-                     .items = items,
-                     .delivery = nullptr,
-                     .client = std::move(client)},
-                    transport, std::move(stop), kept);
+  const auto repaired = otlp::repair_texts(signal, encoded);
+  co_return co_await take_batch({.signal = signal,
+                                 .encoded = repaired ? *repaired : encoded,
+                                 .items = items,
+                                 .delivery = nullptr,
+                                 .client = std::move(client)},
+                                transport, std::move(stop), kept);
 }
 
 Task<std::optional<Refusal>> Intake::take_whole(otlp::Signal signal, std::string encoded,
@@ -73,7 +80,8 @@ Result<> Intake::pass(const otlp::Batch& batch, std::string_view transport) {
 void Intake::count_dropped_records(std::string_view reason, size_t records) {
   metrics_
       .counter("otelcol_receiver_dropped_log_records_total",
-               "Records that were not passed on, by reason.", {{"reason", std::string(reason)}})
+               "Records that were not passed on, by reason.", flow::lost(flow::logs),
+               {{"reason", std::string(reason)}})
       .add(static_cast<double>(records));
 }
 

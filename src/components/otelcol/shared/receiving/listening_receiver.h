@@ -13,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "components/otelcol/shared/receiving/entrance.h"
 #include "components/otelcol/shared/receiving/intake.h"
 
 namespace alloy::otelcol {
@@ -23,7 +24,8 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   // `type` is the name that Grafana Alloy's metrics have for it: "otlp", "zipkin".
   ListeningReceiver(Options options, std::string_view type)
       : AwaitingComponentWith<Arguments>(std::move(options)),
-        intake_(std::make_shared<Intake>(this->options(), type)) {}
+        intake_(std::make_shared<Intake>(this->options(), type)),
+        entrance_(this->options()) {}
 
   Task<Result<>> update(Arguments arguments) final {
     CO_TRY(check(arguments));
@@ -63,6 +65,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
 
  protected:
   const std::shared_ptr<Intake>& intake() const { return intake_; }
+  Entrance& entrance() { return entrance_; }
   // As in Grafana Alloy, the server doesn't listen if there are no receivers.
   bool has_output() const {
     return intake_->has(otlp::Signal::traces) || intake_->has(otlp::Signal::metrics) ||
@@ -78,6 +81,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   virtual Task<> stop_listeners() = 0;
 
   const std::shared_ptr<Intake> intake_;
+  Entrance entrance_;
   std::string problem_;
   std::optional<Arguments> unheard_;  // Arguments whose ports couldn't all be opened.
   bool is_running_ = false;

@@ -2,7 +2,6 @@
 
 #include <cerrno>
 #include <charconv>
-#include <deque>
 #include <filesystem>
 #include <sys/stat.h>
 
@@ -12,9 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "net/socket/stream_server.h"
 #include "net/socket/system_error.h"
-#include "net/socket/udp_socket.h"
 
 namespace alloy::prometheus::exporter_statsd {
 namespace {
@@ -24,130 +21,76 @@ using asio::local::datagram_protocol;
 using boost::system::error_code;
 
 constexpr size_t packet_size_max = 65'535;
-constexpr size_t packets_max = 1000;
+constexpr size_t gathered_events_max = 1000;
 constexpr size_t line_size_max = 4096;
 constexpr int udp_buffer_bytes = 1 << 20;
 constexpr Duration pause_after_error = 100ms;
 
-class UdpListener final : public Listener {
+// Gathers events for the queue, which takes them as soon as it has room.
+class QueueSink : public incoming::LineSink {
  public:
-  UdpListener(Executor& executor, std::unique_ptr<net::UdpSocket> socket, const Intake& intake)
-      : executor_(executor), socket_(std::move(socket)), intake_(intake) {}
+  explicit QueueSink(const Intake& intake) : intake_(intake) {}
 
-  Task<> run(StopToken stop) override {
-    TaskGroup group(executor_.any());
-    group.spawn(receive(this, stop));
-    group.spawn(process(this, stop));
-    co_await group.join();
+  Task<Result<>> pass_on(Duration, StopToken stop) final {
+    packets_ = 0;
+    co_await intake_.queue.add(std::exchange(events_, {}), std::move(stop));
+    co_return Result<>();
+  }
+  void drop(std::string_view, const Error&) final {
+    events_.clear();
+    intake_.counters.udp_drops.add(std::exchange(packets_, 0));
   }
 
- private:
-  static Task<> receive(UdpListener* self, StopToken stop);
-  static Task<> process(UdpListener* self, StopToken stop);
-
-  Executor& executor_;
-  std::unique_ptr<net::UdpSocket> socket_;
+ protected:
   const Intake& intake_;
-  alloy::Event arrived_;
-  std::mutex mutex_;  // Guards everything below.
-  std::deque<std::string> packets_;
+  Events events_;
+  double packets_ = 0;
 };
 
-Task<> UdpListener::receive(UdpListener* self, StopToken stop) {
-  const auto buffer = std::make_unique<char[]>(packet_size_max);
-  while (!stop.stop_requested()) {
-    const auto datagram = co_await self->socket_->receive(buffer.get(), packet_size_max, stop);
-    if (!datagram) {
-      if (!stop.stop_requested()) co_await sleep_for(pause_after_error, stop);
-      continue;
-    }
-    self->intake_.counters.udp_packets.add();
-    {
-      const std::lock_guard lock(self->mutex_);
-      if (self->packets_.size() >= packets_max) {
-        self->intake_.counters.udp_drops.add();
-        continue;
-      }
-      self->packets_.emplace_back(buffer.get(), datagram->size);
-    }
-    self->arrived_.notify();
-  }
-}
-
-Task<> UdpListener::process(UdpListener* self, StopToken stop) {
-  while (co_await self->arrived_.wait(stop) != Wake::stopped) {
-    while (true) {
-      std::string packet;
-      {
-        const std::lock_guard lock(self->mutex_);
-        if (self->packets_.empty()) break;
-        packet = std::move(self->packets_.front());
-        self->packets_.pop_front();
-      }
-      co_await self->intake_.queue.add(self->intake_.take_packet(packet), stop);
-    }
-  }
-}
-
-class TcpListener final : public Listener {
+class PacketSink final : public QueueSink {
  public:
-  explicit TcpListener(const Intake& intake) : intake_(intake) {}
+  using QueueSink::QueueSink;
 
-  Result<> open(Executor& executor, const std::string& address) {
-    TRY(server_, net::StreamServer::create(
-                     executor.any(), {.listen_address = address},
-                     [this](std::shared_ptr<net::Transport> transport, StopToken stop) {
-                       return serve(this, std::move(transport), std::move(stop));
-                     }));
-    return {};
+  void add(std::string_view packet, const incoming::Ends&) override {
+    intake_.counters.udp_packets.add();
+    ++packets_;
+    for (const std::string_view line : split(packet, '\n')) intake_.take(line, events_);
   }
-  Task<> run(StopToken stop) override { co_await server_->run(stop); }
-
- private:
-  static Task<> serve(TcpListener* self, std::shared_ptr<net::Transport> transport, StopToken stop);
-  // Takes the whole lines out of `buffer`; false if one is too long.
-  bool take_lines(std::string& buffer, bool is_end, Events& out);
-
-  const Intake& intake_;
-  std::unique_ptr<net::StreamServer> server_;
+  bool is_full() const override { return events_.size() >= gathered_events_max; }
 };
 
-bool TcpListener::take_lines(std::string& buffer, bool is_end, Events& out) {
-  size_t at = 0;
-  while (true) {
-    const size_t end = buffer.find('\n', at);
-    const size_t size = (end == buffer.npos ? buffer.size() : end) - at;
-    if (size > line_size_max) {
-      intake_.counters.tcp_long_lines.add();
-      return false;
-    }
-    if (end == buffer.npos && (!is_end || size == 0)) break;
-    std::string_view line(buffer.data() + at, size);
+class StreamSink final : public QueueSink {
+ public:
+  explicit StreamSink(const Intake& intake) : QueueSink(intake) {
+    intake_.counters.tcp_connections.add();
+  }
+
+  void add(std::string_view bytes, const incoming::Ends&) override {
+    buffer_ += bytes;
+    std::string_view rest = buffer_;
+    for (size_t end = 0; !is_broken_ && (end = rest.find('\n')) != rest.npos;
+         rest.remove_prefix(end + 1))
+      take_line(rest.substr(0, end));
+    if (!is_broken_ && rest.size() > line_size_max) take_line(rest);
+    buffer_.erase(0, buffer_.size() - rest.size());
+  }
+  void finish(const incoming::Ends&, const Result<>& ending) override {
+    if (!ending) intake_.counters.tcp_errors.add();
+    if (!buffer_.empty()) take_line(buffer_);
+  }
+  bool is_broken() const override { return is_broken_; }
+
+ private:
+  void take_line(std::string_view line) {
+    is_broken_ = line.size() > line_size_max;
+    if (is_broken_) return intake_.counters.tcp_long_lines.add();
     if (line.ends_with('\r')) line.remove_suffix(1);
-    intake_.take(line, out);
-    at += size + 1;
-    if (end == buffer.npos) break;
+    intake_.take(line, events_);
   }
-  buffer.erase(0, at);
-  return true;
-}
 
-Task<> TcpListener::serve(TcpListener* self, std::shared_ptr<net::Transport> transport,
-                          StopToken stop) {
-  self->intake_.counters.tcp_connections.add();
-  const auto piece = std::make_unique<char[]>(packet_size_max);
-  std::string buffer;
-  bool goes_on = true;
-  while (goes_on) {
-    const auto got = co_await transport->read(piece.get(), packet_size_max, Duration::zero());
-    if (!got && !stop.stop_requested()) self->intake_.counters.tcp_errors.add();
-    const bool is_end = !got || *got == 0;
-    if (!is_end) buffer.append(piece.get(), *got);
-    Events events;
-    goes_on = self->take_lines(buffer, is_end, events) && !is_end;
-    co_await self->intake_.queue.add(std::move(events), stop);
-  }
-}
+  std::string buffer_;
+  bool is_broken_ = false;
+};
 
 class UnixgramListener final : public Listener {
  public:
@@ -163,6 +106,7 @@ class UnixgramListener final : public Listener {
 
   Result<> open(const std::string& path, const std::string& mode, int buffer_bytes,
                 const Logger& logger);
+  std::string address() const override { return path_; }
   Task<> run(StopToken stop) override {
     TaskGroup group(strand_, TaskGroup::Strands::shared);
     group.spawn(receive(this, stop));
@@ -221,6 +165,10 @@ Task<> UnixgramListener::receive(UnixgramListener* self, StopToken stop) {
   });
   const auto buffer = std::make_unique<char[]>(packet_size_max);
   while (!stop.stop_requested()) {
+    // Senders on a unix socket wait while it is full.
+    incoming::Admission& admission = self->intake_.admission;
+    if (admission.holds_streams_back()) co_await admission.wait_for_memory(stop);
+    if (stop.stop_requested()) break;
     error_code error;
     const size_t size =
         co_await self->socket_->async_receive(asio::buffer(buffer.get(), packet_size_max),
@@ -250,17 +198,24 @@ Events Intake::take_packet(std::string_view packet) const {
 
 Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::string& address,
                                              int buffer_bytes, const Intake& intake) {
-  auto socket = net::UdpSocket::open(executor.any(), address,
-                                     buffer_bytes > 0 ? buffer_bytes : udp_buffer_bytes);
-  if (!socket) return fail("failed to start UDP listener: " + socket.error().message());
-  return std::make_unique<UdpListener>(executor, *std::move(socket), intake);
+  auto listener = incoming::LineServer::create(
+      {.protocol = incoming::LineServerOptions::Protocol::udp,
+       .listen_address = address,
+       .make_sink = [&intake](net::RequestMemory&) { return std::make_unique<PacketSink>(intake); },
+       .socket_buffer_bytes = buffer_bytes > 0 ? buffer_bytes : udp_buffer_bytes},
+      intake.admission, executor, intake.logger);
+  if (!listener) return fail("failed to start UDP listener: " + listener.error().message());
+  return listener;
 }
 
 Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::string& address,
                                              const Intake& intake) {
-  auto listener = std::make_unique<TcpListener>(intake);
-  if (auto opened = listener->open(executor, address); !opened)
-    return fail("failed to start TCP listener: " + opened.error().message());
+  auto listener = incoming::LineServer::create(
+      {.listen_address = address,
+       .make_sink =
+           [&intake](net::RequestMemory&) { return std::make_unique<StreamSink>(intake); }},
+      intake.admission, executor, intake.logger);
+  if (!listener) return fail("failed to start TCP listener: " + listener.error().message());
   return listener;
 }
 

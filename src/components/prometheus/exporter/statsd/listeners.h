@@ -10,6 +10,7 @@
 #include "components/prometheus/exporter/statsd/event_queue.h"
 #include "components/prometheus/exporter/statsd/line_parser.h"
 #include "components/prometheus/exporter/statsd/relay.h"
+#include "components/shared/incoming/line_server.h"
 
 namespace alloy::prometheus::exporter_statsd {
 
@@ -19,6 +20,8 @@ struct Intake {
   SelfCounters& counters;
   EventQueue& queue;
   Relay* relay = nullptr;
+  incoming::Admission& admission;
+  Logger logger;
 
   // A line without its end.
   void take(std::string_view line, Events& out) const;
@@ -26,12 +29,8 @@ struct Intake {
   Events take_packet(std::string_view packet) const;
 };
 
-class Listener {
- public:
-  virtual ~Listener() = default;
-  // Until asked to stop. `intake` outlives it.
-  virtual Task<> run(StopToken stop) = 0;
-};
+// The intake outlives it.
+using Listener = incoming::LineServer;
 
 Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::string& address,
                                              int buffer_bytes, const Intake& intake);

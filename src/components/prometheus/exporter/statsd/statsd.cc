@@ -110,6 +110,7 @@ class Statsd final : public ComponentWith<Arguments, ExporterExports> {
                                                         const Intake& intake);
 
   ExporterServer server_;
+  incoming::Admission admission_{options()};
   std::shared_ptr<Session> session_;
   alloy::Event changed_;
 };
@@ -168,7 +169,9 @@ Task<Result<>> Statsd::serve(std::shared_ptr<Session> session, StopToken stop) {
                                  .signalfx = arguments.parse_signalfx},
                       .counters = session->counters,
                       .queue = session->queue,
-                      .relay = relay.get()};
+                      .relay = relay.get(),
+                      .admission = admission_,
+                      .logger = logger()};
   CO_TRY(const auto listeners, listen(arguments, intake));
   report_healthy("started component");
   StopSource ending;

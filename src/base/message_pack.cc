@@ -1,12 +1,10 @@
-#include "components/otelcol/shared/receiving/message_pack.h"
+#include "base/message_pack.h"
 
 #include <algorithm>
 #include <bit>
 #include <string>
 
-#include "base/text.h"
-
-namespace alloy::otelcol {
+namespace alloy {
 namespace {
 
 // The content of a value's first byte: its type, and either its number or size, or how many bytes
@@ -97,9 +95,14 @@ int64_t MessagePackReader::integer() {
     const double value = real();
     return value > -0x1p63 && value < 0x1p63 ? static_cast<int64_t>(value) : 0;
   }
+  return static_cast<int64_t>(written_integer().bits);
+}
+
+MessagePackReader::WrittenInteger MessagePackReader::written_integer() {
   const Head read = head();
   if (read.type != PackedType::integer && read.type != PackedType::nil) fail();
-  return static_cast<int64_t>(read.value);
+  if (is_broken_) return {};
+  return {.bits = read.value, .is_signed = read.is_signed, .bytes = read.width};
 }
 
 double MessagePackReader::real() {
@@ -147,52 +150,6 @@ MessagePackReader::Extension MessagePackReader::extension() {
   return {.type = static_cast<int8_t>(type[0]), .bytes = bytes};
 }
 
-otlp::AnyValue MessagePackReader::value(Scratch& scratch, int depth) {
-  using otlp::AnyValue;
-  if (depth > otlp::any_value_depth_max / 2) fail();
-  switch (peek()) {
-    case PackedType::boolean:
-      return AnyValue::boolean(boolean());
-    case PackedType::real:
-      return AnyValue::real(real());
-    case PackedType::text:
-      return AnyValue::text(text());
-    case PackedType::integer: {
-      const Head read = head();
-      if (read.is_signed || read.value <= INT64_MAX)
-        return AnyValue::integer(static_cast<int64_t>(read.value));
-      return AnyValue::text(scratch.keep(std::string_view(std::to_string(read.value))));
-    }
-    case PackedType::array: {
-      const AnyValue made = AnyValue::array(scratch);
-      const uint32_t size = array();
-      for (uint32_t i = 0; i < size && !is_broken_; ++i)
-        made.as_array().push_back(scratch, value(scratch, depth + 1));
-      return made;
-    }
-    case PackedType::map: {
-      const AnyValue made = AnyValue::map(scratch);
-      const uint32_t size = map();
-      for (uint32_t i = 0; i < size && !is_broken_; ++i) {
-        const std::string_view key =
-            peek() == PackedType::text
-                ? text()
-                : scratch.keep(std::string_view(value(scratch, depth + 1).to_text()));
-        made.as_map().push_back(scratch, {key, value(scratch, depth + 1)});
-      }
-      return made;
-    }
-    case PackedType::extension:
-      return AnyValue::text(extension().bytes);
-    case PackedType::nil:
-      head();
-      return {};
-    case PackedType::none:
-      fail();
-  }
-  return {};
-}
-
 void MessagePackReader::skip() {
   MessagePackScanner scanner;
   if (scanner.scan(rest_) != MessagePackScanner::State::complete) return fail();
@@ -231,4 +188,4 @@ void append_packed_text(std::string& out, std::string_view text) {
   out += text;
 }
 
-}  // namespace alloy::otelcol
+}  // namespace alloy

@@ -5,9 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "signals/otlp/any_value.h"
-
-namespace alloy::otelcol {
+namespace alloy {
 
 enum class PackedType : uint8_t {
   nil,
@@ -33,6 +31,16 @@ class MessagePackReader {
   bool boolean();
   int64_t integer();
   double real();
+  // Reads an integer as it was written, which may be beyond the range of int64. It takes no other
+  // type but nil.
+  struct WrittenInteger {
+    uint64_t bits = 0;
+    bool is_signed = false;
+    uint8_t bytes = 0;  // The number of bytes behind the first one.
+
+    bool fits_int64() const { return is_signed || bits <= INT64_MAX; }
+  };
+  WrittenInteger written_integer();
   std::string_view text();
   // Returns the number of elements or key-value pairs that follow. The remaining data is at least
   // as large as that many elements.
@@ -43,20 +51,19 @@ class MessagePackReader {
     std::string_view bytes;
   };
   Extension extension();
-  // Reads a value of any type. Extensions and numbers beyond int64 become texts.
-  otlp::AnyValue value(Scratch& scratch, int depth = 0);
   void skip();
 
   // Marks the data as invalid because a value has an unexpected type.
   void refuse() { fail(); }
 
+  // Returns the bytes behind the values that were read.
+  std::string_view rest() const { return rest_; }
   bool at_end() const { return rest_.empty(); }
   bool is_broken() const { return is_broken_; }
 
  private:
   struct Head;
   Head head();
-  uint64_t big_endian(size_t size);
   std::string_view take(uint64_t size);
   uint32_t count(uint64_t size, uint64_t bytes_each);
   void fail() {
@@ -86,4 +93,4 @@ class MessagePackScanner {
 // Writes a text of up to 64 KiB.
 void append_packed_text(std::string& out, std::string_view text);
 
-}  // namespace alloy::otelcol
+}  // namespace alloy

@@ -1,0 +1,91 @@
+// The one entrance for pushed data. Every listening component has an Admission, and all that its
+// servers read passes through it. It promises memory to a request before the request is read,
+// counts what it refuses, and makes the component unhealthy meanwhile.
+//
+// HTTP passes through admitted_http.h, TCP and UDP through line_server.h, and gRPC through a
+// net::grpc::CallGate that hands out tickets.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string_view>
+
+#include "base/memory_allowance.h"
+#include "base/memory_budget.h"
+#include "base/mutex.h"
+#include "component/component.h"
+#include "net/http/server/request_memory.h"
+
+namespace alloy::incoming {
+
+// It is used from any thread, and must outlive the component's servers.
+class Admission {
+ public:
+  // The requests in progress of one component may have this size together, with or without a limit
+  // of the program's memory.
+  static constexpr uint64_t in_progress_bytes_max = uint64_t{1} << 30;
+  // A request is in memory this many times: as it came, as it was parsed, as it is passed on, and
+  // in a queue's record.
+  static constexpr uint64_t copies = 4;
+
+  explicit Admission(const Options& options);
+
+  // The memory of one request, or of what a connection has begun to send.
+  class Ticket final : public net::RequestMemory {
+   public:
+    explicit Ticket(Admission& admission) : admission_(admission) {}
+    ~Ticket() override { release(); }
+    Ticket(const Ticket&) = delete;
+    Ticket& operator=(const Ticket&) = delete;
+
+    Result<> reserve(uint64_t request_bytes) override {
+      return reserve(request_bytes, request_bytes * copies);
+    }
+    // The same for a request that is known to need this much memory. A failure is counted, and
+    // leaves the ticket with what it had or less.
+    Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);
+    // Waits for the memory, at most for `patience`. Only a final failure is counted.
+    Task<Result<>> reserve_patiently(uint64_t request_bytes, Duration patience, StopToken stop);
+    bool has_refused() const override { return !refusal_.empty(); }
+    // Tells whether the last refusal was one that the sender should wait out.
+    bool is_told_to_retry() const { return has_refused() && refusal_ != "too_large"; }
+    void release();
+
+   private:
+    // Returns the reason for a refusal, or an empty text.
+    std::string_view try_to_reserve(uint64_t request_bytes, uint64_t memory_bytes);
+
+    Admission& admission_;
+    MemoryAllowance::Share share_;
+    uint64_t memory_bytes_ = 0;
+    std::string_view refusal_;  // A literal: the reason, as the metric has it.
+  };
+
+  // Tells whether the senders of streams have to wait, and waits until they don't.
+  bool holds_streams_back() { return is_at_least(MemoryLevel::full); }
+  Task<> wait_for_memory(StopToken stop);
+  // Senders of datagrams can't wait, so dropping those is the last resort. Returns true if they are
+  // to be dropped now.
+  bool drops_datagrams();
+  // Counts a connection that a server has closed, by the names of net::Rejection.
+  void count_closed(std::string_view reason);
+  // Makes the component healthy again if nothing was refused for a while. The program calls it
+  // every few seconds.
+  void recover();
+
+ private:
+  bool is_at_least(MemoryLevel level) { return memory_ != nullptr && memory_->is_at_least(level); }
+  void note_refusal(std::string_view reason);
+  void note_shortage();
+
+  MemoryBudget* const memory_;  // Null if there is no limit.
+  MetricRegistry& metrics_;
+  ComponentHost& host_;
+  Clock& clock_;
+  MemoryAllowance in_progress_{in_progress_bytes_max};
+  Mutex mutex_;
+  std::optional<SteadyTime> refused_at_ GUARDED_BY(mutex_);  // Set while it is unhealthy.
+  std::shared_ptr<void> recovering_;                         // Last, because it calls recover().
+};
+
+}  // namespace alloy::incoming

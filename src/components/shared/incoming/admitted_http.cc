@@ -1,0 +1,139 @@
+#include "components/shared/incoming/admitted_http.h"
+
+#include <algorithm>
+
+#include "components/shared/incoming/request_weight.h"
+#include "net/http/body_codec.h"
+
+namespace alloy::incoming {
+namespace {
+
+constexpr std::string_view retry_after_seconds = "5";
+
+class AdmittedBody final : public net::BodyReader {
+ public:
+  AdmittedBody(net::ServerRequest& request, std::shared_ptr<Admission::Ticket> ticket)
+      : body_(std::move(request.body)),
+        ticket_(std::move(ticket)),
+        is_push_(request.method == "POST" || request.method == "PUT"),
+        waits_for_permission_(request.headers.has_token("Expect", "100-continue")) {}
+
+  Task<Result<std::string>> read() override {
+    CO_TRY(std::string piece, co_await body_->read());
+    read_bytes_ += piece.size();
+    waits_for_permission_ = false;
+    if (read_bytes_ == 0 && !is_push_) co_return piece;
+    if (auto reserved = ticket_->reserve(read_bytes_); !reserved)
+      co_return co_await refuse(std::move(reserved).error());
+    co_return piece;
+  }
+  Task<Result<std::string>> read_all(size_t size_max) override {
+    const auto size = body_->size();
+    if (!size) co_return co_await BodyReader::read_all(size_max);
+    if (*size > size_max) co_return fail("http: request body too large", ErrorKind::full);
+    if (*size > 0 || is_push_) {
+      if (auto reserved = ticket_->reserve(*size); !reserved)
+        co_return co_await refuse(std::move(reserved).error());
+    }
+    co_return co_await body_->read_all(size_max);
+  }
+  void set_timeout(Duration timeout) override { body_->set_timeout(timeout); }
+  std::optional<uint64_t> size() const override { return body_->size(); }
+  const net::Headers& trailers() const override { return body_->trailers(); }
+
+  Admission::Ticket& ticket() const { return *ticket_; }
+
+ private:
+  // Many clients read the answer only when they have sent everything, so the rest is thrown away.
+  Task<Result<std::string>> refuse(Error error) {
+    ticket_->release();
+    for (bool has_more = !waits_for_permission_; has_more;) {
+      const auto piece = co_await body_->read();
+      has_more = piece && !piece->empty();
+    }
+    co_return std::unexpected(std::move(error));
+  }
+
+  const std::unique_ptr<net::BodyReader> body_;
+  const std::shared_ptr<Admission::Ticket> ticket_;
+  const bool is_push_;
+  bool waits_for_permission_;
+  uint64_t read_bytes_ = 0;
+};
+
+// Returns null for requests that didn't come through a server, as in tests.
+Admission::Ticket* ticket_of(const net::ServerRequest& request) {
+  const auto* body = dynamic_cast<const AdmittedBody*>(request.body.get());
+  return body != nullptr ? &body->ticket() : nullptr;
+}
+
+Result<> reserve_weight(const net::ServerRequest& request, uint64_t request_bytes,
+                        uint64_t weight) {
+  Admission::Ticket* ticket = ticket_of(request);
+  if (ticket == nullptr || weight <= request_bytes * Admission::copies) return {};
+  return ticket->reserve(request_bytes, weight);
+}
+
+Task<net::ServerResponse> answer_admitted(Admission* admission,
+                                          std::shared_ptr<const net::Handler> handler,
+                                          net::ServerRequest request) {
+  const auto ticket = std::make_shared<Admission::Ticket>(*admission);
+  request.body = std::make_unique<AdmittedBody>(request, ticket);
+  net::ServerResponse response = co_await (*handler)(std::move(request));
+  ticket->release();
+  if (!ticket->is_told_to_retry()) co_return response;
+  if (response.status != 503) {
+    net::ServerResponse refusal = net::text_response(503, "short of memory, try again later");
+    // Pages of other origins must be able to see the status.
+    for (const net::Header& header : response.headers)
+      if (header.name.starts_with("Access-Control-"))
+        refusal.headers.add(header.name, header.value);
+    response = std::move(refusal);
+  }
+  response.headers.set("Retry-After", std::string(retry_after_seconds));
+  co_return response;
+}
+
+}  // namespace
+
+net::Handler admitted(Admission& admission, net::Handler handler) {
+  return [&admission, handler = std::make_shared<const net::Handler>(std::move(handler))](
+             net::ServerRequest request) {
+    return answer_admitted(&admission, handler, std::move(request));
+  };
+}
+
+void count_rejections(Admission& admission, net::HttpServerOptions& options) {
+  options.on_rejected = [&admission](net::Rejection reason, std::string_view, std::string_view) {
+    admission.count_closed(net::rejection_name(reason));
+  };
+}
+
+bool is_told_to_retry(const net::ServerRequest& request) {
+  const Admission::Ticket* ticket = ticket_of(request);
+  return ticket != nullptr && ticket->is_told_to_retry();
+}
+
+Result<> reserve(const net::ServerRequest& request, uint64_t request_bytes) {
+  Admission::Ticket* ticket = ticket_of(request);
+  return ticket != nullptr ? ticket->reserve(request_bytes) : Result<>();
+}
+
+Result<std::string> unpack(const net::ServerRequest& request, std::string_view encoding,
+                           std::string_view packed, size_t size_max) {
+  Admission::Ticket* ticket = ticket_of(request);
+  return ticket != nullptr ? ticket->unpack(encoding, packed, size_max)
+                           : net::unpack_body(encoding, packed, size_max);
+}
+
+Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text) {
+  TRY(const uint64_t weight, weigh_text(text));
+  return reserve_weight(request, text.size(), weight);
+}
+
+Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf) {
+  TRY(const uint64_t weight, weigh_protobuf(protobuf));
+  return reserve_weight(request, protobuf.size(), weight);
+}
+
+}  // namespace alloy::incoming

@@ -1,0 +1,30 @@
+// Lets the requests of an HTTP server pass through an Admission. Reading a body reserves its memory
+// first, so a handler that checks credentials before it reads gives nothing to strangers.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "components/shared/incoming/admission.h"
+#include "net/http/server/http_server.h"
+
+namespace alloy::incoming {
+
+// If memory was short for a request, the answer is 503 with Retry-After, whatever the handler makes
+// of the error. An error of the kind `full` means that the request is too large for good.
+net::Handler admitted(Admission& admission, net::Handler handler);
+// Has the server's own refusals counted.
+void count_rejections(Admission& admission, net::HttpServerOptions& options);
+
+// Tells whether a request has failed only because memory is short right now.
+bool is_told_to_retry(const net::ServerRequest& request);
+// Reserves the memory for a request that turns out to have this size.
+Result<> reserve(const net::ServerRequest& request, uint64_t request_bytes);
+// Decompresses a body, or a part of it, after the memory for the result was reserved.
+Result<std::string> unpack(const net::ServerRequest& request, std::string_view encoding,
+                           std::string_view packed, size_t size_max);
+// These reserve the memory for the values of a body before it is parsed; see request_weight.h.
+Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text);
+Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf);
+
+}  // namespace alloy::incoming

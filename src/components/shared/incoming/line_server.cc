@@ -1,0 +1,242 @@
+#include "components/shared/incoming/line_server.h"
+
+#include "net/socket/stream_server.h"
+#include "net/socket/udp_socket.h"
+
+namespace alloy::incoming {
+namespace {
+
+constexpr size_t stream_piece_bytes = 64 << 10;
+// An unfinished record that is larger than a piece needs a reservation, in steps of this size. A
+// line fits into one step, so a connection that has got it never has to wait for another.
+constexpr size_t reserved_step_bytes = 1 << 20;
+// A connection that has a reservation waits only this long for more, because others may be waiting
+// for what it holds.
+constexpr Duration growth_patience = 5s;
+constexpr Duration unfinished_record_timeout = 1min;
+constexpr Duration answer_timeout = 30s;
+// Datagrams wait this long for full receivers. Meanwhile, the kernel buffers the next ones.
+constexpr Duration datagram_patience = 5s;
+constexpr Duration pause_after_error = 100ms;
+constexpr Duration last_patience = 1s;
+
+Ends::End end_of(std::string_view address) {
+  const size_t colon = address.rfind(':');
+  const std::string_view port = colon == std::string_view::npos ? "" : address.substr(colon + 1);
+  std::string_view ip = address.substr(0, colon);
+  if (ip.starts_with('[')) ip = ip.substr(1, ip.size() - 2);
+  constexpr std::string_view mapped = "::ffff:";
+  if (ip.starts_with(mapped) && ip.contains('.')) ip.remove_prefix(mapped.size());
+  return {.ip = std::string(ip), .port = std::string(port), .names = nullptr};
+}
+
+// The part that streams and datagrams have in common.
+class SinkFeeder : public LineServer {
+ public:
+  SinkFeeder(LineServerOptions options, Admission& admission, Executor& executor, Logger logger)
+      : options_(std::move(options)),
+        admission_(admission),
+        executor_(executor),
+        logger_(std::move(logger)) {}
+
+  Task<> run(StopToken stop) final {
+    TaskGroup watch(executor_.any());
+    watch.spawn(give_up_later(given_up_, stop));
+    co_await receive(std::move(stop));
+    given_up_.request_stop();
+    co_await watch.join();
+  }
+
+ protected:
+  Task<> look_up_names(Ends* ends, StopToken stop) const {
+    ends->peer.names = co_await options_.names->names_of(ends->peer.ip, stop);
+    if (options_.names_local_end)
+      ends->local.names = co_await options_.names->names_of(ends->local.ip, stop);
+  }
+
+  Task<> pass_on(LineSink* sink, Duration patience) const {
+    const auto passed = co_await sink->pass_on(patience, given_up_.get_token());
+    if (passed) co_return;
+    const bool is_final = passed.error().kind() == ErrorKind::invalid;
+    sink->drop(is_final                     ? "refused"
+               : given_up_.stop_requested() ? "stopped"
+                                            : "full",
+               passed.error());
+  }
+
+  const LineServerOptions options_;
+  Admission& admission_;
+  Executor& executor_;
+  const Logger logger_;
+
+ private:
+  virtual Task<> receive(StopToken stop) = 0;
+
+  static Task<> give_up_later(StopSource given_up, StopToken stop) {
+    Event never;
+    co_await never.wait(std::move(stop));
+    co_await sleep_for(last_patience, given_up.get_token());
+    given_up.request_stop();
+  }
+
+  StopSource given_up_;
+};
+
+class StreamFeeder final : public SinkFeeder {
+ public:
+  using SinkFeeder::SinkFeeder;
+
+  Result<> listen() {
+    const auto on_refused = [this](std::string_view reason, std::string_view remote,
+                                   std::string_view detail) {
+      admission_.count_closed(reason);
+      if (options_.on_refused_connection) options_.on_refused_connection(reason);
+      logger_.warn("connection refused", {{"remote", remote}, {"err", detail}});
+    };
+    // Connections are served inside run(), which this object outlives.
+    TRY(server_, net::StreamServer::create(
+                     executor_.any(),
+                     {.listen_address = options_.listen_address,
+                      .unix_socket = options_.unix_socket,
+                      .tls = options_.tls,
+                      .on_refused = on_refused},
+                     [this](std::shared_ptr<net::Transport> transport, StopToken stop) {
+                       return serve(std::move(transport), std::move(stop));
+                     }));
+    return {};
+  }
+  std::string address() const override { return server_->address(); }
+
+ private:
+  struct Connection {
+    std::shared_ptr<net::Transport> transport;
+    Admission::Ticket ticket;
+    bool has_reservation = false;
+    std::unique_ptr<LineSink> sink = nullptr;
+    // Only the pages that are read into take memory.
+    std::unique_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(stream_piece_bytes);
+  };
+
+  Task<> receive(StopToken stop) override { return server_->run(std::move(stop)); }
+
+  Task<> serve(std::shared_ptr<net::Transport> transport, StopToken stop) {
+    try {
+      Connection connection{.transport = transport, .ticket = Admission::Ticket(admission_)};
+      connection.sink = options_.make_sink(connection.ticket);
+      co_await feed(&connection, std::move(stop));
+    } catch (const std::bad_alloc&) {
+      admission_.count_closed("out_of_memory");
+    }
+  }
+
+  Task<> feed(Connection* connection, StopToken stop) {
+    LineSink& sink = *connection->sink;
+    net::Transport& transport = *connection->transport;
+    Ends ends{end_of(transport.remote_address()), end_of(transport.local_address())};
+    for (bool is_open = true; is_open && !sink.is_broken();) {
+      const Result<size_t> got = co_await read(connection, stop);
+      is_open = got && *got > 0;
+      if (options_.names) co_await look_up_names(&ends, stop);
+      if (is_open) {
+        sink.add({connection->buffer.get(), *got}, ends);
+      } else {
+        sink.finish(ends, got || stop.stop_requested() ? Result<>() : std::unexpected(got.error()));
+      }
+      co_await pass_on(&sink, Duration::max());
+      const std::string answer = sink.take_answer();
+      if (!answer.empty() && !co_await transport.write(answer, {}, answer_timeout))
+        transport.close();
+    }
+  }
+
+  // Reads the next piece as soon as there is memory for it.
+  Task<Result<size_t>> read(Connection* connection, StopToken stop) {
+    const size_t unfinished = connection->sink->unfinished_bytes();
+    const bool is_large = unfinished > stream_piece_bytes;
+    const bool had_reservation = std::exchange(connection->has_reservation, is_large);
+    Duration timeout = options_.idle_timeout;
+    if (is_large) {
+      const size_t steps = (unfinished + reserved_step_bytes - 1) / reserved_step_bytes;
+      CO_TRY(co_await connection->ticket.reserve_patiently(
+          steps * reserved_step_bytes, had_reservation ? growth_patience : Duration::max(), stop));
+      if (timeout == Duration() || timeout > unfinished_record_timeout)
+        timeout = unfinished_record_timeout;
+    } else {
+      connection->ticket.release();
+      if (admission_.holds_streams_back()) co_await admission_.wait_for_memory(stop);
+    }
+    co_return co_await connection->transport->read(connection->buffer.get(), stream_piece_bytes,
+                                                   timeout);
+  }
+
+  std::unique_ptr<net::StreamServer> server_;
+};
+
+class DatagramFeeder final : public SinkFeeder {
+ public:
+  using SinkFeeder::SinkFeeder;
+
+  Result<> listen() {
+    TRY(socket_, net::UdpSocket::open(executor_.any(), options_.listen_address,
+                                      options_.socket_buffer_bytes));
+    return {};
+  }
+  std::string address() const override { return socket_->address(); }
+
+ private:
+  Task<> receive(StopToken stop) override {
+    Admission::Ticket ticket(admission_);
+    const auto sink = options_.make_sink(ticket);
+    const size_t size = options_.datagram_bytes_max;
+    const auto buffer = std::make_unique_for_overwrite<char[]>(size);
+    Ends ends{.peer = {}, .local = end_of(address())};
+    while (!stop.stop_requested()) {
+      auto datagram = co_await socket_->receive(buffer.get(), size, stop);
+      if (!datagram) {
+        co_await sleep_for(pause_after_error, stop);
+        continue;
+      }
+      for (size_t count = 1; !datagram->sender.empty(); ++count) {
+        const bool is_other_peer = count == 1 || datagram->sender != ends.peer.ip;
+        ends.peer.ip = std::move(datagram->sender);
+        ends.peer.port = std::to_string(datagram->sender_port);
+        if (options_.names && is_other_peer) co_await look_up_names(&ends, stop);
+        sink->add({buffer.get(), datagram->size}, ends);
+        if (const std::string answer = sink->take_answer(); !answer.empty())
+          socket_->answer(answer);
+        if (count >= options_.datagrams_at_once || sink->is_full()) break;
+        datagram = socket_->receive_now(buffer.get(), size);
+      }
+      if (admission_.drops_datagrams()) {
+        sink->drop("memory", Error("memory is short"));
+      } else {
+        co_await pass_on(sink.get(), datagram_patience);
+      }
+      ticket.release();
+    }
+  }
+
+  std::unique_ptr<net::UdpSocket> socket_;
+};
+
+template <class Feeder>
+Result<std::unique_ptr<LineServer>> open_feeder(LineServerOptions options, Admission& admission,
+                                                Executor& executor, Logger logger) {
+  auto server =
+      std::make_unique<Feeder>(std::move(options), admission, executor, std::move(logger));
+  TRY(server->listen());
+  return server;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<LineServer>> LineServer::create(LineServerOptions options,
+                                                       Admission& admission, Executor& executor,
+                                                       Logger logger) {
+  const bool is_tcp = options.protocol == LineServerOptions::Protocol::tcp;
+  return (is_tcp ? open_feeder<StreamFeeder> : open_feeder<DatagramFeeder>)(std::move(options),
+                                                                            admission, executor,
+                                                                            std::move(logger));
+}
+
+}  // namespace alloy::incoming

@@ -1,0 +1,20 @@
+// Estimates the memory that a request takes when it is parsed. Two or three bytes can stand for a
+// whole record, so the size of a request says little about that.
+//
+// The functions return 0 for requests that are too short to matter. They fail with the kind `full`
+// if a request has more values than its otlp::RequestBudget allows.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::incoming {
+
+// This one is for JSON and for lines.
+Result<uint64_t> weigh_text(std::string_view text);
+// This one counts the messages inside a message, without knowing its schema.
+Result<uint64_t> weigh_protobuf(std::string_view message);
+
+}  // namespace alloy::incoming
