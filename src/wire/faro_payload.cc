@@ -17,7 +17,11 @@ class Reader {
 
   void read(const JsonNode& node, std::string& out) { out = node.text(); }
   void read(const JsonNode& node, FaroAttributes& out) {
-    for (const auto& [name, value] : node.members()) out[std::string(name)] = value.text();
+    for (const auto& [name, value] : node.members()) read_any(value, out[std::string(name)]);
+  }
+  // Pages fill these members themselves, and JavaScript doesn't make them use texts.
+  static void read_any(const JsonNode& node, std::string& out) {
+    out = !node || node.is_text() ? std::string(node.text()) : node.minified();
   }
   void read(const JsonNode& node, FaroTime& out) {
     if (!node) return;
@@ -129,7 +133,7 @@ void Reader::read(const JsonNode& node, FaroMeta& out) {
   read(app["environment"], out.app.environment);
   const JsonNode user = node["user"];
   read(user["email"], out.user.email);
-  read(user["id"], out.user.id);
+  read_any(user["id"], out.user.id);
   read(user["username"], out.user.username);
   read(user["attributes"], out.user.attributes);
   const JsonNode session = node["session"];

@@ -51,7 +51,7 @@ struct ServerArguments {
   std::string listen_address = "127.0.0.1";
   int64_t listen_port = 12347;
   std::vector<std::string> cors_allowed_origins;
-  Secret api_key;
+  std::optional<Secret> api_key;
   ByteSize max_allowed_payload_size = ByteSize::mib(5);
   RateLimitArguments rate_limiting;
   bool include_metadata = false;
@@ -63,7 +63,8 @@ struct ServerArguments {
         optional<&T::listen_port>("listen_port", "Port to listen on."),
         optional<&T::cors_allowed_origins>(
             "cors_allowed_origins", "Origins of the pages that may send data; * matches any text."),
-        optional<&T::api_key>("api_key", "Key that payloads must have in the header x-api-key."),
+        optional<&T::api_key>("api_key", "Key that payloads must have in the header x-api-key.")
+            .guard(),
         optional<&T::max_allowed_payload_size>("max_allowed_payload_size",
                                                "Maximum size of a payload, as it is sent."),
         block<&T::rate_limiting>("rate_limiting", "Limits the number of payloads."),

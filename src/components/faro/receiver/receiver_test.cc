@@ -31,9 +31,11 @@ struct Lines final : LogsReceiver {
 
 struct Traces final : Receiver<otlp::Batch> {
   Result<> receive(const otlp::Batch& batch) override {
+    if (is_full) return fail("no room", ErrorKind::full);
     items += batch.items;
     return {};
   }
+  std::atomic<bool> is_full = false;
   std::atomic<size_t> items = 0;
 };
 
@@ -107,6 +109,37 @@ TEST_CASE_FIXTURE(Fixture, "payloads need the key, and must not be too large") {
   CHECK(send("POST", large, {{"X-API-Key", "k"}}).status == 413);
   CHECK(send("POST", "[]", {{"X-API-Key", "k"}}).status == 400);
   CHECK(send("GET", "").status == 405);
+}
+
+TEST_CASE_FIXTURE(Fixture, "the key is checked before a payload is unpacked") {
+  start("api_key = \"k\"");
+  CHECK(send("POST", "no gzip", {{"Content-Encoding", "gzip"}}).status == 401);
+  CHECK(send("POST", std::string(5000, '[')).status == 401);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a key that is written but empty refuses everybody") {
+  start("api_key = \"\"");
+  CHECK(send("POST", "{}").status == 401);
+  CHECK(send("POST", "{}", {{"X-API-Key", "k"}}).status == 401);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a page is told to retry what the next component has no room for") {
+  start();
+  traces->is_full = true;
+  CHECK(send("POST", R"({"logs": [{"message": "m"}],
+    "traces": {"resourceSpans": [{"scopeSpans": [{"spans": [{"name": "GET"}]}]}]}})")
+            .status == 503);
+  CHECK(lines->lines.empty());
+}
+
+TEST_CASE_FIXTURE(Fixture, "attributes that are no texts become texts") {
+  start();
+  CHECK(send("POST", R"({"meta": {"user": {"id": 7}},
+    "events": [{"name": "n", "attributes": {"count": 3, "list": [1, true]}}]})")
+            .status == 202);
+  REQUIRE(lines->lines.size() == 1);
+  CHECK(lines->lines[0].contains("event_data_count=3 event_data_list=[1,true]"));
+  CHECK(lines->lines[0].contains("user_id=7"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "only pages of the origins may read the answer") {

@@ -5,7 +5,8 @@
 #include <fmt/format.h>
 
 #include "components/faro/receiver/cross_origin.h"
-#include "net/http/body_codec.h"
+#include "components/shared/incoming/access_key.h"
+#include "components/shared/incoming/admitted_http.h"
 #include "services/http/http_router.h"
 
 namespace alloy::faro::receiver {
@@ -13,6 +14,11 @@ namespace {
 
 // Payloads that don't say how large they are, and what compressed ones may become.
 constexpr size_t body_bytes_max = 64 << 20;
+// Grafana Alloy parses a payload before it looks at the key, so a broken one gets 400 in any case.
+// That is harmless for one that arrives together with its headers.
+constexpr size_t unchecked_bytes_max = 4 << 10;
+// A page waits this long for its telemetry to be durable before it is asked to retry.
+constexpr Duration delivery_patience = 10s;
 
 net::ServerResponse plain(int status, std::string text) {
   return {.status = status,
@@ -24,16 +30,29 @@ net::ServerResponse refuse(int status) {
   return net::text_response(status, net::status_text(status));
 }
 
-bool is_same_secret(std::string_view left, std::string_view right) {
-  unsigned difference = left.size() == right.size() ? 0 : 1;
-  for (size_t i = 0; i < std::min(left.size(), right.size()); ++i)
-    difference |= static_cast<unsigned char>(left[i] ^ right[i]);
-  return difference == 0;
+net::ServerResponse refuse_key() {
+  return net::text_response(401, "API key not provided or incorrect");
 }
 
-std::shared_ptr<const otlp::ClientContext> make_context(const net::ServerRequest& request) {
+Task<std::expected<wire::FaroPayload, net::ServerResponse>> read_payload(
+    net::ServerRequest* request) {
+  auto body = co_await request->body->read_all(body_bytes_max);
+  if (!body) co_return std::unexpected(refuse(body.error().kind() == ErrorKind::full ? 413 : 400));
+  if (request->headers.get("Content-Encoding") == "gzip") {
+    body = incoming::unpack(*request, "gzip", *body, body_bytes_max);
+    if (!body) co_return std::unexpected(net::text_response(400, "failed to decompress gzip body"));
+  }
+  if (!incoming::reserve_for_values(*request, *body)) co_return std::unexpected(refuse(413));
+  auto payload = wire::read_faro_payload(*body, wire::FaroMembers::without_newer_ones);
+  if (!payload) co_return std::unexpected(net::text_response(400, payload.error().message()));
+  co_return *std::move(payload);
+}
+
+std::shared_ptr<const otlp::ClientContext> make_context(const net::ServerRequest& request,
+                                                        const ServerArguments& server) {
   auto context = std::make_shared<otlp::ClientContext>();
   context->peer_address = request.remote_address;
+  if (!server.include_metadata) return context;
   std::map<std::string, std::vector<std::string>> headers;
   for (const net::Header& header : request.headers) {
     std::string name = header.name;
@@ -92,14 +111,16 @@ Service::Service(const Options& options)
       metrics_(options.metrics),
       logger_(options.logger),
       limits_(options.clock, options.metrics),
-      logs_total_(
-          options.metrics.counter("faro_receiver_logs_total", "Total number of ingested logs")),
+      logs_total_(options.metrics.counter("faro_receiver_logs_total",
+                                          "Total number of ingested logs", flow::in(flow::logs))),
       measurements_total_(options.metrics.counter("faro_receiver_measurements_total",
-                                                  "Total number of ingested measurements")),
+                                                  "Total number of ingested measurements",
+                                                  flow::in(flow::logs))),
       exceptions_total_(options.metrics.counter("faro_receiver_exceptions_total",
-                                                "Total number of ingested exceptions")),
-      events_total_(options.metrics.counter("faro_receiver_events_total",
-                                            "Total number of ingested events")) {}
+                                                "Total number of ingested exceptions",
+                                                flow::in(flow::logs))),
+      events_total_(options.metrics.counter(
+          "faro_receiver_events_total", "Total number of ingested events", flow::in(flow::logs))) {}
 
 void Service::configure(const Arguments& arguments, std::shared_ptr<SourceMaps> source_maps) {
   limits_.configure(arguments.server.rate_limiting);
@@ -144,40 +165,83 @@ Task<net::ServerResponse> Service::collect(std::shared_ptr<Service> self, Settin
   const ServerArguments& server = settings->arguments.server;
   if (!self->limits_.allows_any()) co_return refuse(429);
   const auto size = request.body->size();
-  auto body = co_await request.body->read_all(body_bytes_max);
-  if (!body) co_return refuse(body.error().kind() == ErrorKind::full ? 413 : 400);
-  if (request.headers.get("Content-Encoding") == "gzip") {
-    body = net::unpack_body("gzip", *body, body_bytes_max);
-    if (!body) co_return net::text_response(400, "failed to decompress gzip body");
-  }
-  auto payload = wire::read_faro_payload(*body, wire::FaroMembers::without_newer_ones);
-  if (!payload) co_return net::text_response(400, payload.error().message());
+  const bool is_known = !server.api_key || incoming::is_right_key(request.headers.get("x-api-key"),
+                                                                  server.api_key->value);
+  const bool is_harmless =
+      size && *size <= unchecked_bytes_max && !request.headers.contains("Content-Encoding");
+  if (!is_known && !is_harmless) co_return refuse_key();
+  const int64_t size_max = server.max_allowed_payload_size.bytes;
+  const bool is_too_large = size_max > 0 && size && *size > static_cast<uint64_t>(size_max);
+  if (is_too_large && !is_harmless) co_return refuse(413);
+  auto payload = co_await read_payload(&request);
+  if (!payload) co_return std::move(payload).error();
   if (!self->limits_.allows(payload->meta.app.name, payload->meta.app.environment))
     co_return refuse(429);
-  const std::string& key = server.api_key.value;
-  if (!key.empty() && !is_same_secret(key, request.headers.get("x-api-key")))
-    co_return net::text_response(401, "API key not provided or incorrect");
-  const int64_t size_max = server.max_allowed_payload_size.bytes;
-  if (size_max > 0 && size && *size > static_cast<uint64_t>(size_max)) co_return refuse(413);
-  auto client = server.include_metadata ? make_context(request) : nullptr;
-  co_await self->pass_on(*std::move(payload), settings, std::move(client), request.stop);
+  if (!is_known) co_return refuse_key();
+  if (is_too_large) co_return refuse(413);
+  const auto passed = co_await self->pass_on(*std::move(payload), settings,
+                                             make_context(request, server), request.stop);
+  // The reason is in the log. It may name a backend, which is nothing for a browser.
+  if (!passed) co_return refuse(passed.error().kind() == ErrorKind::invalid ? 400 : 503);
   co_return plain(202, "ok");
 }
 
-Task<> Service::pass_on(wire::FaroPayload payload, SettingsPointer settings,
-                        std::shared_ptr<const otlp::ClientContext> client, StopToken stop) {
+Task<Result<>> Service::pass_on(wire::FaroPayload payload, SettingsPointer settings,
+                                std::shared_ptr<const otlp::ClientContext> client, StopToken stop) {
+  co_await SourceMaps::resolve(settings->source_maps, payload.exceptions, payload.meta.app.release,
+                               stop);
+  const auto hand_on_traces = [&](const DeliveryPointer& delivery) {
+    return traces_.receive({.signal = otlp::Signal::traces,
+                            .encoded = payload.traces,
+                            .items = otlp::count_items(otlp::Signal::traces, payload.traces),
+                            .delivery = delivery,
+                            .client = client});
+  };
+  Result<> traces;
+  if (!payload.traces.empty()) traces = co_await deliver("traces exporter", hand_on_traces, stop);
+  // After a final refusal the page won't send the payload again, so its logs must go on now.
+  if (!traces && traces.error().kind() != ErrorKind::invalid) co_return traces;
+  const auto hand_on_lines = [&](const DeliveryPointer& delivery) {
+    return hand_on_logs(payload, settings->arguments, delivery);
+  };
+  CO_TRY(co_await deliver("logs exporter", hand_on_lines, stop));
   logs_total_.add(static_cast<double>(payload.logs.size()));
   measurements_total_.add(static_cast<double>(payload.measurements.size()));
   exceptions_total_.add(static_cast<double>(payload.exceptions.size()));
   events_total_.add(static_cast<double>(payload.events.size()));
-  for (wire::FaroException& exception : payload.exceptions) {
-    co_await SourceMaps::resolve(settings->source_maps, &exception, payload.meta.app.release, stop);
-  }
-  pass_on_logs(payload, settings->arguments);
-  if (!payload.traces.empty()) pass_on_traces(payload, std::move(client));
+  co_return traces;
 }
 
-void Service::pass_on_logs(const wire::FaroPayload& payload, const Arguments& arguments) {
+Task<Result<>> Service::deliver(std::string_view exporter, HandOn hand_on, StopToken stop) {
+  struct Waiting {
+    Event settled;
+    Delivery::Settlement settlement;  // It is read after the event.
+  };
+  const auto waiting = std::make_shared<Waiting>();
+  Result<> passed = hand_on(Delivery::create([waiting](const Delivery::Settlement& settlement) {
+    waiting->settlement = settlement;
+    waiting->settled.notify();
+  }));
+  if (passed &&
+      co_await waiting->settled.wait(std::move(stop), delivery_patience) != Wake::notified)
+    passed = fail("not durable in time", ErrorKind::timeout);
+  if (passed && waiting->settlement.outcome == Delivery::Outcome::failed) {
+    const Refusal& refusal = waiting->settlement.refusal;
+    passed = fail(refusal.message, refusal.is_permanent ? ErrorKind::invalid : ErrorKind::failed);
+  }
+  if (passed) co_return passed;
+  metrics_
+      .counter("faro_receiver_exporter_errors_total",
+               "Total number of errors produced by a receiver exporter",
+               {{"exporter", std::string(exporter)}})
+      .add();
+  logger_.error("telemetry could not be passed on",
+                {{"exporter", exporter}, {"err", passed.error()}});
+  co_return passed;
+}
+
+Result<> Service::hand_on_logs(const wire::FaroPayload& payload, const Arguments& arguments,
+                               const DeliveryPointer& delivery) {
   const int64_t now = clock_.wall().time_since_epoch().count();
   const wire::FaroFields meta = fields_of(payload.meta);
   Lines lines(arguments, series_, now);
@@ -193,28 +257,7 @@ void Service::pass_on_logs(const wire::FaroPayload& payload, const Arguments& ar
   add(payload.measurements);
   add(payload.events);
   const std::vector<LogEntry> entries = lines.entries();
-  const auto passed = logs_.receive({.entries = entries, .delivery = nullptr, .read_at_ns = now});
-  if (!passed) note_failure("logs exporter", passed.error());
-}
-
-void Service::pass_on_traces(const wire::FaroPayload& payload,
-                             std::shared_ptr<const otlp::ClientContext> client) {
-  const auto passed =
-      traces_.receive({.signal = otlp::Signal::traces,
-                       .encoded = payload.traces,
-                       .items = otlp::count_items(otlp::Signal::traces, payload.traces),
-                       .delivery = nullptr,
-                       .client = std::move(client)});
-  if (!passed) note_failure("traces exporter", passed.error());
-}
-
-void Service::note_failure(std::string_view exporter, const Error& error) {
-  metrics_
-      .counter("faro_receiver_exporter_errors_total",
-               "Total number of errors produced by a receiver exporter",
-               {{"exporter", std::string(exporter)}})
-      .add();
-  logger_.error("telemetry could not be passed on", {{"exporter", exporter}, {"err", error}});
+  return logs_.receive({.entries = entries, .delivery = delivery, .read_at_ns = now});
 }
 
 }  // namespace alloy::faro::receiver

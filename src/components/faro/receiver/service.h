@@ -39,12 +39,13 @@ class Service {
   SettingsPointer settings() const;
   static Task<net::ServerResponse> collect(std::shared_ptr<Service> self, SettingsPointer settings,
                                            net::ServerRequest request);
-  Task<> pass_on(wire::FaroPayload payload, SettingsPointer settings,
-                 std::shared_ptr<const otlp::ClientContext> client, StopToken stop);
-  void pass_on_logs(const wire::FaroPayload& payload, const Arguments& arguments);
-  void pass_on_traces(const wire::FaroPayload& payload,
-                      std::shared_ptr<const otlp::ClientContext> client);
-  void note_failure(std::string_view exporter, const Error& error);
+  // These succeed when the telemetry is durable or sent. An error of the kind `invalid` is final.
+  Task<Result<>> pass_on(wire::FaroPayload payload, SettingsPointer settings,
+                         std::shared_ptr<const otlp::ClientContext> client, StopToken stop);
+  using HandOn = std::function<Result<>(const DeliveryPointer&)>;
+  Task<Result<>> deliver(std::string_view exporter, HandOn hand_on, StopToken stop);
+  Result<> hand_on_logs(const wire::FaroPayload& payload, const Arguments& arguments,
+                        const DeliveryPointer& delivery);
 
   SeriesStore& series_;
   Clock& clock_;

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "components/faro/receiver/allowed_origins.h"
 #include "components/faro/receiver/source_maps.h"
 #include "net/http/server/http_server.h"
 
@@ -98,16 +99,17 @@ TEST_CASE("a page that is closed during a download doesn't make the source map m
   StopSource end;
   tasks.spawn(server->run(end.get_token()));
   const auto maps = std::make_shared<SourceMaps>(
-      SourceMaps::Options{.client = *net::HttpClient::create(executor.any(), {}),
+      SourceMaps::Options{.arguments = {.download_from_origins = {"http://127.0.0.1"}},
+                          .client = *net::HttpClient::create(executor.any(), {}),
                           .clock = clock,
                           .metrics = metrics,
                           .logger = Logger(),
                           .blocking = executor.blocking()});
   wire::FaroException exception;
   exception.stack_trace.emplace().push_back({.filename = "http://" + server->address() + "/a.js"});
-  executor.run(SourceMaps::resolve(maps, &exception, "", page.get_token()));
+  executor.run(SourceMaps::resolve(maps, {&exception, 1}, "", page.get_token()));
   CHECK(asked == 1);
-  for (int i = 0; i < 2; ++i) executor.run(SourceMaps::resolve(maps, &exception, "", {}));
+  for (int i = 0; i < 2; ++i) executor.run(SourceMaps::resolve(maps, {&exception, 1}, "", {}));
   CHECK(asked == 2);  // The server's own answer is remembered.
   end.request_stop();
   executor.run(tasks.join());
@@ -125,7 +127,8 @@ TEST_CASE("source maps are kept as far as there is room for them") {
   StopSource end;
   tasks.spawn(server->run(end.get_token()));
   const auto maps = std::make_shared<SourceMaps>(
-      SourceMaps::Options{.client = *net::HttpClient::create(executor.any(), {}),
+      SourceMaps::Options{.arguments = {.download_from_origins = {"http://127.0.0.1"}},
+                          .client = *net::HttpClient::create(executor.any(), {}),
                           .clock = clock,
                           .metrics = metrics,
                           .logger = Logger(),
@@ -135,7 +138,7 @@ TEST_CASE("source maps are kept as far as there is room for them") {
     wire::FaroException exception;
     exception.stack_trace.emplace().push_back(
         {.filename = "http://" + server->address() + name, .line = 1});
-    executor.run(SourceMaps::resolve(maps, &exception, "", {}));
+    executor.run(SourceMaps::resolve(maps, {&exception, 1}, "", {}));
     return exception.stack_trace->front().filename;
   };
   for (int i = 0; i < 2; ++i) CHECK(resolve("/a.js").ends_with("/a.ts"));
@@ -145,6 +148,99 @@ TEST_CASE("source maps are kept as far as there is room for them") {
   CHECK(asked == 3);
   end.request_stop();
   executor.run(tasks.join());
+}
+
+namespace {
+
+// A site that redirects /to?URL to that URL, and whose other scripts name the source map in their
+// query.
+struct RedirectingSite {
+  RedirectingSite() {
+    server = *net::HttpServer::create(executor.any(), {}, [this](net::ServerRequest request) {
+      return serve(this, std::move(request));
+    });
+    tasks.spawn(server->run(end.get_token()));
+    origin = "http://" + server->address();
+  }
+  ~RedirectingSite() {
+    end.request_stop();
+    executor.run(tasks.join());
+  }
+  static Task<net::ServerResponse> serve(RedirectingSite* self, net::ServerRequest request) {
+    self->asked.push_back(request.path);
+    if (request.path == "/to")
+      co_return net::ServerResponse{.status = 302, .headers = {{"Location", request.query}}};
+    co_return net::ServerResponse{
+        .body = request.query.empty() ? "" : "//# sourceMappingURL=" + request.query};
+  }
+  // Returns the paths that a payload with these scripts makes the component ask for.
+  std::vector<std::string> resolve(SourceMapsArguments arguments,
+                                   const std::vector<std::string>& scripts,
+                                   const std::string& release = "") {
+    net::HttpClientOptions client;
+    client.follow_redirects = false;
+    const auto maps = std::make_shared<SourceMaps>(
+        SourceMaps::Options{.arguments = std::move(arguments),
+                            .client = *net::HttpClient::create(executor.any(), client),
+                            .clock = clock,
+                            .metrics = metrics,
+                            .logger = Logger(),
+                            .blocking = executor.blocking()});
+    wire::FaroException exception;
+    exception.stack_trace.emplace();
+    for (const std::string& script : scripts)
+      exception.stack_trace->push_back({.filename = script});
+    executor.run(SourceMaps::resolve(maps, {&exception, 1}, release, {}));
+    return std::exchange(asked, {});
+  }
+
+  Executor executor{1};
+  ManualClock clock;
+  MetricRegistry metrics;
+  TaskGroup tasks{executor.any()};
+  StopSource end;
+  std::unique_ptr<net::HttpServer> server;
+  std::string origin;
+  std::vector<std::string> asked;
+};
+using Paths = std::vector<std::string>;
+
+}  // namespace
+
+TEST_CASE_FIXTURE(RedirectingSite, "every hop of a download has to be allowed") {
+  const SourceMapsArguments listed{.download_from_origins = {origin + "/to", origin + "/js/"},
+                                   .download_timeout = 1min};
+  CHECK(resolve(listed, {origin + "/to?/js/a.js"}) == Paths{"/to", "/js/a.js"});
+  CHECK(resolve(listed, {origin + "/to?/private"}) == Paths{"/to"});
+  CHECK(resolve(listed, {origin + "/js/a.js?/js/a.map"}) == Paths{"/js/a.js", "/js/a.map"});
+  CHECK(resolve(listed, {origin + "/js/a.js?/private"}) == Paths{"/js/a.js"});
+}
+
+TEST_CASE_FIXTURE(RedirectingSite, "a pattern for any host doesn't allow local addresses") {
+  CHECK(resolve({}, {origin + "/a.js"}).empty());
+  CHECK(resolve({.download_from_origins = {"http://*"}}, {origin + "/a.js"}).empty());
+  for (const char* ip :
+       {"127.1.2.3", "0.0.0.0", "169.254.0.9", "::1", "::", "::ffff:127.0.0.1", "fe80::9"})
+    CHECK(is_local_address(ip));
+  for (const char* ip : {"192.0.2.1", "2001:db8::1"}) CHECK_FALSE(is_local_address(ip));
+}
+
+TEST_CASE_FIXTURE(RedirectingSite, "one payload causes only a few downloads") {
+  std::vector<std::string> scripts;
+  for (int i = 0; i < 100; ++i) scripts.push_back(fmt::format("{}/{}.js", origin, i));
+  CHECK(resolve({.download_from_origins = {origin}, .download_timeout = 1min}, scripts).size() ==
+        20);
+}
+
+TEST_CASE_FIXTURE(RedirectingSite, "a script or release can't change the URL of a location") {
+  SourceMapsArguments arguments{.download = false, .download_timeout = 1min};
+  arguments.locations.push_back(
+      {TextTemplate::parse(origin + "/maps/{{ .Release }}").value(), "https://shop.test/"});
+  CHECK(resolve(arguments, {"https://shop.test/a.js"}, "r1") == Paths{"/maps/r1/a.js.map"});
+  for (const std::string name : {"a#", "%2e%2e/a", "%2e%2e%2fa", "a%00"})
+    CHECK(resolve(arguments, {"https://shop.test/" + name}, "r1").empty());
+  for (const char* release : {"r?", "r#", "%2e%2e"})
+    CHECK(resolve(arguments, {"https://shop.test/a.js"}, release).empty());
 }
 
 TEST_CASE("metrics have a limited number of names that come from outside") {

@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "components/faro/receiver/allowed_origins.h"
 #include "net/url.h"
 #include "text/base64.h"
 #include "text/template/value.h"
@@ -16,28 +17,9 @@ namespace {
 constexpr size_t map_bytes_max = 64 << 20;
 constexpr size_t entries_max = 1000;
 constexpr size_t key_bytes_max = 8 << 10;
-
-// `*` matches any text, and `?` one character.
-bool fits(std::string_view pattern, std::string_view text) {
-  size_t after_star = std::string_view::npos;
-  size_t resume = 0;
-  size_t p = 0;
-  for (size_t t = 0; t < text.size();) {
-    if (p < pattern.size() && pattern[p] == '*') {
-      after_star = ++p;
-      resume = t;
-    } else if (p < pattern.size() && (pattern[p] == '?' || pattern[p] == text[t])) {
-      ++p;
-      ++t;
-    } else if (after_star != std::string_view::npos) {
-      p = after_star;
-      t = ++resume;
-    } else {
-      return false;
-    }
-  }
-  return pattern.find_first_not_of('*', p) == std::string_view::npos;
-}
+// What a payload leaves out is loaded for the next one that needs it.
+constexpr size_t loads_per_payload_max = 20;
+constexpr int hops_max = 10;
 
 class ReleaseData final : public go_template::Data {
  public:
@@ -54,6 +36,21 @@ class ReleaseData final : public go_template::Data {
  private:
   const std::string release_;
 };
+
+bool is_url(std::string_view path) {
+  return path.starts_with("http://") || path.starts_with("https://");
+}
+
+// Tells whether a text that anybody can send would end a path early, or lead elsewhere when a
+// server unescapes it.
+bool can_leave_place(std::string_view text, std::string_view location) {
+  if (text.contains('\0')) return true;
+  if (!is_url(location)) return false;
+  const auto plain = net::unescape_query(text);
+  return !plain || text.find_first_of("?#") != text.npos || plain->contains('\0') ||
+         plain->contains('\\') || plain->contains("/../") || plain->starts_with("../") ||
+         plain->ends_with("/..") || *plain == "..";
+}
 
 // The release becomes one part of a path, whatever its sender called it.
 std::string as_path_part(std::string_view release) {
@@ -74,27 +71,16 @@ std::optional<std::string> place_in(const SourceMapLocationArguments& location,
   while (path.ends_with('/')) path.pop_back();
   const std::string_view rest =
       script.substr(0, script.find('?')).substr(location.minified_path_prefix.size());
+  std::string below;
   for (const std::string_view part : split(rest, '/'))
-    if (!part.empty() && part != "." && part != "..") path.append("/").append(part);
-  return path + ".map";
-}
-
-bool is_url(std::string_view path) {
-  return path.starts_with("http://") || path.starts_with("https://");
+    if (!part.empty() && part != "." && part != "..") below.append("/").append(part);
+  const std::string named = as_path_part(release);
+  if (can_leave_place(below, path) || (path.contains(named) && can_leave_place(named, path)))
+    return std::nullopt;
+  return path + below + ".map";
 }
 
 }  // namespace
-
-bool is_from_origin(std::string_view pattern, std::string_view script) {
-  const auto url = net::parse_url(script);
-  if (!url || !fits(fmt::format("{}*", pattern), script)) return false;
-  // A URL may begin like the pattern and still name another host, so the host is compared too.
-  const size_t scheme_end = pattern.find("://");
-  const size_t host_begin = scheme_end == std::string_view::npos ? 0 : scheme_end + 3;
-  const std::string_view wanted = pattern.substr(0, pattern.find('/', host_begin));
-  const std::string origin = fmt::format("{}://{}", url->scheme, url->host);
-  return fits(wanted, origin) || fits(fmt::format("{}:*", wanted), origin);
-}
 
 std::string_view find_source_map_url(std::string_view script) {
   script = trim(script);
@@ -142,10 +128,23 @@ Task<std::optional<std::string>> SourceMaps::read(std::string path, std::string 
   co_return *std::move(content);
 }
 
-Task<Result<std::string>> SourceMaps::fetch(std::string url, StopToken stop) {
-  const auto response = co_await options_.client->fetch(
-      {.url = url, .timeout = options_.arguments.download_timeout, .body_size_max = map_bytes_max},
-      std::move(stop));
+Task<Result<std::string>> SourceMaps::fetch(std::string url, Chooser chooser, StopToken stop) {
+  const SourceMapsArguments& arguments = options_.arguments;
+  net::Request request{
+      .url = url, .timeout = arguments.download_timeout, .body_size_max = map_bytes_max};
+  Result<net::Response> response;
+  for (int hops = 0; hops < hops_max; ++hops) {
+    if (chooser == Chooser::anybody) {
+      CO_TRY(co_await check_download(arguments.download_from_origins, &request,
+                                     options_.client.get(), options_.blocking, stop));
+    }
+    response = co_await options_.client->fetch(request, stop);
+    if (!response || response->status / 100 != 3 || !response->headers.contains("Location")) break;
+    CO_TRY(const auto base, net::parse_url(request.url));
+    CO_TRY(const auto next, net::resolve_url(base, response->headers.get("Location")));
+    request.url = next.to_string();
+    request.address.clear();
+  }
   options_.metrics
       .counter("faro_receiver_sourcemap_downloads_total", "downloads by the source map service",
                {{"http_status", response ? fmt::format("{}", response->status) : "?"},
@@ -154,12 +153,12 @@ Task<Result<std::string>> SourceMaps::fetch(std::string url, StopToken stop) {
   if (!response) co_return fail(response.error().message());
   if (response->status != 200)
     co_return fail(fmt::format("unexpected status {}", response->status));
-  co_return response->body;
+  co_return std::move(response->body);
 }
 
 Task<Result<std::optional<SourceMaps::Found>>> SourceMaps::download(std::string script,
                                                                     StopToken stop) {
-  CO_TRY(const std::string content, co_await fetch(script, stop));
+  CO_TRY(const std::string content, co_await fetch(script, Chooser::anybody, stop));
   const std::string url(find_source_map_url(content));
   if (url.empty()) co_return std::nullopt;
   if (url.starts_with("data:")) {
@@ -169,7 +168,7 @@ Task<Result<std::optional<SourceMaps::Found>>> SourceMaps::download(std::string 
   CO_TRY(const auto base, net::parse_url(script));
   CO_TRY(const auto resolved, net::resolve_url(base, url));
   Found found{.content = {}, .url = resolved.to_string()};
-  CO_TRY(found.content, co_await fetch(found.url, std::move(stop)));
+  CO_TRY(found.content, co_await fetch(found.url, Chooser::anybody, std::move(stop)));
   co_return found;
 }
 
@@ -187,7 +186,7 @@ Task<Result<std::optional<SourceMaps::Found>>> SourceMaps::load(std::string scri
     }
   }
   for (const std::string& url : remote)
-    if (auto content = co_await fetch(url, stop))
+    if (auto content = co_await fetch(url, Chooser::owner, stop))
       co_return Found{.content = *std::move(content), .url = script};
   const bool may_download =
       options_.arguments.download && is_url(script) &&
@@ -258,7 +257,7 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::load_and_read(std::string script,
 
 // If the source map is already being loaded, the caller waits for it.
 Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::string release,
-                                                   StopToken stop) {
+                                                   size_t* loads_left, StopToken stop) {
   const std::string key = fmt::format("{} {}", script, release);
   if (key.size() > key_bytes_max) co_return nullptr;
   while (true) {
@@ -268,6 +267,8 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
       const auto known = entries_.find(key);
       if (known != entries_.end() && is_expired(known->second)) forget(known);
       if (!entries_.contains(key)) {
+        if (*loads_left == 0) co_return nullptr;
+        --*loads_left;
         make_room(0);
         entries_.emplace(key, Entry{.used_at = options_.clock.steady()});
         break;
@@ -302,19 +303,22 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
   co_return map;
 }
 
-Task<> SourceMaps::resolve(std::shared_ptr<SourceMaps> self, wire::FaroException* exception,
-                           std::string release, StopToken stop) {
-  if (!exception->stack_trace) co_return;
-  for (wire::FaroFrame& frame : *exception->stack_trace) {
-    const SourceMapPointer map = co_await self->get(frame.filename, release, stop);
-    if (!map) continue;
-    const auto place = map->find(frame.line, frame.column);
-    if (!place) continue;
-    frame = {.function = place->function.empty() ? "?" : place->function,
-             .module = {},
-             .filename = place->file,
-             .line = place->line,
-             .column = place->column};
+Task<> SourceMaps::resolve(std::shared_ptr<SourceMaps> self,
+                           std::span<wire::FaroException> exceptions, std::string release,
+                           StopToken stop) {
+  size_t loads_left = loads_per_payload_max;
+  for (wire::FaroException& exception : exceptions) {
+    if (!exception.stack_trace) continue;
+    for (wire::FaroFrame& frame : *exception.stack_trace) {
+      const SourceMapPointer map = co_await self->get(frame.filename, release, &loads_left, stop);
+      const auto place = map ? map->find(frame.line, frame.column) : std::nullopt;
+      if (!place) continue;
+      frame = {.function = place->function.empty() ? "?" : place->function,
+               .module = {},
+               .filename = place->file,
+               .line = place->line,
+               .column = place->column};
+    }
   }
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -34,8 +35,9 @@ class SourceMaps {
   };
   explicit SourceMaps(Options options) : options_(std::move(options)) {}
 
-  // Replaces the places of a stack trace by those in the source, as far as they are known.
-  static Task<> resolve(std::shared_ptr<SourceMaps> self, wire::FaroException* exception,
+  // Replaces the places of a payload's stack traces by those in the source, as far as they are
+  // known.
+  static Task<> resolve(std::shared_ptr<SourceMaps> self, std::span<wire::FaroException> exceptions,
                         std::string release, StopToken stop);
   // Gives up what has not been used for long.
   void tidy();
@@ -58,12 +60,16 @@ class SourceMaps {
     std::string url;  // The base URL of its sources.
   };
 
-  Task<SourceMapPointer> get(std::string script, std::string release, StopToken stop);
+  // It loads the source map only if `loads_left` allows it, and counts that down.
+  Task<SourceMapPointer> get(std::string script, std::string release, size_t* loads_left,
+                             StopToken stop);
   // Returns null if there is none, or if it can't be read.
   Task<SourceMapPointer> load_and_read(std::string script, std::string release, StopToken stop);
   Task<Result<std::optional<Found>>> load(std::string script, std::string release, StopToken stop);
   Task<Result<std::optional<Found>>> download(std::string script, StopToken stop);
-  Task<Result<std::string>> fetch(std::string url, StopToken stop);
+  // The owner of the configuration chooses the URLs of locations, and anybody those of scripts.
+  enum class Chooser : uint8_t { owner, anybody };
+  Task<Result<std::string>> fetch(std::string url, Chooser chooser, StopToken stop);
   Task<std::optional<std::string>> read(std::string path, std::string script);
   bool is_expired(const Entry& entry) const;
   Entries::iterator forget(Entries::iterator known);
@@ -79,8 +85,6 @@ class SourceMaps {
   size_t kept_bytes_ = 0;  // The size of their source maps.
 };
 
-// Tells whether an entry of download_from_origins allows the URL of a script.
-bool is_from_origin(std::string_view pattern, std::string_view script);
 // Returns the URL in the last source map comment of a script, or "".
 std::string_view find_source_map_url(std::string_view script);
 // Returns the content of a data: URL (RFC 2397).
