@@ -97,8 +97,8 @@ Task<std::string> collect(const SupportBundleParts* parts, Duration duration, St
   zip.add(name("alloy-metadata.yaml"), metadata(parts->version));
   zip.add(name("alloy-components.json"), parts->components());
   zip.add(name("alloy-peers.json"), parts->peers());
-  zip.add(name("alloy-metrics-sample-start.txt"), metrics_before);
-  zip.add(name("alloy-metrics-sample-end.txt"), parts->metrics());
+  zip.add(name("alloy-metrics-sample-start.txt"), hide_url_credentials(metrics_before));
+  zip.add(name("alloy-metrics-sample-end.txt"), hide_url_credentials(parts->metrics()));
   zip.add(name("alloy-runtime-flags.txt"), parts->runtime_flags());
   zip.add(name("alloy-environment.txt"), environment());
   for (const auto& [path, text] : parts->sources()) zip.add(name("sources/" + path), text);
