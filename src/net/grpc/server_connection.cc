@@ -267,9 +267,10 @@ bool ServerConnection::reserve(ServerStream& stream) {
     return false;
   }
   if (!stream.memory) return true;
-  const auto reserved = stream.memory->reserve(
-      stream.head_bytes +
-      std::max(stream.received_bytes, prefix_bytes + stream.reader.announced_bytes()));
+  const size_t announced = std::max(stream.received_bytes, stream.reader.announced_bytes());
+  const auto reserved =
+      stream.memory->expect({.arrived_bytes = stream.head_bytes + stream.received_bytes,
+                             .announced_bytes = stream.head_bytes + announced});
   if (!reserved) refuse(stream, memory_status(reserved.error()));
   return reserved.has_value();
 }

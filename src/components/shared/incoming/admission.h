@@ -41,6 +41,10 @@ class Admission {
     Result<> reserve(uint64_t request_bytes) override {
       return reserve(request_bytes, request_bytes * copies);
     }
+    // Only what has arrived counts as in progress, so that mere claims don't keep others out.
+    Result<> expect(Progress progress) override {
+      return reserve(progress.arrived_bytes, progress.announced_bytes * copies);
+    }
     // The same for a request that is known to need this much memory. A failure is counted, and
     // leaves the ticket with what it had or less.
     Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);

@@ -69,6 +69,8 @@ TEST_CASE_FIXTURE(AdmissionFixture, "the requests of a component have a limit of
   CHECK_FALSE(second.reserve(1));
   CHECK(shed("in_progress") == 1);
   first.release();
+  CHECK(first.expect({.announced_bytes = 1000}));
+  CHECK(second.reserve(Admission::in_progress_bytes_max, 1));
   CHECK(second.reserve(1));
 }
 

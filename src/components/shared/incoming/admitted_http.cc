@@ -31,11 +31,12 @@ class AdmittedBody final : public net::BodyReader {
     const auto size = body_->size();
     if (!size) co_return co_await BodyReader::read_all(size_max);
     if (*size > size_max) co_return fail("http: request body too large", ErrorKind::full);
-    if (*size > 0 || is_push_) {
-      if (auto reserved = ticket_->reserve(*size); !reserved)
-        co_return co_await refuse(std::move(reserved).error());
-    }
-    co_return co_await body_->read_all(size_max);
+    if (*size == 0 && !is_push_) co_return std::string();
+    if (auto reserved = ticket_->expect({.announced_bytes = *size}); !reserved)
+      co_return co_await refuse(std::move(reserved).error());
+    CO_TRY(std::string all, co_await body_->read_all(size_max));
+    CO_TRY(ticket_->reserve(all.size()));
+    co_return all;
   }
   void set_timeout(Duration timeout) override { body_->set_timeout(timeout); }
   std::optional<uint64_t> size() const override { return body_->size(); }

@@ -17,6 +17,12 @@ class RequestMemory {
   // Asks for what a request of this size needs in all, which may be less than before. An error of
   // the kind `full` is final; after any other, the sender should try again later.
   virtual Result<> reserve(uint64_t request_bytes) = 0;
+  // The same for a request of which only a part has arrived.
+  struct Progress {
+    uint64_t arrived_bytes = 0;
+    uint64_t announced_bytes = 0;
+  };
+  virtual Result<> expect(Progress progress) { return reserve(progress.announced_bytes); }
   // Tells whether reserve() has failed.
   virtual bool has_refused() const = 0;
 
