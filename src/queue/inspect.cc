@@ -34,7 +34,10 @@ Result<uint64_t> count_items_from(File& segment, uint64_t first_sequence) {
   for (uint64_t offset = 0;;) {
     TRY(const auto record, find_record(segment, offset, size));
     if (!record) return items;
-    if (record->header.sequence >= first_sequence) items += main_items(record->header.info.total());
+    // A record without a payload had been finished when it was written.
+    const RecordHeader& header = record->header;
+    if (header.sequence >= first_sequence && header.payload_bytes > 0)
+      items += main_items(header.info.total());
     offset = record->end();
   }
 }
@@ -43,7 +46,10 @@ Result<uint64_t> count_items_from(File& segment, uint64_t first_sequence) {
 
 bool is_queue_file_name(std::string_view name) {
   return parse_segment_file_name(name) || CursorFile::is_file_name(name) ||
-         OpenBatch::is_file_name(name) || name == end_file_name;
+         OpenBatch::is_file_name(name) || name == end_file_name ||
+         // These only describe queues: what was finished, where a queue is, the order of endpoints.
+         name.ends_with(".finished") || name.ends_with(".storage") || name == "endpoints" ||
+         name == "spare";
 }
 
 Result<uint64_t> count_waiting_items(FileSystem& files, const std::string& folder) {

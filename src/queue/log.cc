@@ -87,9 +87,17 @@ void Log::notify_readers() const {
 void Log::lose(const Counts& counts) {
   if (counts == Counts{}) return;
   const MutexLock lock(mutex_);
+  ++stats_.damages;
+  // The records in memory have no holes, so a loss behind them is counted at once.
+  if (!memory_.empty()) {
+    for (const auto& [key, reader] : readers_) {
+      Counts& dropped = reader->dropped[static_cast<size_t>(DropReason::damaged)];
+      dropped = dropped + counts;
+    }
+    return notify_readers();
+  }
   ++next_sequence_;
   counted_ = counted_ + counts;
-  ++stats_.damages;
   store_end();
   notify_readers();
 }

@@ -82,6 +82,17 @@ TEST_CASE_FIXTURE(SharingFixture, "the next process doesn't repeat what a closed
   CHECK(log->reader_stats("r").dropped == ReaderStats().dropped);
 }
 
+TEST_CASE_FIXTURE(SharingFixture, "a loss between two records in memory is counted") {
+  open();
+  const auto reader = log->reader("r");
+  files.fail_writes = true;
+  log->append({}, "a");
+  log->lose({5});
+  log->append({}, "b");
+  CHECK(read(*reader) == "ab");
+  CHECK(reader->dropped()[static_cast<size_t>(DropReason::damaged)][0] == 5);
+}
+
 TEST_CASE_FIXTURE(SharingFixture, "only a synced log survives a loss of power") {
   for (const bool is_synced : {false, true}) {
     open();
