@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/url_credentials.h"
 #include "components/prometheus/remote_write/address_rotation.h"
 #include "components/prometheus/remote_write/aws_authorizer.h"
 #include "components/prometheus/remote_write/azure_token.h"
@@ -112,7 +113,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
   TRY(destination->client,
       net::HttpClient::create(executor.any(), a.http.options(identity.user_agent)));
   destination->url = a.url;
-  destination->shown_url = url->redacted();
+  destination->shown_url = hide_url_credentials(url->redacted());
   destination->headers = headers_of(a, identity);
   destination->timeout = a.remote_timeout;
   destination->backoff_min = std::max<Duration>(plan.queue.min_backoff, 1ms);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "base/url_credentials.h"
 #include "component/component.h"
 #include "components/pyroscope/shared/debug_info.h"
 #include "components/pyroscope/shared/profiles_thread.h"
@@ -222,7 +223,7 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   transport.client = std::move(client);
   transport.set_url(url);
   transport.items_name = "profiles";
-  transport.shown_url = url.redacted();
+  transport.shown_url = hide_url_credentials(url.redacted());
   if (!identity().uid.empty()) transport.headers.set("X-Alloy-Id", identity().uid);
   for (const auto& [name, value] : endpoint.headers) transport.headers.set(name, value);
   transport.timeout = endpoint.remote_timeout;

@@ -40,7 +40,9 @@ Task<bool> Courier::run(StopToken stop) {
     }
     Answer answer = co_await attempt(&transport, stop);
     if (answer.verdict == stopped) co_return false;
-    if (answer.verdict == again_at_once || halve(answer, transport)) continue;
+    if (answer.verdict == again_at_once) continue;
+    // After a rate limit, even the first half has to wait.
+    if (halve(answer, transport) && answer.is_too_large) continue;
     if (answer.verdict == try_again) {
       transport.listener().on_retry(request_.record);
       if (const auto wait = retries_.next(answer, transport, options_.clock.steady(),

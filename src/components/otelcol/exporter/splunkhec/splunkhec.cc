@@ -9,6 +9,7 @@
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
+#include "components/shared/outgoing/http_destination.h"
 #include "net/http/body_codec.h"
 #include "net/url.h"
 
@@ -104,7 +105,7 @@ class HecSender final : public RequestSender {
     }
     const auto response = co_await parts_.client->fetch(std::move(request), std::move(stop));
     if (!response) co_return refusal_of(response.error());
-    if (response->is_success()) co_return std::nullopt;
+    if (response->is_success() && outgoing::check_not_diverted(*response)) co_return std::nullopt;
     co_return refusal_of(*response, permanent_statuses, clock_.wall());
   }
 

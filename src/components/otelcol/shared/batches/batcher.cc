@@ -1,6 +1,7 @@
 #include "components/otelcol/shared/batches/batcher.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "components/shared/outgoing/direct.h"
 
@@ -133,6 +134,14 @@ std::optional<SteadyTime> Batcher::close_due() {
     ++batch;
   }
   return next;
+}
+
+void Batcher::abandon() {
+  for (const auto& [client, batch] : std::exchange(open_, {})) {
+    for (const DeliveryPointer& delivery : batch.unsafe) delivery->fail();
+    for (const DeliveryPointer& delivery : batch.waiting) delivery->fail();
+  }
+  gathered_ = {};
 }
 
 void Batcher::close_all() {

@@ -44,6 +44,8 @@ class Batcher {
   // Closes the batches whose time is over. Returns when the next one is, if any is open.
   std::optional<SteadyTime> close_due();
   void close_all();
+  // Leaves the open batches in their files, and fails the deliveries that wait for them.
+  void abandon();
   bool has_open() const { return !open_.empty(); }
   // Returns what is in the open batches, as if it were in the log.
   const queue::ReaderStats& gathered() const { return gathered_; }

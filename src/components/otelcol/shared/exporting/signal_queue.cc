@@ -56,7 +56,15 @@ SignalQueue::SignalQueue(Options options)
   show_size();
 }
 
-SignalQueue::~SignalQueue() { give_back(); }
+// Only a queue that never ran has something left. Its observer's metrics may be gone by now.
+SignalQueue::~SignalQueue() {
+  {
+    const MutexLock lock(mutex_);
+    if (batcher_) batcher_->abandon();
+    std::erase_if(blocked_, [](const Blocked& each) { return !each.batch.delivery; });
+  }
+  give_back();
+}
 
 void SignalQueue::show_size() {
   const auto in_flight = [gauges = gauges_] {
