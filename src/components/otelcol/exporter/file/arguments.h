@@ -66,7 +66,8 @@ struct Arguments {
         block<&T::rotation>("rotation", "Rotates full files."),
         optional<&T::format>(
             "format", "json (one line per batch), or proto (each batch begins with its length)."),
-        optional<&T::encoding>("encoding", "Not supported, as in Grafana Alloy."),
+        optional<&T::encoding>("encoding", "Extension that encodes the data.")
+            .refused("There are no such extensions, as in Grafana Alloy."),
         optional<&T::compression>("compression",
                                   "zstd, or empty for none. Each batch is compressed separately "
                                   "and begins with its length."),
