@@ -26,19 +26,22 @@ struct VendorClientArguments {
   static constexpr auto schema() {
     using T = VendorClientArguments;
     return fields(
-        optional<&T::read_buffer_size>("read_buffer_size",
-                                       "Has no effect: buffers grow as needed."),
-        optional<&T::write_buffer_size>("write_buffer_size",
-                                        "Has no effect: buffers grow as needed."),
+        optional<&T::read_buffer_size>("read_buffer_size", "Size of the buffer for reading.")
+            .ignored("Buffers grow as needed."),
+        optional<&T::write_buffer_size>("write_buffer_size", "Size of the buffer for writing.")
+            .ignored("Buffers grow as needed."),
         optional<&T::timeout>("timeout", "Timeout for a request; 0 means none."),
-        optional<&T::max_idle_conns>("max_idle_conns",
-                                     "Has no effect: there are few idle connections."),
-        optional<&T::max_idle_conns_per_host>("max_idle_conns_per_host", "Has no effect."),
-        optional<&T::max_conns_per_host>(
-            "max_conns_per_host",
-            "Has no effect: num_consumers limits the number of parallel requests."),
-        optional<&T::idle_conn_timeout>(
-            "idle_conn_timeout", "Has no effect: idle connections are closed automatically."),
+        optional<&T::max_idle_conns>("max_idle_conns", "Maximum number of idle connections.")
+            .ignored("There are few idle connections."),
+        optional<&T::max_idle_conns_per_host>("max_idle_conns_per_host",
+                                              "Maximum number of idle connections per host.")
+            .ignored("There are few idle connections."),
+        optional<&T::max_conns_per_host>("max_conns_per_host",
+                                         "Maximum number of connections per host.")
+            .ignored("The queue's num_consumers limits the number of parallel requests."),
+        optional<&T::idle_conn_timeout>("idle_conn_timeout",
+                                        "Time after which an idle connection is closed.")
+            .ignored("Idle connections are closed automatically."),
         optional<&T::disable_keep_alives>("disable_keep_alives",
                                           "Whether to open a new connection for each request."),
         optional<&T::insecure_skip_verify>("insecure_skip_verify",
