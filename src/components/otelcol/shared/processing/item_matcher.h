@@ -21,9 +21,12 @@ struct RegexpCacheArguments {
 
   static constexpr auto schema() {
     using T = RegexpCacheArguments;
-    return fields(optional<&T::cache_enabled>("cache_enabled",
-                                              "Has no effect: regular expressions need no cache."),
-                  optional<&T::cache_max_num_entries>("cache_max_num_entries", "Has no effect."));
+    return fields(optional<&T::cache_enabled>(
+                      "cache_enabled", "Whether to remember the results of regular expressions.")
+                      .ignored("Regular expressions need no cache."),
+                  optional<&T::cache_max_num_entries>("cache_max_num_entries",
+                                                      "Number of results to remember.")
+                      .ignored("Regular expressions need no cache."));
   }
   bool operator==(const RegexpCacheArguments&) const = default;
 };
