@@ -54,8 +54,7 @@ const std::vector<std::pair<std::string_view, std::set<std::string>>> wrapped = 
       "src/components/prometheus/exporter/snmp/protocol/snmp_security.cc"}},
     {"grpc", {"net"}},
     {"google/protobuf", {"net", "wire"}},
-    {"yaml.h", {"text", "values"}},
-    {"yaml-cpp/", {"convert", "components"}},
+    {"yaml.h", {"text"}},
     {"simdjson", {"base", "text", "net", "values", "ottl", "wire", "convert", "components", "app"}},
 };
 

@@ -250,7 +250,9 @@ runtime::ControllerOptions Program::controller_options() {
           .shutdown_deadline = options_.shutdown_deadline,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
             if (errand_ != nullptr) return errand_->source;
-            return read_any_config(options_.source, path);
+            return read_any_config(options_.source, path, [this](const std::string& loss) {
+              logger_.warn("converting the configuration: " + loss);
+            });
           }};
 }
 
