@@ -23,13 +23,14 @@ std::optional<Duration> Retries::next_pause(const Result<net::Response>& answer,
                                             bool is_refused_for_now) {
   if (!may_pass(answer) && !is_refused_for_now) return std::nullopt;
   if (++attempts_ >= patience_.attempts_max) return std::nullopt;
+  const Duration pause = backoff_.next();
   if (answer) {
     const Duration wanted =
         net::parse_retry_after(answer->headers.get("Retry-After"), clock_.wall());
     if (wanted > patience_.obedience_max) return std::nullopt;
     if (wanted > Duration::zero()) return wanted;
   }
-  return std::min(patience_.pause_min * (1 << std::min(attempts_ - 1, 20)), patience_.pause_max);
+  return pause;
 }
 
 }  // namespace alloy::clouds

@@ -4,12 +4,14 @@
 
 #include <optional>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "net/http/client/http_client.h"
 
 namespace alloy::clouds {
 
 struct Patience {
+  Backoff backoff_{patience_.pause_min, patience_.pause_max};
   int attempts_max = 4;
   Duration pause_min = std::chrono::milliseconds(800);
   Duration pause_max = std::chrono::minutes(1);  // The limit for our own delays.
