@@ -6,7 +6,8 @@ namespace alloy {
 
 ProfilesFanout::ProfilesFanout(MetricRegistry& metrics)
     : forwarded_(metrics.counter("pyroscope_forwarded_entries_total",
-                                 "Total number of samples sent to downstream components.")),
+                                 "Total number of samples sent to downstream components.",
+                                 flow::out(flow::profiles))),
       latency_(metrics.histogram("pyroscope_fanout_latency",
                                  "Write latency for sending to pyroscope profiles",
                                  default_buckets())) {}

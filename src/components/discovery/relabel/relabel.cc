@@ -90,6 +90,7 @@ extern constexpr ComponentType discovery_relabel = {
     .name = "discovery.relabel",
     .doc = "Rewrites the labels of targets with relabelling rules.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<discovery::relabel::Arguments>,
     .exports = &schema_of<discovery::relabel::Exports>,
     .create = create<discovery::relabel::Relabel>,

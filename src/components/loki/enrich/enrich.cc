@@ -166,6 +166,7 @@ extern constexpr ComponentType loki_enrich = {
     .name = "loki.enrich",
     .doc = "Adds labels of discovered targets to log entries.",
     .stability = Stability::experimental,
+    .is_pure = true,
     .arguments = &schema_of<loki::enrich::Arguments>,
     .exports = &schema_of<loki::enrich::Exports>,
     .create = create<loki::enrich::Enrich>,

@@ -71,6 +71,7 @@ extern constexpr ComponentType loki_relabel = {
     .name = "loki.relabel",
     .doc = "Rewrites the labels of log streams with relabelling rules.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<loki::relabel::Arguments>,
     .exports = &schema_of<loki::relabel::Exports>,
     .create = create<loki::relabel::Relabel>,

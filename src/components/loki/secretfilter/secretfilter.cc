@@ -76,7 +76,8 @@ struct Metrics {
                               "Total number of log lines that exceeded the processing timeout, "
                               "regardless of whether they were dropped or forwarded unredacted.")),
         dropped(own.counter("loki_secretfilter_lines_dropped_total",
-                            "Total number of log lines dropped due to processing timeout.")) {
+                            "Total number of log lines dropped due to processing timeout.",
+                            flow::lost(flow::logs, "timeout"))) {
     own.collector([seconds = seconds, lines = lines](MetricFamilies& out) {
       const std::string name = "loki_secretfilter_processing_duration_seconds";
       MetricFamily& family = out[name];
@@ -249,6 +250,7 @@ extern constexpr ComponentType loki_secretfilter = {
     .doc = "Hides secrets in log lines.",
     .stability = Stability::public_preview,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<loki::secretfilter::Arguments>,
     .exports = &schema_of<loki::secretfilter::Exports>,
     .create = create<loki::secretfilter::SecretFilter>,

@@ -44,7 +44,7 @@ Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegi
           clock, executor, std::move(logger),
           metrics.counter("alloy_held_log_batches_dropped_total",
                           "Batches of lines that waited on disk for others and were lost.",
-                          {{"reason", "unreadable"}}),
+                          flow::lost(flow::logs), {{"reason", "unreadable"}}),
           std::move(folder), held_bytes_max),
       store_(store) {}
 

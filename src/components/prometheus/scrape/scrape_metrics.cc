@@ -129,7 +129,8 @@ void ScrapeMetrics::collect(const Numbers& numbers, MetricFamilies& out) {
                     .help =
                         "Scrapes left out as a whole because the program was overloaded or "
                         "short of memory.",
-                    .type = MetricType::counter};
+                    .type = MetricType::counter,
+                    .flow = flow::lost(flow::metrics)};
   for (const ShedReason reason : {ShedReason::overload, ShedReason::memory}) {
     shed.samples.push_back({shed.name,
                             {{"reason", std::string(name_of(reason))}},

@@ -109,6 +109,7 @@ extern constexpr ComponentType pyroscope_enrich = {
     .name = "pyroscope.enrich",
     .doc = "Adds labels of discovered targets to profiles.",
     .stability = Stability::experimental,
+    .is_pure = true,
     .arguments = &schema_of<pyroscope::enrich::Arguments>,
     .exports = &schema_of<pyroscope::ReceiverExports>,
     .create = create<pyroscope::enrich::Enrich>,

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/environment.h"
 #include "base/private_storage.h"
 #include "base/text.h"
@@ -145,10 +146,12 @@ Cloudflare::Cloudflare(Options options)
       forwarder_(Forwarder::create(this->options())),
       entries_(this->options().metrics.counter(
           "loki_source_cloudflare_target_entries_total",
-          "Total number of successful entries sent via the cloudflare target.")),
+          "Total number of successful entries sent via the cloudflare target.",
+          flow::in(flow::logs))),
       skipped_(this->options().metrics.counter(
           "loki_source_cloudflare_target_skipped_ranges_total",
-          "Total number of ranges of time that Cloudflare keeps no more.")),
+          "Total number of ranges of time that Cloudflare keeps no more.",
+          flow::lost(flow::logs, "too_old"))),
       last_end_(this->options().metrics.gauge(
           "loki_source_cloudflare_target_last_requested_end_timestamp",
           "The last cloudflare request end timestamp fetched. This allows to calculate how far the "
@@ -218,7 +221,7 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
   const SteadyTime began = clock().steady();
   const Duration length = target->arguments.pull_range;
   std::optional<WallTime> next = position_of(*target);
-  Duration pause = pause_min;
+  Backoff backoff(pause_min, pause_max);
   std::vector<Part> parts;  // Of the window that is being pulled, until all of them have worked.
   while (!stop.stop_requested()) {
     const WallTime latest = clock().wall() - delay;
@@ -246,13 +249,12 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
                                              {"start", format_rfc3339(window.start)},
                                              {"end", format_rfc3339(window.end)}});
       report_unhealthy(pulled.error().message());
-      co_await clock().sleep(pause, stop);
-      pause = std::min(2 * pause, pause_max);
+      co_await clock().sleep(backoff.next(), stop);
       continue;
     }
     parts.clear();
     report_healthy("pulling logs");
-    pause = pause_min;
+    backoff.reset();
     last_end_.set(static_cast<double>(end.time_since_epoch().count()) / 1e9);
     next = end + length;
     positions_->put(target->key, std::to_string(next->time_since_epoch().count()));
@@ -275,10 +277,9 @@ Task<Result<>> Cloudflare::pull_parts(TargetPointer target, std::vector<Part>* p
 Task<> Cloudflare::pull_part(TargetPointer target, Part* part, StopToken stop) {
   const Range range = part->range;
   constexpr int tries = 5;
-  Duration pause = pause_min;
+  Backoff backoff(pause_min, pause_max);
   for (int i = 0; i < tries && !stop.stop_requested(); ++i) {
-    if (i > 0) co_await clock().sleep(pause, stop);
-    if (i > 0) pause = std::min(2 * pause, pause_max);
+    if (i > 0) co_await clock().sleep(backoff.next(), stop);
     part->result = co_await pull_once(target, part, stop);
     if (part->result) co_return;
     const std::string& message = part->result.error().message();

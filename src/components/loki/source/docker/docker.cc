@@ -157,10 +157,11 @@ Docker::Docker(Options options)
       forwarder_(Forwarder::create(this->options())),
       entries_(this->options().metrics.counter(
           "loki_source_docker_target_entries_total",
-          "Total number of successful entries sent to the Docker target")),
+          "Total number of successful entries sent to the Docker target", flow::in(flow::logs))),
       parsing_errors_(this->options().metrics.counter(
           "loki_source_docker_target_parsing_errors_total",
-          "Total number of parsing errors while receiving Docker messages")) {}
+          "Total number of parsing errors while receiving Docker messages",
+          flow::lost(flow::logs, "malformed"))) {}
 
 Task<Result<>> Docker::open_places() {
   struct Opener {
