@@ -16,7 +16,7 @@ extern const ComponentType prometheus_receive_http;
 namespace prometheus::receive_http {
 namespace {
 
-using namespace remote_write::protobuf;
+using namespace protobuf;
 
 // Keeps the samples that were passed on as text.
 class Collector final : public MetricsReceiver {
