@@ -11,7 +11,6 @@
 namespace alloy::clouds {
 
 struct Patience {
-  Backoff backoff_{patience_.pause_min, patience_.pause_max};
   int attempts_max = 4;
   Duration pause_min = std::chrono::milliseconds(800);
   Duration pause_max = std::chrono::minutes(1);  // The limit for our own delays.
@@ -39,6 +38,7 @@ class Retries {
  private:
   Clock& clock_;
   Patience patience_;
+  Backoff backoff_{patience_.pause_min, patience_.pause_max};
   int attempts_ = 0;
 };
 
