@@ -54,6 +54,7 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
         .push_back({std::string(uncopied), {}, static_cast<double>(losses.uncopied)});
   }
   declare(lines, flow::in(flow::logs));
+  declare(active, flow::inputs(flow::logs));
   // Nobody can tell how many lines these were, so the books get bytes.
   declare(lost, flow::lost(flow::logs, "unread_bytes"));
 }
