@@ -120,7 +120,8 @@ SourceJournal::SourceJournal(Options options)
       store_(this->options().services.get<SeriesStore>()),
       forwarder_(Forwarder::create(this->options())),
       lines_(this->options().metrics.counter("loki_source_journal_target_lines_total",
-                                             "Total number of successful journal lines read")),
+                                             "Total number of successful journal lines read",
+                                             flow::in(flow::logs))),
       key_{"cursor-" + this->options().global_id(), ""} {}
 
 Task<Result<>> SourceJournal::open_positions(std::optional<LegacyPosition> legacy) {
@@ -223,7 +224,7 @@ void SourceJournal::count_errors(std::string_view why, uint64_t count) {
       .metrics
       .counter("loki_source_journal_target_parsing_errors_total",
                "Total number of parsing errors while reading journal messages",
-               {{"error", std::string(why)}})
+               flow::lost(flow::logs, "malformed"), {{"error", std::string(why)}})
       .add(static_cast<double>(count));
 }
 
