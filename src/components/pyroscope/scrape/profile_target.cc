@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/pyroscope/shared/scope_labels.h"
 #include "components/pyroscope/shared/service_name.h"
 #include "net/url.h"
 
@@ -105,11 +106,7 @@ Result<ProfileTarget> make_profile_target(const Target& target, const WantedProf
   labels.erase_if([](const Label& label) {
     return label.name.starts_with("__") && label.name != metric_name_label;
   });
-  // A target may name a scope of its own, to which our version doesn't belong.
-  constexpr std::string_view own_scope = "com.grafana.alloy/pyroscope.scrape";
-  if (labels.get("otel.scope.name").empty()) labels.set("otel.scope.name", own_scope);
-  if (labels.get("otel.scope.name") == own_scope && labels.get("otel.scope.version").empty())
-    labels.set("otel.scope.version", version);
+  add_scope_labels(labels, "com.grafana.alloy/pyroscope.scrape", version);
   result.labels = labels.build();
   return result;
 }

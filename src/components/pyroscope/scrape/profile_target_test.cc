@@ -38,6 +38,13 @@ TEST_CASE("labels of a target win over the arguments") {
   CHECK(own.labels.get("instance") == "i");
 }
 
+TEST_CASE("a target keeps a scope of its own, without our version") {
+  CHECK(make({}).labels.get("otel.scope.version") == "v1");
+  const auto own = make({{"otel.scope.name", "billing"}});
+  CHECK(own.labels.get("otel.scope.name") == "billing");
+  CHECK(own.labels.get("otel.scope.version").empty());
+}
+
 TEST_CASE("a service gets the name that discovery knows") {
   CHECK(make({}).labels.get("service_name") == "unspecified");
   CHECK(make({{"__meta_docker_container_name", "/box"}}).labels.get("service_name") == "/box");
