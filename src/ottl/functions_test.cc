@@ -291,7 +291,8 @@ TEST_CASE("ottl: URL takes an address apart as Go does") {
 
 TEST_CASE("ottl: Sort compares whole numbers exactly, and leaves lists with lists alone") {
   check({{"Sort([9007199254740993, 9007199254740992])", "[9007199254740992,9007199254740993]"},
-         {"Sort([2, [0], 1])", "[2,[0],1]"}});
+         {R"(Sort(ParseJSON("[2, [0], 1]")))", "[2,[0],1]"},
+         {R"(Sort([{"a": 1}, 2]))", "error"}});
 }
 
 TEST_CASE("ottl: literals of a wrong type and unknown names are refused before anything runs") {

@@ -94,7 +94,12 @@ Result<Value> sorted(const Call& call, Context& context) {
   if (list->empty()) return Value(AnyValue::array(context.scratch));
   const AnyValue copy = AnyValue::of(*const_cast<AnyArray*>(list)).deep_copy(context.scratch);
   AnyArray& elements = copy.as_array();
-  if (std::ranges::any_of(elements, is_compound)) return Value(copy);
+  // A list in the data passes unsorted. In a list that the statement spells out, it is a mistake.
+  const auto compounds = static_cast<size_t>(std::ranges::count_if(elements, is_compound));
+  if (compounds > 0 && compounds < elements.size() && call.elements_of(0) != nullptr) {
+    return fail("lists, maps and bytes can't be sorted among other values");
+  }
+  if (compounds > 0) return Value(copy);
   const bool is_falling = call.literal_text(1) == "desc";
   const auto sort_by = [&](const auto& is_before) {
     std::ranges::sort(elements, [&](const AnyValue& left, const AnyValue& right) {
