@@ -14,13 +14,16 @@ extern const ComponentType otelcol_receiver_fluentforward;
 namespace otelcol {
 namespace {
 
-using namespace receiver_fluentforward;
+// A whole namespace would hide alloy::Event from the headers of other tests in the same bundle.
+using receiver_fluentforward::logger_event;
+using receiver_fluentforward::packed_event;
+using receiver_fluentforward::read_event;
 
 std::string event_bytes(std::string_view text) {
   return decode_base64(text, Base64Alphabet::standard).value();
 }
 
-std::string json_of(const Event& event) {
+std::string json_of(const receiver_fluentforward::Event& event) {
   std::string json;
   wire::append_otlp_json(otlp::Signal::logs, event.logs.encoded, json);
   return json;
