@@ -14,6 +14,12 @@ otelcol.receiver.otlp "in" {
     endpoint = "127.0.0.1:%d"
     auth     = %s
   }
+  output {
+    logs = [otelcol.processor.batch.end.input]
+  }
+}
+
+otelcol.processor.batch "end" {
   output { }
 }
 """
@@ -119,7 +125,7 @@ prometheus.remote_write "out" {{
     }}
   }}
 }}
-""", args=["--feature.graphql.enabled", "--stability.level=experimental"]))
+""", args=["--server.http.enable-graphql", "--stability.level=experimental"]))
         eventually(lambda: "api_key=" in alloy.log(), 60, "a failed request in the log")
         shown = {"log": alloy.log()}
         for path in ["/api/v1/configuration"] + [f"/api/v0/web/components/{name}" for name in (
