@@ -100,5 +100,9 @@ def cases(folder, usage):
     add("wildcard_for_two_labels", False, [wild], [root], "a.b.corp.test")
     add("wildcard_for_no_label", False, [wild], [root], "corp.test")
     add("subject_beside_other_names", False, [wild], [root], "wild")
+    add("subject_past_the_name_constraints", False,
+        [make("sly", "basicConstraints=CA:FALSE", by=fenced, subject="*.other.test"), fenced], [root], "a.other.test")
+    add("inside_the_name_constraints", True,
+        [make("inside", "subjectAltName=DNS:a.corp.test", by=fenced), fenced], [root], "a.corp.test")
     add("another_address", False, [wild], [root])
     return table

@@ -47,20 +47,20 @@ bool is_name_match(std::string_view pattern, std::string_view host) {
 
 }  // namespace
 
-bool is_named_by_subject(X509* certificate) {
-  return alternative_names(certificate, GEN_DNS).empty();
-}
-
-bool is_certificate_for(X509* certificate, const std::string& host) {
+NameMatch match_host(X509* certificate, const std::string& host) {
+  const auto only_if = [](bool is_match, NameMatch how) {
+    return is_match ? how : NameMatch::none;
+  };
+  const std::vector<std::string> names = alternative_names(certificate, GEN_DNS);
   if (is_ip_address(host)) {
     const std::string address = host.substr(0, host.find('%'));
-    if (!alternative_names(certificate, GEN_IPADD).empty())
-      return X509_check_ip_asc(certificate, address.c_str(), 0) == 1;
-    return is_named_by_subject(certificate) && common_name(certificate) == address;
+    if (!names.empty() || !alternative_names(certificate, GEN_IPADD).empty())
+      return only_if(X509_check_ip_asc(certificate, address.c_str(), 0) == 1, NameMatch::listed);
+    return only_if(common_name(certificate) == address, NameMatch::subject);
   }
-  std::vector<std::string> names = alternative_names(certificate, GEN_DNS);
-  if (names.empty()) names.push_back(common_name(certificate));
-  return std::ranges::any_of(names, [&](const auto& name) { return is_name_match(name, host); });
+  const auto is_host = [&host](const std::string& name) { return is_name_match(name, host); };
+  if (names.empty()) return only_if(is_host(common_name(certificate)), NameMatch::subject);
+  return only_if(std::ranges::any_of(names, is_host), NameMatch::listed);
 }
 
 bool is_certificate_for(std::string_view certificate, const std::string& host) {
@@ -68,7 +68,7 @@ bool is_certificate_for(std::string_view certificate, const std::string& host) {
   const auto* bytes = reinterpret_cast<const unsigned char*>(certificate.data());
   const Owned<X509, X509_free> parsed(
       d2i_X509(nullptr, &bytes, static_cast<long>(certificate.size())));
-  const bool is_match = parsed && is_certificate_for(parsed.get(), host);
+  const bool is_match = parsed && match_host(parsed.get(), host) != NameMatch::none;
   ERR_pop_to_mark();
   return is_match;
 }

@@ -9,13 +9,19 @@ struct x509_st;
 
 namespace alloy::net {
 
-// Tells whether a certificate is for a host: a name, with or without a final dot, or an IP address.
-bool is_certificate_for(x509_st* certificate, const std::string& host);
-// The same for one in DER, where a library verifies the rest of it.
-bool is_certificate_for(std::string_view certificate, const std::string& host);
+// Says where a certificate has a host.
+enum class NameMatch : unsigned char {
+  none,
+  listed,
+  // It is the common name of a certificate that lists no host names. Go has given that up, but many
+  // private certificates are still like this.
+  subject,
+};
 
-// Tells whether a certificate lists no host names, so that its common name counts as one. Go has
-// given that up, but many private certificates are still like this.
-bool is_named_by_subject(x509_st* certificate);
+// The host is a name, with or without a final dot, or an IP address.
+NameMatch match_host(x509_st* certificate, const std::string& host);
+
+// Tells whether a certificate (DER) is for a host, where a library verifies the rest of it.
+bool is_certificate_for(std::string_view certificate, const std::string& host);
 
 }  // namespace alloy::net

@@ -23,6 +23,12 @@ constexpr int security_bits_min = 80;
 // The peer's own certificate comes first, and a trusted one last.
 using CertificateChain = std::span<X509* const>;
 
+// What a chain has to prove.
+struct Claim {
+  Verifier::Peer peer;
+  NameMatch name;  // A client needs none.
+};
+
 // Checks what holds for a certificate wherever it stands in a chain.
 int check_certificate(X509* certificate, Verifier::Peer peer) {
   const uint32_t flags = X509_get_extension_flags(certificate);
@@ -42,7 +48,7 @@ int check_certificate(X509* certificate, Verifier::Peer peer) {
   return X509_V_OK;
 }
 
-int check_name_constraints(X509* issuer, CertificateChain below) {
+int check_name_constraints(X509* issuer, CertificateChain below, NameMatch name) {
   const Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> constraints(static_cast<NAME_CONSTRAINTS*>(
       X509_get_ext_d2i(issuer, NID_name_constraints, nullptr, nullptr)));
   if (!constraints) return X509_V_OK;
@@ -50,12 +56,12 @@ int check_name_constraints(X509* issuer, CertificateChain below) {
     const int verdict = NAME_CONSTRAINTS_check(certificate, constraints.get());
     if (verdict != X509_V_OK) return verdict;
   }
-  if (!is_named_by_subject(below.front())) return X509_V_OK;
-  return NAME_CONSTRAINTS_check_CN(below.front(), constraints.get());
+  // The constraints are about listed names, so a common name would get past them.
+  return name == NameMatch::subject ? X509_V_ERR_PERMITTED_VIOLATION : X509_V_OK;
 }
 
 // Checks that the certificate at this place may vouch for those before it.
-int check_issuer(CertificateChain chain, size_t at) {
+int check_issuer(CertificateChain chain, size_t at, NameMatch name) {
   X509* const issuer = chain[at];
   // Only a trusted certificate may be so old that it has no basic constraints.
   const int authority = X509_check_ca(issuer);
@@ -67,14 +73,14 @@ int check_issuer(CertificateChain chain, size_t at) {
   int bits = 0;
   X509_get_signature_info(chain[at - 1], nullptr, nullptr, &bits, nullptr);
   if (bits < security_bits_min) return X509_V_ERR_CA_MD_TOO_WEAK;
-  return check_name_constraints(issuer, chain.first(at));
+  return check_name_constraints(issuer, chain.first(at), name);
 }
 
 // The signatures have been checked before.
-int check_chain(CertificateChain chain, Verifier::Peer peer) {
+int check_chain(CertificateChain chain, Claim claim) {
   for (size_t at = 0; at < chain.size(); ++at) {
-    int verdict = check_certificate(chain[at], peer);
-    if (verdict == X509_V_OK && at > 0) verdict = check_issuer(chain, at);
+    int verdict = check_certificate(chain[at], claim.peer);
+    if (verdict == X509_V_OK && at > 0) verdict = check_issuer(chain, at, claim.name);
     if (verdict != X509_V_OK) return verdict;
   }
   return X509_V_OK;
@@ -83,8 +89,8 @@ int check_chain(CertificateChain chain, Verifier::Peer peer) {
 // Tries all ways from a peer's certificate to a trusted one, until one is valid.
 class ChainSearch {
  public:
-  ChainSearch(const Verifier::Options& options, X509* own, STACK_OF(X509) * sent)
-      : peer_(options.peer), sent_(sent), chain_{own} {
+  ChainSearch(const Verifier::Options& options, NameMatch name, X509* own, STACK_OF(X509) * sent)
+      : claim_{options.peer, name}, sent_(sent), chain_{own} {
     if (options.authorities) authorities_.push_back(options.authorities);
     if (options.trusts_system) authorities_.push_back(Authorities::of_system());
   }
@@ -93,7 +99,7 @@ class ChainSearch {
     X509* const own = chain_.front();
     const auto is_own = [own](X509* trusted) { return X509_cmp(trusted, own) == 0; };
     if (std::ranges::any_of(find_trusted(X509_get_subject_name(own)), is_own))
-      return check_chain(chain_, peer_);
+      return check_chain(chain_, claim_);
     return extend() ? X509_V_OK : verdict_;
   }
   CertificateChain chain() const { return chain_; }
@@ -128,7 +134,7 @@ class ChainSearch {
     for (X509* issuer : find_trusted(X509_get_issuer_name(chain_.back()))) {
       if (!has_signed_last(issuer)) continue;
       chain_.push_back(issuer);
-      verdict_ = check_chain(chain_, peer_);
+      verdict_ = check_chain(chain_, claim_);
       if (verdict_ == X509_V_OK) return true;
       chain_.pop_back();
     }
@@ -142,7 +148,7 @@ class ChainSearch {
     return false;
   }
 
-  const Verifier::Peer peer_;
+  const Claim claim_;
   STACK_OF(X509) * const sent_;
   std::vector<std::shared_ptr<const Authorities>> authorities_;
   std::vector<Owned<X509, X509_free>> parsed_;
@@ -161,11 +167,13 @@ void keep_chain(X509_STORE_CTX* store, CertificateChain chain) {
 
 int judge_peer(X509_STORE_CTX* store, const Verifier::Options& options) {
   X509* const own = X509_STORE_CTX_get0_cert(store);
+  NameMatch name = NameMatch::none;
   if (options.peer == Verifier::Peer::server) {
-    const char* name = X509_VERIFY_PARAM_get0_host(X509_STORE_CTX_get0_param(store), 0);
-    if (name == nullptr || !is_certificate_for(own, name)) return X509_V_ERR_HOSTNAME_MISMATCH;
+    const char* host = X509_VERIFY_PARAM_get0_host(X509_STORE_CTX_get0_param(store), 0);
+    if (host != nullptr) name = match_host(own, host);
+    if (name == NameMatch::none) return X509_V_ERR_HOSTNAME_MISMATCH;
   }
-  ChainSearch search(options, own, X509_STORE_CTX_get0_untrusted(store));
+  ChainSearch search(options, name, own, X509_STORE_CTX_get0_untrusted(store));
   const int verdict = search.run();
   if (verdict == X509_V_OK) keep_chain(store, search.chain());
   return verdict;
