@@ -1,15 +1,18 @@
-"""Checks the addresses that mean more in Go than they say: 0.0.0.0 takes IPv6 clients, and a target
-without a host is this machine. Servers on every address run in a network of their own."""
+"""Checks the addresses that mean more in Go than they say: 0.0.0.0 takes IPv6 clients, a target
+without a host is this machine, and a short SRV name is completed. It all runs in a network of its
+own."""
 import socket
+import struct
 import subprocess
 import sys
+import threading
 import unittest
 
 from http_targets import CountingTarget
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
 
-OWN_NETWORK = ["unshare", "--map-root-user", "--net", "sh", "-c",
+OWN_NETWORK = ["unshare", "--map-root-user", "--net", "--mount", "sh", "-c",
                'ip link set lo up && grep -q " lo$" /proc/net/if_inet6 && exec "$@"', "sh"]
 CONFIG = """
 loki.source.syslog "in" {{
@@ -39,7 +42,12 @@ loki.write "out" {{
 otelcol.receiver.otlp "in" {{
   grpc {{ }}
   http {{ }}
-  output {{ }}
+  output {{
+    logs = [otelcol.exporter.loki.nowhere.input]
+  }}
+}}
+otelcol.exporter.loki "nowhere" {{
+  forward_to = []
 }}
 prometheus.scrape "here" {{
   targets         = [{{"__address__" = ":{target}"}}]
@@ -48,6 +56,18 @@ prometheus.scrape "here" {{
   forward_to      = []
 }}
 """
+
+
+def answer_srv(server, name):
+    """Says that this name, and no other, has the service on localhost."""
+    wanted = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0\0\x21\0\x01"
+    target = struct.pack("!HHH", 0, 0, 1) + b"\x09localhost\0"
+    while True:
+        query, client = server.recvfrom(512)
+        question = query[12:query.index(0, 12) + 5]
+        record = struct.pack("!HHHIH", 0xC00C, 33, 1, 60, len(target)) + target if question == wanted else b""
+        head = struct.pack("!HHHHH", 0x8180 if record else 0x8183, 1, int(bool(record)), 0, 0)
+        server.sendto(query[:2] + head + question + record, client)
 
 
 class Outside(unittest.TestCase):
@@ -81,6 +101,24 @@ class BothFamilies(Story):
         eventually(lambda: len(sink.lines) == 4, what="all lines")
         self.assertEqual(sink.labels, {'{sender="::1"}', '{sender="127.0.0.1"}'})
         eventually(lambda: target.served > 0, what="a scrape of the target without a host")
+
+    def test_a_cluster_forms_over_ipv6_with_a_short_srv_name(self):
+        settings = self.folder / "resolv.conf"
+        settings.write_text("nameserver 127.0.0.1\nsearch ns.svc.cluster.test\n")
+        subprocess.run(["mount", "--bind", settings, "/etc/resolv.conf"], check=True)
+        server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        server.bind(("127.0.0.1", 53))
+        threading.Thread(target=answer_srv, args=(server, "_alloy._tcp.ns.svc.cluster.test"), daemon=True).start()
+        nodes, ports = [], [free_port(), free_port()]
+        for port in ports:
+            (self.folder / str(port)).mkdir()
+            node = Alloy(self.folder / str(port), "",
+                         [f"--server.http.listen-addr=0.0.0.0:{port}", "--cluster.enabled", f"--cluster.node-name={port}",
+                          f"--cluster.advertise-address=[::1]:{port}",
+                          f"--cluster.join-addresses=dnssrv+_alloy._tcp:{ports[0]}"])
+            node.port = port
+            nodes.append(self.enter(node))
+        eventually(lambda: all(node.metric_sum("cluster_node_peers") == 2 for node in nodes), what="one cluster")
 
 
 def load_tests(loader, *_):

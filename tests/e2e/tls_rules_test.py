@@ -51,6 +51,9 @@ otelcol.exporter.syslog "{label}" {{
   }}
 }}
 """}
+# Here the certificate is that of a proxy, which alone would look for the target.
+VIA_PROXY = SCRAPE.replace("127.0.0.1:{port}", "backend.test:443").replace(
+    "HTTP2", 'true\n  proxy_url       = "https://127.0.0.1:{port}"')
 EXPORTERS = {"grpc": "otelcol.exporter.otlp", "stream": "otelcol.exporter.syslog"}
 FEED = """
 otelcol.receiver.otlp "feed" {{
@@ -76,14 +79,18 @@ otelcol.receiver.otlp "{label}" {{
       {otelcol}
     }}
   }}
-  output {{ }}
+  output {{
+    logs = [otelcol.exporter.loki.nowhere.input]
+  }}
 }}
 otelcol.receiver.tcplog "{label}" {{
   listen_address = "127.0.0.1:{stream}"
   tls {{
     {otelcol}
   }}
-  output {{ }}
+  output {{
+    logs = [otelcol.exporter.loki.nowhere.input]
+  }}
 }}
 """
 
@@ -189,9 +196,9 @@ class Clients(Story):
         for user in users:
             label = f"{name}_{user}"
             self.expected[label] = is_trusted
-            self.config += CLIENTS[user].format(label=label, port=self.judges.listen(label, judge),
-                                                prometheus=attributes(**both, **prometheus or {}),
-                                                otelcol=attributes(**both, **otelcol or {}))
+            self.config += {**CLIENTS, "proxy": VIA_PROXY}[user].format(
+                label=label, port=self.judges.listen(label, judge), prometheus=attributes(**both, **prometheus or {}),
+                otelcol=attributes(**both, **otelcol or {}))
             if user in EXPORTERS:
                 self.exporters.append(f"{EXPORTERS[user]}.{label}.input")
 
@@ -211,7 +218,12 @@ class Clients(Story):
     def test_every_client_comes_to_go_s_verdicts(self):
         for case in cases(self.folder, "serverAuth"):
             self.expect(case.name, case.is_trusted, shake_hands(lenient(ssl.PROTOCOL_TLS_SERVER, case)),
-                        ca_file=case.ca, server_name=case.server_name)
+                        CLIENTS if case.server_name else [*CLIENTS, "proxy"], ca_file=case.ca,
+                        server_name=case.server_name)
+        # Unlike Go, a common name counts if the certificate lists no names.
+        plain = issue(self.folder, "plain.test", "basicConstraints=CA:FALSE")
+        self.expect("common_name", True, shake_hands(lenient(ssl.PROTOCOL_TLS_SERVER, plain)), ca_file=plain.cert,
+                    server_name="plain.test")
         self.check()
 
     def test_old_servers_are_reached_and_the_settings_are_applied(self):
@@ -277,7 +289,7 @@ class Servers(Story):
                     ("empty_path", False, good, {"client_ca_file": ""}),
                     ("tls10_unasked", False, old, {}),
                     ("tls10", True, old, {"min_version": "1.0"})]
-        config, trials = "", []
+        config, trials = 'otelcol.exporter.loki "nowhere" {\n  forward_to = []\n}\n', []
         for name, is_trusted, context, settings in clients:
             ports = {user: free_port() for user in ("grpc", "http", "stream")}
             config += SERVERS.format(label=name, **ports,

@@ -135,10 +135,10 @@ class Race : public std::enable_shared_from_this<Race> {
 
   static Task<> run_attempt(std::shared_ptr<Race> self, size_t index) {
     if (self->is_over_) co_return;
-    Result<> opened = co_await self->open(index);
+    const Result<> opened = co_await self->open(index);
     --self->running_;
     if (self->is_over_) co_return;
-    if (!opened) self->attempts_[index].error = std::move(opened).error();
+    if (!opened) self->attempts_[index].error = opened.error();
     if (opened && !self->winner_) self->winner_ = index;
     self->changed_.notify();
   }

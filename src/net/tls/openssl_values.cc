@@ -101,6 +101,7 @@ std::string tls_error_text(std::string_view detail) {
       {"alert handshake failure", "remote error: tls: handshake failure"},
       {"alert protocol version", "remote error: tls: protocol version not supported"},
       {"unknown ca", "remote error: tls: unknown certificate authority"},
+      {"Connection reset by peer", "read: connection reset by peer"},
       {"SSL_ERROR_SYSCALL", "EOF"},
       {"unexpected eof", "EOF"}};
   for (const auto& [part, text] : known) {
