@@ -88,11 +88,6 @@ const Series* Converter::series(std::string_view suffix, const Labels& labels,
   size_t bytes = name_.size();
   for (const auto& [label, value] : labels) bytes += label.size() + value.size() + sizeof(Label);
   if (!budget_.add_repeated(sizeof(OfferedSample) + bytes / reads_per_copy)) return nullptr;
-  // A server would refuse the whole request because of it.
-  if (!labels.empty() && labels.begin()->first.empty() && !labels.begin()->second.empty()) {
-    ++nameless_;
-    return nullptr;
-  }
   const std::string name = name_ + std::string(suffix);
   LabelBuilder builder;
   for (const auto& [label, value] : labels) builder.set(label, value);

@@ -29,8 +29,6 @@ class Converter {
   std::span<const SeriesMetadata> metadata() const { return described_; }
   // Data points that Prometheus has no place for: deltas.
   size_t dropped() const { return dropped_; }
-  // Samples that were left out because an attribute has no name.
-  size_t nameless() const { return nameless_; }
 
  private:
   using Labels = std::map<std::string, std::string, std::less<>>;
@@ -50,7 +48,7 @@ class Converter {
   void add_labels(const otlp::Attributes& attributes, Labels& labels);
   Labels labels_of(const otlp::Attributes& attributes);
   void add_info(const Labels& labels);
-  // Returns null if there can be no such series, or the budget is exceeded.
+  // Returns null once the budget is exceeded.
   const Series* series(std::string_view suffix, const Labels& labels,
                        std::string_view extra_name = {}, std::string_view extra_value = {});
   // Adds a sample; of something that counts up also a zero at its start, if that is asked for.
@@ -71,7 +69,6 @@ class Converter {
   FamilyMetadata metadata_;
   bool is_counter_ = false;
   size_t dropped_ = 0;
-  size_t nameless_ = 0;
 
   std::vector<SeriesRef> held_;
   std::deque<std::string> texts_;

@@ -27,10 +27,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
                                          "Data points that Prometheus has no place for.",
                                          flow::lost(flow::metrics),
                                          {{"reason", "delta_or_scale"}})),
-        nameless_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
-                                          "Data points that Prometheus has no place for.",
-                                          flow::lost(flow::metrics),
-                                          {{"reason", "empty_label_name"}})),
         late_(options.metrics.counter("otelcol_exporter_prometheus_late_samples_total",
                                       "Samples older than the newest one of their series.",
                                       flow::lost(flow::metrics, "out_of_order"))),
@@ -73,7 +69,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     }
     TRY(pass_news(converter, batch.delivery, arguments->gc_frequency));
     dropped_.add(static_cast<double>(converter.dropped()));
-    nameless_.add(static_cast<double>(converter.nameless()));
     return {};
   }
 
@@ -103,7 +98,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   SeriesTimes times_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
   Counter& dropped_;
-  Counter& nameless_;
   Counter& late_;
   Counter& not_metrics_;
   Current<Arguments> arguments_;

@@ -208,15 +208,6 @@ TEST_CASE("a zero marks each start of a counter once") {
   CHECK(count(35, 40) == 2);
 }
 
-TEST_CASE("a point with an attribute without a name is left out") {
-  CHECK(
-      Fixture()
-          .convert_metric(R"({"name":"m","gauge":{"dataPoints":[)"
-                          R"({"asInt":"1","attributes":[{"key":"","value":{"stringValue":"x"}}]},)"
-                          R"({"asInt":"2"}]}})")
-          .size() == 1);
-}
-
 namespace {
 
 // Notes the times of samples, and keeps the last delivery. The component has to keep calls apart.
