@@ -109,23 +109,18 @@ struct Arguments {
         optional<&T::exclude>("exclude", "Patterns for files to exclude."),
         optional<&T::exclude_older_than>(
             "exclude_older_than",
-            "Ignores new files that have not changed for this long; 0 means none."),
-        block<&T::ordering_criteria>("ordering_criteria",
-                                     "Limits which of the matching files are read."),
+            "Ignores new files that are unchanged for this long; 0 means none."),
+        block<&T::ordering_criteria>("ordering_criteria", "Limits which files are read."),
         optional<&T::poll_interval>("poll_interval", "How often to look for files."),
-        optional<&T::max_concurrent_files>("max_concurrent_files",
-                                           "Maximum number of files that are open at once.")
-            .ignored("All files stay open, so that a rotation loses nothing; two threads read them "
-                     "in turns."),
-        optional<&T::max_batches>("max_batches",
-                                  "Maximum number of groups of files to read in one poll.")
+        optional<&T::max_concurrent_files>("max_concurrent_files", "Maximum number of open files.")
+            .ignored("All files stay open, so that a rotation loses nothing."),
+        optional<&T::max_batches>("max_batches", "Maximum number of groups of files per poll.")
             .ignored("Files aren't read in groups; each gets its turn."),
         optional<&T::start_at>(
             "start_at", "Where to start in files that exist at the first start: beginning or end."),
         optional<&T::fingerprint_size>(
             "fingerprint_size", "Number of bytes at the beginning of a file that identify it."),
-        optional<&T::max_log_size>("max_log_size",
-                                   "Maximum size of a record; longer ones are split."),
+        optional<&T::max_log_size>("max_log_size", "Size beyond which a record is split."),
         optional<&T::encoding>("encoding", "IANA name of the encoding, or nop if it is no text."),
         optional<&T::force_flush_period>("force_flush_period",
                                          "How long an incomplete record at the end of a file waits "
@@ -149,10 +144,8 @@ struct Arguments {
         optional<&T::preserve_trailing_whitespaces>(
             "preserve_trailing_whitespaces", "Whether to keep blanks at the end of a record."),
         block<&T::header>("header", "Reads information from the first lines of a file."),
-        optional<&T::include_file_name>("include_file_name",
-                                        "Whether to add the attribute log.file.name."),
-        optional<&T::include_file_path>("include_file_path",
-                                        "Whether to add the attribute log.file.path."),
+        optional<&T::include_file_name>("include_file_name", "Whether to add log.file.name."),
+        optional<&T::include_file_path>("include_file_path", "Whether to add log.file.path."),
         optional<&T::include_file_name_resolved>(
             "include_file_name_resolved", "Whether to add the attribute log.file.name_resolved."),
         optional<&T::include_file_path_resolved>(
@@ -168,10 +161,8 @@ struct Arguments {
                                  "Attributes to add; EXPR(...) contains an expression."),
         optional<&T::resource>("resource", "Resource attributes to add."),
         optional<&T::operators>("operators", "Operators that process the records, in order."),
-        block<&T::retry_on_failure>("retry_on_failure",
-                                    "How to retry records that the next component refuses.")
-            .ignored(
-                "Refused records stay in their file and are offered again until they are taken."),
+        block<&T::retry_on_failure>("retry_on_failure", "How to retry refused records.")
+            .ignored("Refused records wait in their file until they are taken."),
         optional<&T::storage>("storage",
                               "Where to save positions: the handler of an otelcol.storage "
                               "component. By default, in the component's data folder."),
