@@ -11,12 +11,15 @@ from kafka_broker import KafkaBroker
 from kafka_peers import KafkaCluster
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
+from proxies import Relay
 
 LISTENERS = """
-listeners=PLAINTEXT://127.0.0.1:{{port}},CONTROLLER://127.0.0.1:{{controller}},SSL://127.0.0.1:{tls},SASL_PLAINTEXT://127.0.0.1:{sasl}
-advertised.listeners=PLAINTEXT://127.0.0.1:{{port}},SSL://127.0.0.1:{tls},SASL_PLAINTEXT://127.0.0.1:{sasl}
+listeners=PLAINTEXT://127.0.0.1:{{port}},CONTROLLER://127.0.0.1:{{controller}},{others},RELAYED://127.0.0.1:{behind}
+advertised.listeners=PLAINTEXT://127.0.0.1:{{port}},{others},RELAYED://{relay}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,RELAYED:PLAINTEXT,SSL:SSL,SASL:SASL_PLAINTEXT
 sasl.enabled.mechanisms=SCRAM-SHA-512
-listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+listener.name.sasl.scram-sha-512.sasl.jaas.config=\
+org.apache.kafka.common.security.scram.ScramLoginModule required;
 ssl.client.auth=required
 ssl.keystore.type=PEM
 ssl.keystore.location={folder}/broker.pem
@@ -79,8 +82,11 @@ class RealKafka(Story):
         for name in ("broker", "client"):
             issue(cls.keys, name, "middle", "subjectAltName=IP:127.0.0.1")
         (cls.keys / "broker.pem").write_text(cls.text_of("broker.key", "broker.crt", "middle.crt"))
-        cls.tls, cls.sasl = free_port(), free_port()
-        broker = KafkaBroker(cls.keys / "kafka", properties=LISTENERS.format(tls=cls.tls, sasl=cls.sasl, folder=cls.keys),
+        cls.tls, cls.sasl, behind = free_port(), free_port(), free_port()
+        cls.relay = cls.enterClassContext(Relay(behind))
+        properties = LISTENERS.format(others=f"SSL://127.0.0.1:{cls.tls},SASL://127.0.0.1:{cls.sasl}",
+                                      behind=behind, relay=cls.relay.address, folder=cls.keys)
+        broker = KafkaBroker(cls.keys / "kafka", properties=properties,
                              format_flags=["--add-scram", "SCRAM-SHA-512=[name=alloy,password=right]"])
         cls.cluster = cls.enterClassContext(KafkaCluster(broker=broker))
 
@@ -95,9 +101,9 @@ class RealKafka(Story):
         self.sink = self.enter(LogSink())
         self.port = free_port()
 
-    def receiver(self, offset, encoding):
-        return RECEIVER.format(brokers=self.cluster.brokers, topic=self.topic, offset=offset, encoding=encoding,
-                               sink=self.sink.url)
+    def receiver(self, offset, encoding, brokers=None):
+        return RECEIVER.format(brokers=brokers or self.cluster.brokers, topic=self.topic, offset=offset,
+                               encoding=encoding, sink=self.sink.url)
 
     def start_round_trip(self, more, brokers=None):
         return self.enter(Alloy(self.folder, self.receiver("earliest", "otlp_proto") + EXPORTER.format(
@@ -152,6 +158,20 @@ class RealKafka(Story):
         metrics = http(alloy.url("/api/v0/component/prometheus.exporter.kafka.it/metrics"), timeout=120,
                        headers={"X-Prometheus-Scrape-Timeout-Seconds": "15"})[1]
         self.assertTrue("kafka_brokers 1" in metrics or "2.6.1 or later" in alloy.log(), alloy.log())
+
+    def test_receiver_and_exporter_give_up_silent_connections(self):
+        exporter = EXPORTER.format(port=self.port, brokers=self.relay.address, topic=self.topic, more="")
+        alloy = self.enter(Alloy(self.folder, self.receiver("earliest", "otlp_proto", self.relay.address) + exporter))
+
+        def health():
+            return alloy.component("otelcol.receiver.kafka.in")["health"]["state"]
+        self.send(["before"])
+        eventually(lambda: "before" in self.bodies(), 60, "the first record")
+        self.relay.go_silent()
+        self.send(["meanwhile"])
+        eventually(lambda: health() == "unhealthy", 60, "the receiver to notice", 1)
+        self.relay.take_new()
+        eventually(lambda: "meanwhile" in self.bodies() and health() == "healthy", 60, "both to recover", 1)
 
     def test_latest_skips_history_but_not_what_the_retention_has_left(self):
         self.cluster.produce(self.topic, "history", 5)

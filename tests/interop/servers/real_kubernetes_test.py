@@ -115,7 +115,8 @@ def add_workloads():
     for number, kind in enumerate(["StatefulSet", "DaemonSet"]):
         node.add_pod(kind.lower(), f"10.9.2.{number}", **owned_by(api.create("apps/v1", kind, "w", team, spec=spec)))
     job_spec = {"template": {"spec": {**pod_spec, "restartPolicy": "Never"}}}
-    cron = api.create("batch/v1", "CronJob", "nightly", spec={"schedule": "0 0 * * *", "jobTemplate": {"spec": job_spec}})
+    cron = api.create("batch/v1", "CronJob", "nightly",
+                      spec={"schedule": "0 0 * * *", "jobTemplate": {"spec": job_spec}})
     job = api.create("batch/v1", "Job", f"nightly-{int(time.time()) // 60}", {**team, **owned_by(cron)}, spec=job_spec)
     node.add_pod("job", "10.9.2.2", **owned_by(job))
     return node.add_pod("web-5d8c7-x", POD_ADDRESS, backend.port,

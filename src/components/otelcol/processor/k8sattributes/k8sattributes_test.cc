@@ -38,7 +38,8 @@ class ProcessorInCluster {
         "/api/v1/pods", "meshed",
         R"(,"spec":{"containers":[{"name":"c","image":"app"}],"initContainers":[{"name":"proxy",)"
         R"("image":"envoy"}]},"status":{"podIP":"10.7.0.5","initContainerStatuses":[{"name":)"
-        R"("proxy","containerID":"cri-o://c0ffee","imageID":"envoy@sha256:ab","restartCount":2}]})");
+        R"("proxy","containerID":"cri-o://c0ffee","imageID":"envoy@sha256:ab",)"
+        R"("restartCount":2}]})");
     std::ofstream(path_) << "current-context: c\nclusters:\n- name: k\n  cluster:\n    server: "
                          << server.url()
                          << "\nusers:\n- name: u\n  user: {}\ncontexts:\n- name: c\n"

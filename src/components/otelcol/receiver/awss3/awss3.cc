@@ -10,6 +10,7 @@
 #include "components/otelcol/receiver/awss3/bucket.h"
 #include "components/otelcol/receiver/awss3/notices.h"
 #include "components/otelcol/shared/exporting/partition_name.h"
+#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "net/http/body_codec.h"
 #include "wire/otlp_json.h"
@@ -137,12 +138,13 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     }
   }
 
-  void drop(const std::string& name, std::string_view reason, std::string_view problem) {
+  void drop(const std::string& name, otlp::Signal signal, std::string_view reason,
+            std::string_view problem) {
     logger().error("can't use an object", {{"key", name}, {"err", problem}});
     options()
         .metrics
         .counter("otelcol_receiver_awss3_dropped_objects_total", "Objects that were not passed on.",
-                 {{"reason", std::string(reason)}})
+                 flow::lost(books_of(signal)), {{"reason", std::string(reason)}})
         .add();
   }
 
@@ -156,11 +158,11 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     auto data = co_await bucket->get(name, stop);
     if (stop.stop_requested()) co_return false;
     if (!data && data.error().kind() == ErrorKind::not_found) {
-      drop(name, "gone", data.error().message());
+      drop(name, signal, "gone", data.error().message());
       co_return true;
     }
     if (!data && data.error().kind() == ErrorKind::full) {
-      drop(name, "too_large", data.error().message());
+      drop(name, signal, "too_large", data.error().message());
       co_return true;
     }
     if (!data && data.error().kind() == ErrorKind::invalid && refused == Refused::skipped) {
@@ -168,7 +170,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       const auto listed = co_await bucket->list(name, "", stop);
       if (stop.stop_requested()) co_return false;
       if (listed) {
-        drop(name, "refused", data.error().message());
+        drop(name, signal, "refused", data.error().message());
         co_return true;
       }
     }
@@ -183,14 +185,14 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       data = net::unpack_body(packing, *data, object_bytes_max);
     const bool is_json = kind.ends_with(".json");
     if (!is_json && !kind.ends_with(".binpb")) {
-      drop(name, "unknown_format", "its name ends neither with .json nor with .binpb");
+      drop(name, signal, "unknown_format", "its name ends neither with .json nor with .binpb");
       co_return true;
     }
     if (data && is_json) data = wire::otlp_from_json(signal, *data);
     const Result<size_t> items =
         data ? otlp::check_and_count(signal, *data) : std::unexpected(data.error());
     if (!items) {
-      drop(name, "malformed", items.error().message());
+      drop(name, signal, "malformed", items.error().message());
       co_return true;
     }
     co_return co_await pass_on(signal, *data, *items, "s3", std::move(stop));

@@ -228,6 +228,9 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
     const auto call = co_await client->grpc().open("/google.pubsub.v1.Subscriber/StreamingPull",
                                                    {.metadata = *std::move(metadata)}, stop);
     bool is_open = co_await call->write(first_request(*arguments));
+    StopSource over;
+    TaskGroup waiting(options().strand, TaskGroup::Strands::shared);
+    if (is_open) waiting.spawn(report_when_lasting(over.get_token()));
     while (is_open) {
       const auto answer = co_await call->read();
       if (!answer) break;
@@ -238,7 +241,16 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
       for (const std::string& id : ids) acknowledgement.text(2, id);
       is_open = co_await call->write(acknowledgement.bytes());
     }
+    over.request_stop();
+    co_await waiting.join();
     co_return (co_await call->finish()).to_string();
+  }
+
+  // Pub/Sub refuses a call at once, so one that lasts is well, even without messages.
+  Task<> report_when_lasting(StopToken stop) {
+    constexpr Duration lasting = 10s;
+    if (co_await clock().sleep(lasting, std::move(stop)) == Wake::elapsed)
+      report_healthy("receiving");
   }
 
   // The messages that are done with. All are passed on side by side.

@@ -19,7 +19,8 @@ class TestSubscription {
   explicit TestSubscription(Executor& executor) : executor_(executor), tasks_(executor.any()) {
     net::grpc::ServerOptions options;
     options.methods["/google.pubsub.v1.Subscriber/StreamingPull"] = net::grpc::streaming(
-        [this](net::grpc::Call, std::shared_ptr<net::grpc::MessageStream> stream) {
+        [this](net::grpc::Call call, std::shared_ptr<net::grpc::MessageStream> stream) {
+          if (!call.metadata.get("x-goog-user-project").empty()) has_billed_project = true;
           return serve(this, std::move(stream));
         });
     auto server = net::grpc::Server::create(executor.any(), std::move(options));
@@ -58,6 +59,9 @@ class TestSubscription {
   // Instead of sending messages, connections wait for end_connection().
   void have_no_messages() { is_empty_ = true; }
   void end_connection() { over_.notify(); }
+
+  // The header that says so needs a permission of its own.
+  std::atomic<bool> has_billed_project = false;
 
  private:
   static Task<net::grpc::Status> serve(TestSubscription* self,
@@ -147,6 +151,19 @@ TEST_CASE("a subscription without messages is no failure") {
   subscription.end_connection();
   REQUIRE(receiver.wait_until([&] { return connections() == 2; }));
   CHECK(receiver.harness().health().state != HealthState::unhealthy);
+}
+
+TEST_CASE("a subscription is healthy again once a connection lasts, and bills no project") {
+  TestFetcher receiver(otelcol_receiver_googlecloudpubsub);
+  TestSubscription subscription(receiver.executor());
+  subscription.have_no_messages();
+  subscription.end_connection();
+  ComponentHarness& harness = receiver.harness();
+  receiver.start(of_subscription(subscription, "project = \"p\""), "logs");
+  // The clock stands still, or the first connection might count as one that has lasted.
+  REQUIRE(harness.wait_until([&] { return harness.health().state == HealthState::unhealthy; }));
+  CHECK(receiver.wait_until([&] { return harness.health().state == HealthState::healthy; }));
+  CHECK_FALSE(subscription.has_billed_project);
 }
 
 TEST_CASE("a subscription of Pub/Sub has its project in its name") {

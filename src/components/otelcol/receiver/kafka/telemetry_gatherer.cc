@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/unicode.h"
+#include "components/otelcol/shared/processing/books.h"
 #include "components/shared/outgoing/retries.h"
 #include "text/go_strings.h"
 
@@ -119,6 +120,7 @@ void TelemetryGatherer::note_unreadable(const kafka::Message& message, std::stri
       .counter(fmt::format("otelcol_kafka_receiver_unmarshal_failed_{}_total",
                            otlp::items_name_of(settings_.signal)),
                "Number of messages, or records in them, that could not be read.",
+               flow::lost(books_of(settings_.signal), "malformed"),
                labels_of(partition_of(message)))
       .add(static_cast<double>(parts));
 }
