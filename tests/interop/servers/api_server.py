@@ -2,6 +2,7 @@
 
 It needs a network in which 10.9.0.0/16 is local, because the API refuses loopback addresses for pods
 and nodes, and a /run of its own for the credentials of "our pod". The script `run` provides both."""
+import contextlib
 import json
 import os
 import pathlib
@@ -160,9 +161,9 @@ class Node:
                 self.send_response(200)
                 self.end_headers()
                 pod = self.path.split("/")[3]
-                self.wfile.write(f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} line of {pod}\n".encode())
-                self.wfile.flush()
-                is_over.wait()
+                with contextlib.suppress(OSError):  # The reader may have gone.
+                    self.wfile.write(f"{time.strftime('%FT%TZ', time.gmtime())} line of {pod}\n".encode())
+                    is_over.wait()
 
         self.listener = Listener((NODE_ADDRESS, free_port()), Kubelet)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -179,8 +179,8 @@ class RealKafka(Story):
         eventually(lambda: self.cluster.produce(self.topic, "new", 1) and self.bodies(), 60, "a new message", 1)
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual(set(self.bodies()), {"new 0"})
-        for _ in range(35):
-            left = self.cluster.produce(self.topic, "x" * 100000, 1)
+        for number in range(35):
+            left = self.cluster.produce(self.topic, f"{number}" + "x" * 1000, 100)
         first_segment = self.keys / f"kafka/data/{self.topic}-0/{0:020}.log"
         eventually(lambda: not first_segment.exists(), 60, "the retention to pass the receiver")
         left += self.cluster.produce(self.topic, "last", 1)

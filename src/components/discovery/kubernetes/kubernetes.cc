@@ -95,7 +95,8 @@ Result<Place> find_place(const Arguments& arguments, const DiscoveryContext& con
 
 class Kubernetes final : public Discoverer {
  public:
-  Kubernetes(const Role& role, Arguments arguments, Place place, const DiscoveryContext& context);
+  Kubernetes(const Role& role, Arguments arguments, Place place, const DiscoveryContext& context,
+             ApiHealth& health);
   Task<> run(TargetSink& sink, StopToken stop) override;
 
  private:
@@ -107,15 +108,17 @@ class Kubernetes final : public Discoverer {
   Arguments arguments_;
   Place place_;
   const DiscoveryContext& context_;
+  ApiHealth& health_;
   Counter& failures_;
 };
 
 Kubernetes::Kubernetes(const Role& role, Arguments arguments, Place place,
-                       const DiscoveryContext& context)
+                       const DiscoveryContext& context, ApiHealth& health)
     : role_(role),
       arguments_(std::move(arguments)),
       place_(std::move(place)),
       context_(context),
+      health_(health),
       failures_(context.metrics.counter("prometheus_sd_kubernetes_failures_total",
                                         "The number of failed WATCH/LIST requests.")) {
   for (const ObjectType* type :
@@ -152,9 +155,6 @@ Selectors Kubernetes::selectors_of(const ObjectType& type) const {
 }
 
 Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
-  ApiHealth health([&sink](const std::string& problem) {
-    sink.report(problem.empty() ? Result<>() : fail(problem));
-  });
   TargetWatch watch(
       {.executor = context_.executor.any(),
        .client = *place_.client,
@@ -174,11 +174,12 @@ Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
              context_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
            },
-       .health = &health});
+       .health = &health_});
   co_await watch.run(std::move(stop));
 }
 
-Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {
+Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context,
+                                         ApiHealth& health) {
   const Role* role = find_role(arguments.role);
   if (role == nullptr)
     return fail(fmt::format("unknown Kubernetes discovery kind \"{}\"", arguments.role));
@@ -186,8 +187,33 @@ Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryCon
     if (find_role(selector.role) == nullptr)
       return fail(fmt::format("unknown role \"{}\" of a selector", selector.role));
   TRY(auto place, find_place(arguments, context));
-  return std::make_unique<Kubernetes>(*role, std::move(arguments), std::move(place), context);
+  return std::make_unique<Kubernetes>(*role, std::move(arguments), std::move(place), context,
+                                      health);
 }
+
+// Other discoveries stay healthy after a failed refresh. A watch that fails misses changes for as
+// long as it does, and pods change all the time.
+class KubernetesComponent final : public ComponentWith<Arguments, Exports> {
+ public:
+  explicit KubernetesComponent(Options options)
+      : ComponentWith(std::move(options)),
+        health_(this->options().host),
+        runner_(
+            this->options(),
+            [this](TargetList targets) { set_exports({.targets = std::move(targets)}); },
+            [this](std::string message) { report_healthy(std::move(message)); }) {}
+
+  Result<> update(Arguments arguments) override {
+    TRY(auto discoverer, make(std::move(arguments), runner_.context(), health_));
+    runner_.set(std::move(discoverer));
+    return {};
+  }
+  Task<> run(StopToken stop) override { return runner_.run(std::move(stop)); }
+
+ private:
+  ApiHealth health_;
+  DiscoveryRunner runner_;
+};
 
 }  // namespace
 }  // namespace alloy::discovery::kubernetes
@@ -200,8 +226,7 @@ extern constexpr ComponentType discovery_kubernetes = {
     .supports_live_debugging = true,
     .arguments = &schema_of<discovery::kubernetes::Arguments>,
     .exports = &schema_of<discovery::Exports>,
-    .create = create<discovery::DiscoveryComponent<discovery::kubernetes::Arguments,
-                                                   discovery::kubernetes::make>>,
+    .create = create<discovery::kubernetes::KubernetesComponent>,
 };
 
 }  // namespace alloy

@@ -97,7 +97,7 @@ TEST_CASE("discovery.kubernetes watches again soon after a proxy has cut a silen
     harness.clock().advance(800ms);
     REQUIRE(harness.wait_until([&] { return server.count("watch=true") > watches; }));
   }
-  CHECK_FALSE(harness.health().message.contains("failed"));
+  CHECK(harness.health().state != HealthState::unhealthy);
 }
 
 TEST_CASE("discovery.kubernetes lists anew when the server has forgotten its version") {
@@ -128,10 +128,12 @@ TEST_CASE("discovery.kubernetes keeps its targets while the server fails, and sa
     harness.clock().advance(1s);
     return harness.health().message.contains("not now");
   }));
+  CHECK(harness.health().state == HealthState::unhealthy);
   CHECK(addresses(harness) == "10.0.0.1:80 ");
   server.put(std::string(pods), "b", pod("10.0.0.2"));
   server.refuse(0);
   CHECK(wait_for_addresses(harness, "10.0.0.1:80 10.0.0.2:80 "));
+  CHECK(harness.health().state == HealthState::healthy);
 }
 
 TEST_CASE("discovery.kubernetes asks for the selected objects of the named namespaces") {
@@ -161,17 +163,18 @@ TEST_CASE("discovery.kubernetes finds targets beside a namespace that it may not
 namespaces { names = ["d", "e"] })")));
   harness.start();
   CHECK(wait_for_addresses(harness, "10.0.0.1:80 "));
-  const auto says = [&](std::string_view part) {
+  const auto becomes = [&](HealthState state) {
     return harness.wait_until([&] {
       harness.clock().advance(500ms);
-      return harness.health().message.contains(part);
+      return harness.health().state == state;
     });
   };
-  CHECK(says("not now"));
+  CHECK(becomes(HealthState::unhealthy));
+  CHECK(harness.health().message.contains("pods is forbidden"));
   server.put("/api/v1/namespaces/d/pods", "b", pod("10.0.0.2"));
   CHECK(wait_for_addresses(harness, "10.0.0.1:80 10.0.0.2:80 "));
   server.refuse(0);
-  CHECK(says("found targets"));
+  CHECK(becomes(HealthState::healthy));
 }
 
 TEST_CASE("discovery.kubernetes refuses what can't work") {
