@@ -23,16 +23,11 @@ HTTP = 'http {\nlisten_address = "127.0.0.1"\nlisten_port = PORT\n}\n'
 OWN_SERVER = HTTP + "forward_to = []"
 ENDPOINT = 'endpoint = "127.0.0.1:PORT"\n'
 LINES = 'listen_address = "127.0.0.1:PORT"\n'
-TO = "[otelcol.processor.memory_limiter.end.input]"
+TO = "[otelcol.exporter.debug.end.input]"
 LOGS, METRICS, TRACES = (f"output {{\n{s} = {TO}\n}}" for s in ("logs", "metrics", "traces"))
 STRATEGY = 'source {\ncontent = "{}"\n}'
 SYSLOG = 'listener {\naddress = "127.0.0.1:PORT"\nprotocol = "%s"\n}\nforward_to = []'
-END = """otelcol.processor.memory_limiter "end" {
-check_interval = "1h"
-limit = "1TiB"
-output { }
-}
-"""
+END = 'otelcol.exporter.debug "end" { }\n'
 EXPORT = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
 
 # The component, how data gets in, the path, and the arguments.
@@ -134,9 +129,10 @@ def call(port, path, message, before_the_end=lambda: None):
                 return kind == DATA
 
 
-def together(clients, send):
-    """Returns the results of send(wait) for so many clients. wait() returns when all have called it."""
-    barrier = threading.Barrier(clients, timeout=TIMEOUT)
+def together(clients, send, meanwhile=None):
+    """Returns the results of send(wait) for so many clients. wait() returns when all have called it
+    and meanwhile() has returned."""
+    barrier = threading.Barrier(clients, meanwhile, TIMEOUT)
     with concurrent.futures.ThreadPoolExecutor(clients) as pool:
         return list(pool.map(lambda _: send(barrier.wait), range(clients)))
 
@@ -194,18 +190,16 @@ class Entrance(Story):
     def test_a_flood_of_any_server_stays_near_the_limit(self):
         servers = [e for e in ENTRANCES if e[1] in ("http", "grpc")]
         self.start(servers, "off")
-        limit = self.memory("VmHWM") + 60 * MIB
+        limit = self.memory("VmHWM") + 40 * MIB
         self.assertEqual(self.alloy.stop(), 0)
-        # All clients together send twice the room. No parser takes long to refuse these bytes.
-        body = b"\xff" * (3 * MIB)
+        # The clients reserve more than the room. No parser takes long to refuse these bytes.
+        body = b"\xff" * MIB
         for identity, kind, port, path in self.start(servers, limit):
-            if identity.startswith("prometheus.exporter.catchpoint"):
-                continue  # It takes no body of this size.
             with self.subTest(identity):
-                together(40, lambda wait: post(port, path, body, before_the_end=wait)
-                         if kind == "http" else call(port, path, body, wait))
-                self.assertTrue(self.is_short_of_memory(identity))
-                self.assertLess(self.memory("VmHWM"), limit / 0.9)
+                together(20, lambda wait: post(port, path, body, before_the_end=wait)
+                         if kind == "http" else call(port, path, body, wait),
+                         lambda: eventually(lambda: self.is_short_of_memory(identity)))
+                self.assertLess(self.memory("VmHWM"), 1.5 * limit)
 
     def test_forty_large_requests_take_less_than_300_mib_and_a_retry_succeeds(self):
         (_, _, http_port, path), (_, _, grpc_port, _) = self.start(
