@@ -10,8 +10,11 @@ namespace {
 // Anyone who can open the pages may try any stages, so there must be limits.
 constexpr size_t stages_max = 100;
 constexpr size_t bytes_max = 16 << 20;
-constexpr size_t line_bytes_max = 256 << 10;  // With its labels and extracted values.
-constexpr size_t json_copies_max = 500;
+// A line with its labels and extracted values may grow to this, or to a multiple of the longest
+// one.
+constexpr size_t line_bytes_usual = 256 << 10;
+constexpr size_t line_growth_max = 4;
+constexpr size_t json_bytes_max = 128 << 20;
 constexpr size_t template_steps_per_line = 20'000;
 constexpr Duration time_max = 2s;
 
@@ -34,7 +37,7 @@ size_t json_copies(std::span<const StageArguments> stages) {
           text.contains('(') &&
           (text.contains("replace") || text.contains("join") || text.contains("pad_"));
       const ptrdiff_t doublings = std::min<ptrdiff_t>(std::ranges::count(text, ','), 20);
-      copies += multiplies ? json_copies_max + 1 : size_t{1} << doublings;
+      copies += size_t{1} << (multiplies ? 20 : doublings);
     }
   }
   return copies;
@@ -44,6 +47,7 @@ size_t json_copies(std::span<const StageArguments> stages) {
 struct TrialRecord {
   std::vector<TrialStep>* steps = nullptr;
   SteadyTime end;
+  size_t line_bytes_max = 0;
   size_t bytes = 0;
   bool is_over = false;  // There was too much to do or to show.
 
@@ -129,10 +133,10 @@ std::string name_of_stage(const StageChain& chain) {
 
 class Trial {
  public:
-  Trial(SeriesStore& store, Clock& clock)
+  Trial(SeriesStore& store, Clock& clock, size_t line_bytes_max)
       : store_(store),
         clock_(clock),
-        record_{.end = clock.steady() + time_max},
+        record_{.end = clock.steady() + time_max, .line_bytes_max = line_bytes_max},
         run_(store, clock) {}
 
   Result<> create(const TrialArguments& arguments) {
@@ -214,10 +218,13 @@ Result<TrialResult> try_stages(const TrialArguments& arguments, std::span<const 
     return fail("stage.geoip opens a file, which can't be tried here", ErrorKind::invalid);
   if (count_stages(arguments.stages) > stages_max)
     return fail("these are too many stages to try", ErrorKind::invalid);
-  if (json_copies(arguments.stages) > json_copies_max)
+  size_t line_bytes_max = line_bytes_usual;
+  for (const std::string& line : lines)
+    line_bytes_max = std::max(line_bytes_max, line_growth_max * line.size());
+  if (json_copies(arguments.stages) > json_bytes_max / line_bytes_max)
     return fail("the expressions of stage.json could make too much to try here",
                 ErrorKind::invalid);
-  Trial trial(store, clock);
+  Trial trial(store, clock, line_bytes_max);
   TRY(trial.create(arguments));
   TrialResult result{.stages = trial.names()};
   for (const std::string& line : lines) {
