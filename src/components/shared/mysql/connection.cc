@@ -1,5 +1,6 @@
 #include "components/shared/mysql/connection.h"
 
+#include <mariadb/errmsg.h>
 #include <mariadb/mysql.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -235,6 +236,11 @@ Result<> MysqlConnection::open(const DataSource& source) {
     state = mysql.real_connect_cont(&connected, handle_, happened);
   }
   authorities_.reset();
+  // The library's own message has bytes of the login in place of the name.
+  if (connected == nullptr && mysql.errno_of(handle_) == CR_PLUGIN_NOT_ALLOWED)
+    return fail(
+        "the server asks for a login that isn't allowed; see allowCleartextPasswords, "
+        "allowNativePasswords and allowOldPasswords");
   if (connected == nullptr) return problem();
   // A local socket may connect and log in without any wait.
   if (needs_tls && mysql.get_cipher(handle_) == nullptr) return without_tls();

@@ -151,7 +151,7 @@ TEST_CASE("a MySQL server can't ask for weak hashes of the password that aren't 
                                                                   10));
   const Result<> refused = log_in("(127.0.0.1:" + old.port() + ")/");
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().message().contains("mysql_old_password"));
+  CHECK(refused.error().message().contains("a login that isn't allowed"));
 }
 
 TEST_CASE("a MySQL server can't ask for our files") {
