@@ -2,6 +2,7 @@
 dashboards use must be there with its type, labels and help; while it doesn't, the exporter must
 answer in time."""
 import os
+import pathlib
 import subprocess
 import unittest
 
@@ -280,6 +281,30 @@ own:
 """ + "".join(f"    - {name}: {{usage: LABEL}}\n" for name in "abcd") + "    - one: {usage: GAUGE}\n")
         self.watch(f'  data_source_names          = ["{server.url}"]\n  custom_queries_config_path = "{queries}"')
         self.assertIn('own_one{a="true",b="t",c="1704164645",d="1e+15",', self.scrape()[1])
+
+
+class ClientLibraries(Story):
+    def test_one_that_is_missing_or_old_only_makes_its_exporter_unhealthy(self):
+        (self.folder / "libmariadb.so.3").write_text("no library")
+        # Any other library lacks the functions, as an old one does.
+        other = next(line.split()[-1] for line in pathlib.Path("/proc/self/maps").read_text().splitlines()
+                     if "/libm." in line or "/libm-" in line)
+        (self.folder / "libpq.so.5").symlink_to(other)
+        alloy = self.enter(Alloy(self.folder, f"""
+prometheus.exporter.mysql "x" {{
+  data_source_name = "monitor@(127.0.0.1:{free_port()})/"
+}}
+
+prometheus.exporter.postgres "x" {{
+  data_source_names = ["postgresql://monitor@127.0.0.1:{free_port()}/postgres"]
+}}
+""", wrap=["env", f"LD_LIBRARY_PATH={self.folder}"]))
+        for name, down, remedy in [("mysql", "mysql_up 0", "install the package libmariadb3"),
+                                   ("postgres", "pg_up 0", "upgrade the package libpq5")]:
+            health = alloy.component(f"prometheus.exporter.{name}.x")["health"]
+            self.assertEqual(health["state"], "unhealthy")
+            self.assertIn(remedy, health["message"])
+            self.assertIn(down, http(alloy.url(f"/api/v0/component/prometheus.exporter.{name}.x/metrics"))[1])
 
 
 if __name__ == "__main__":

@@ -147,8 +147,7 @@ TEST_CASE("otelcol.exporter.file refuses groups that would name another file") {
       exporter.update(fmt::format("path = \"{}/app-*.json\"\ngroup_by {{\n enabled = true\n "
                                   "resource_attribute = \"service.name\"\n }}",
                                   folder.path.string())));
-  for (const std::string& group :
-       {std::string("x/../other"), std::string("../../other"), std::string("cut\0", 4)}) {
+  for (const char* group : {"x/../other", "../../other", "cut\\u0000"}) {
     const auto refused = send(exporter, encode_log_of(group, "1"));
     REQUIRE_FALSE(refused);
     CHECK(refused.error().kind() == ErrorKind::invalid);
