@@ -14,6 +14,11 @@ namespace {
 constexpr Duration patience = 15s;
 constexpr Duration look_interval = 1s;
 
+// A record may be answered in halves, so its profiles are counted; one without any counts as one.
+size_t weight_of(const queue::RecordInfo& info) {
+  return std::max<size_t>(info.counts[profiles_count], 1);
+}
+
 StatusCode code_of(int status) {
   switch (status) {
     case 400:
@@ -61,10 +66,11 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
     record.info.time_min = record.info.time_max = next_id();
     // Before the record is there: it may be sent at once.
     if (batch.delivery && !endpoints_.empty()) {
-      waiting_.emplace(record.info.time_min, Waiting{.delivery = batch.delivery,
-                                                     .refusal_status = batch.refusal_status,
-                                                     .endpoints = endpoints_.size(),
-                                                     .until = clock_.steady() + patience});
+      waiting_.emplace(record.info.time_min,
+                       Waiting{.delivery = batch.delivery,
+                               .refusal_status = batch.refusal_status,
+                               .open = endpoints_.size() * weight_of(record.info),
+                               .until = clock_.steady() + patience});
     }
   }
   direct_->add({.info = record.info,
@@ -114,7 +120,8 @@ void Outbox::settle(const queue::Record& record, const outgoing::Answer* refusal
                             .retry_after = std::nullopt,
                             .is_permanent = true});
   }
-  if (--waiting.endpoints > 0) return;
+  waiting.open -= std::min(waiting.open, weight_of(record.header.info));
+  if (waiting.open > 0) return;
   settled = std::move(waiting);
   waiting_.erase(found);
 }

@@ -51,7 +51,7 @@ class Outbox {
   struct Waiting {
     DeliveryPointer delivery;
     std::shared_ptr<std::atomic<int>> refusal_status;
-    size_t endpoints = 0;  // The number of endpoints that haven't responded.
+    size_t open = 0;  // The profiles without a response, once for each endpoint.
     SteadyTime until;
   };
 

@@ -40,6 +40,11 @@ std::string make_trace_ids() {
 
 }  // namespace
 
+std::vector<queue::Record> EndpointObserver::halve(const queue::Record& record,
+                                                   const std::shared_ptr<void>&) const {
+  return halve_push(record.header.info, profile_in(record));
+}
+
 void EndpointObserver::on_attempt(const queue::Record& record, int, double seconds) {
   using Kind = EndpointMetrics::Kind;
   metrics_->observe(profile_in(record).is_ingest ? Kind::ingest : Kind::push, seconds);
@@ -135,7 +140,7 @@ Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallT
     answer.error = error.to_string();
     // As in Grafana Alloy, the setting is about what Pyroscope itself says.
     is_retried = may_pass(error.code) && (error.code != "resource_exhausted" || retry_on_429);
-    // A proxy's 413 has no code of Connect. The same profile would never get through.
+    // A proxy's 413 has no code of Connect. The same request would never get through.
     if (response.status == 413) is_retried = false;
   }
   if (!is_retried) return answer;

@@ -21,6 +21,8 @@ class EndpointObserver final : public outgoing::SendObserver {
                    Logger logger)
       : metrics_(std::move(metrics)), outbox_(std::move(outbox)), logger_(std::move(logger)) {}
 
+  std::vector<queue::Record> halve(const queue::Record& record,
+                                   const std::shared_ptr<void>& progress) const override;
   void on_attempt(const queue::Record& record, int status, double seconds) override;
   void on_sent(const queue::Record& record) override;
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;

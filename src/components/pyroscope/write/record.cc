@@ -1,6 +1,7 @@
 #include "components/pyroscope/write/record.h"
 
 #include <limits>
+#include <span>
 
 #include "base/protobuf.h"
 #include "net/url.h"
@@ -136,6 +137,31 @@ std::vector<std::string_view> EncodedProfile::parts() const {
   }
   if (begin < all.size()) parts.push_back(all.substr(begin));
   return parts;
+}
+
+std::vector<queue::Record> halve_push(const queue::RecordInfo& info, const OutgoingProfile& push) {
+  ProtobufReader request(push.body);
+  if (push.is_ingest || !request.next()) return {};
+  std::string labels;
+  std::vector<std::string_view> samples;
+  for (ProtobufReader series(request.bytes()); series.next();) {
+    if (series.field() == 1) labels += series.whole_field();
+    if (series.field() == 2) samples.push_back(series.whole_field());
+  }
+  if (samples.size() < 2) return {};
+  std::vector<queue::Record> halves;
+  const size_t middle = samples.size() / 2;
+  for (const auto own : {std::span(samples).first(middle), std::span(samples).subspan(middle)}) {
+    std::string series = labels;
+    for (const std::string_view sample : own) series += sample;
+    queue::Record& half = halves.emplace_back();
+    begin_bytes_field(half.payload, push_field, size_of_bytes_field(series.size()));
+    protobuf::append_bytes_field(half.payload, 1, series);
+    half.header.info = info;
+    half.header.info.unpacked_bytes = clamp(series.size() - labels.size());
+    half.header.info.counts = {clamp(own.size()), half.header.info.unpacked_bytes};
+  }
+  return halves;
 }
 
 OutgoingProfile parse_record(std::string_view payload) {

@@ -42,5 +42,7 @@ struct EncodedProfile {
 EncodedProfile encode_record(const ProfileBatch& batch,
                              const std::map<std::string, std::string>& external_labels);
 OutgoingProfile parse_record(std::string_view payload);
+// Returns two pushes with half of the profiles each; none if there is only one profile.
+std::vector<queue::Record> halve_push(const queue::RecordInfo& info, const OutgoingProfile& push);
 
 }  // namespace alloy::pyroscope::write

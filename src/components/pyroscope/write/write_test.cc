@@ -142,6 +142,22 @@ TEST_CASE_FIXTURE(Fixture, "a profile with labels that Pyroscope refuses is refu
   CHECK_FALSE(is_taken({{"__name__", "cpu"}, {"a", "x"}, {"a", "y"}}));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a push that is too large is halved, down to one profile") {
+  backend.set_answer({.status = 413});
+  start();
+  const std::string first(2000, 'a');
+  const std::string second(2000, 'b');
+  const RawProfile raw[] = {{.id = "one", .encoded = first}, {.id = "two", .encoded = second}};
+  const std::vector<Label> labels = {{"__name__", "cpu"}};
+  REQUIRE(harness.exports<Exports>()->receiver->receive({.labels = labels, .profiles = raw}));
+  REQUIRE(
+      eventually([&] { return harness.metric("pyroscope_write_dropped_profiles_total") == 2; }));
+  const auto requests = backend.requests();
+  REQUIRE(requests.size() == 3);
+  CHECK((requests[1].body.contains(first) && !requests[1].body.contains(second)));
+  CHECK((requests[2].body.contains(second) && requests[2].body.contains("cpu")));
+}
+
 TEST_CASE_FIXTURE(Fixture, "profiles of one series are pushed together, each with its id") {
   start();
   const RawProfile raw[] = {{.id = "one", .encoded = "FIRST"}, {.id = {}, .encoded = "SECOND"}};
