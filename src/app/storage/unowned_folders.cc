@@ -15,11 +15,16 @@ constexpr Duration owner_may_come = 50s;
 }  // namespace
 
 UnownedFolders::UnownedFolders(Options options)
-    : options_(std::move(options)),
-      started_(options_.clock.steady()),
-      waiting_items_(options_.metrics.gauge(
-          "alloy_storage_unowned_items",
-          "Items that wait on disk in the folders of components that no longer exist.")) {}
+    : options_(std::move(options)), started_(options_.clock.steady()) {
+  // The series only exists while something waits, so a healthy program has Grafana Alloy's metrics.
+  options_.metrics.collector([waiting = waiting_items_](MetricFamilies& out) {
+    if (*waiting == 0) return;
+    const std::string name = "alloy_storage_unowned_items";
+    out[name] = {.name = name,
+                 .help = "Items that wait in the folders of components that no longer exist.",
+                 .samples = {{.name = name, .value = static_cast<double>(*waiting)}}};
+  });
+}
 
 Task<> UnownedFolders::run(AnyExecutor blocking, StopToken stop) {
   do {
@@ -51,7 +56,7 @@ void UnownedFolders::look() {
     found.emplace(folder, unowned);
   }
   unowned_ = std::move(found);
-  waiting_items_.set(static_cast<double>(waiting_items));
+  *waiting_items_ = waiting_items;
 }
 
 UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {

@@ -2,8 +2,10 @@
 // reported, because nobody sends it any more, and an empty one is removed.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "base/clock.h"
@@ -46,7 +48,9 @@ class UnownedFolders {
 
   const Options options_;
   const SteadyTime started_;
-  Gauge& waiting_items_;
+  // The registry shares it, because it outlives this object.
+  const std::shared_ptr<std::atomic<uint64_t>> waiting_items_ =
+      std::make_shared<std::atomic<uint64_t>>();
   Event loaded_;
   std::map<std::string, Unowned> unowned_;
 };

@@ -44,7 +44,11 @@ struct UnownedFixture {
     folders.look();
   }
   bool has(const std::string& path) const { return std::filesystem::exists(storage / path); }
-  double waiting() { return metrics.gauge("alloy_storage_unowned_items", "").value(); }
+  double waiting() const {
+    MetricFamilies families;
+    metrics.collect(families);
+    return families.empty() ? 0 : families.at("alloy_storage_unowned_items").samples.at(0).value;
+  }
 };
 
 TEST_CASE("data of a component that is gone is counted and kept, until the component is back") {
