@@ -71,7 +71,8 @@ TEST_CASE("a command that only groups others prints its help") {
   CHECK(outcome.status == 0);
   CHECK(outcome.out.ends_with(
       "Available Commands:\n"
-      "  prometheus.remote_write Tools for the prometheus.remote_write component\n\n"
+      "  prometheus.remote_write Tools for the prometheus.remote_write component\n"
+      "  storage                 List, send or delete what components have stored\n\n"
       "Flags:\n  -h, --help   help for tools\n\n"
       "Use \"alloy tools [command] --help\" for more information about a command.\n"));
 }

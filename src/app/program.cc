@@ -136,6 +136,7 @@ class Program {
   void give_up(const std::string& what, const Error& why);
   void watch_load(TaskGroup& group, const StopToken& stop);
   Task<bool> load_first();
+  Task<> work(TaskGroup* group);
   Task<> follow_reloads();
   Task<> finish_errand();
   static Task<Result<>> reload(Program* self);
@@ -345,13 +346,7 @@ Task<> Program::live(Program* self) {
     cluster_group.spawn(self->cluster_.run(cluster_stop.get_token()));
     log_group.spawn(self->own_logs_.run(log_stop.get_token()));
     log_group.spawn(self->tracer_.run(log_stop.get_token()));
-    if (co_await self->load_first()) {
-      self->cluster_.become_participant();
-      remote_group.spawn(self->remotecfg_->run(self->stop_.get_token()));
-      remote_group.spawn(
-          self->unowned_folders_.run(self->executor_.blocking(), self->stop_.get_token()));
-      co_await (self->errand_ != nullptr ? self->finish_errand() : self->follow_reloads());
-    }
+    if (co_await self->load_first()) co_await self->work(&remote_group);
   }
   self->grace_period_.last_until(real_clock().steady() + outgoing::GracePeriod::of_this_process());
   // The others take over our share before we let go of it.
@@ -396,6 +391,14 @@ Task<bool> Program::load_first() {
   if (failure.stage != LoadFailure::Stage::evaluation) log_sink_->discard_pending();
   status_ = report_first_load(failure, config_path_, console_);
   co_return false;
+}
+
+// Returns when the program is to stop. The tasks in `group` then end too.
+Task<> Program::work(TaskGroup* group) {
+  cluster_.become_participant();
+  group->spawn(remotecfg_->run(stop_.get_token()));
+  group->spawn(unowned_folders_.run(executor_.blocking(), stop_.get_token()));
+  co_await (errand_ != nullptr ? finish_errand() : follow_reloads());
 }
 
 Task<> Program::follow_reloads() {
