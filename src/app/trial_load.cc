@@ -5,6 +5,7 @@
 
 #include "app/testing/tested_config.h"
 #include "base/contains.h"
+#include "component/registry.h"
 #include "runtime/testing/test_files.h"
 #include "syntax/parser.h"
 #include "values/references.h"
@@ -53,9 +54,22 @@ class TrialJudge {
     return false;
   }
 
+  // A trial has no network, and the files of modules may be elsewhere when the program runs.
+  bool has_imports() const {
+    return std::ranges::any_of(
+        files_, [](const syntax::FilePointer& file) { return has_import(file->body()); });
+  }
+
  private:
+  static bool has_import(syntax::Body body) {
+    return std::ranges::any_of(body, [](const syntax::Statement* statement) {
+      const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+      return block != nullptr && (block->name.starts_with("import.") || has_import(block->body));
+    });
+  }
+
   static bool is_built_in(std::string_view name) {
-    const auto types = testing::played_components();
+    const auto types = built_in_components();
     return std::ranges::find(types, name, &ComponentType::name) != types.end();
   }
 
@@ -81,8 +95,9 @@ syntax::Diagnostics find_mistakes_by_loading(const runtime::ConfigSource& source
       testing::TestedConfig(surroundings, real_clock().wall()).load(configuration);
   if (loaded) return {};
   const runtime::LoadFailure& failure = loaded.error();
-  if (failure.stage == runtime::LoadFailure::Stage::structure) return failure.diagnostics;
   const TrialJudge judge(configuration);
+  if (failure.stage == runtime::LoadFailure::Stage::structure)
+    return judge.has_imports() ? syntax::Diagnostics() : failure.diagnostics;
   syntax::Diagnostics certain;
   for (const syntax::Diagnostic& mistake : failure.diagnostics)
     if (judge.is_certain(mistake)) certain.add(mistake);

@@ -24,12 +24,13 @@ loki.process "p" {
 
 TEST_CASE("a trial load blames nothing that depends on the machine or on another component") {
   CHECK(found_by_loading(R"(
-local.file "f" { filename = "/no/such/file" }
 import.git "g" {
   repository = "http://127.0.0.1:1/x.git"
   path       = "x"
 }
-g.thing "t" { }
+g.thing "t" { })") == "");
+  CHECK(found_by_loading(R"(
+local.file "f" { filename = "/no/such/file" }
 loki.process "a" {
   forward_to = []
   stage.drop { expression = local.file.f.content }
