@@ -117,7 +117,7 @@ TEST_CASE("YAML scalars mean what yaml.v3 takes them for") {
   CHECK(yaml("!!int 'x'") == "1:1: encoding.from_yaml yaml: cannot decode !!str `x` as a !!int");
 }
 
-TEST_CASE("YAML anchors are shared, merged and never endless") {
+TEST_CASE("YAML anchors are copied, merged and never endless") {
   auto yaml = [](std::string_view text) {
     return result_of(fmt::format("encoding.from_yaml(`{}`)", text));
   };
@@ -129,7 +129,7 @@ TEST_CASE("YAML anchors are shared, merged and never endless") {
   for (int i = 1; i < 40; ++i) {
     bomb += fmt::format("a{0}: &a{0} [*a{1}, *a{1}]\n", i, i - 1);
   }
-  CHECK(evaluate_text(fmt::format("encoding.from_yaml(`{}`)", bomb)).error.empty());
+  CHECK(yaml(bomb).contains("document contains excessive aliasing"));  // As in Go's library.
 }
 
 TEST_CASE("YAML mappings refuse duplicates and hide keys that are no strings") {
