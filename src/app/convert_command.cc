@@ -29,7 +29,7 @@ void warn_if_refused(const std::string& text, Console& console) {
                                         .is_strict = true});
   for (const syntax::Diagnostic& mistake : found) {
     if (mistake.severity != syntax::Severity::error) continue;
-    console.err(fmt::format("(Warning) The result won't load until its line {} is changed: {}\n",
+    console.err(fmt::format("(Warning) Line {} of the result won't load as it is: {}\n",
                             mistake.range.start.line, mistake.message));
   }
 }

@@ -98,6 +98,7 @@ TEST_CASE("what is left out is told, and what would be missed is an error") {
 global: {rule_query_offset: 1m}
 runtime: {gogc: 75}
 scrape_configs: [{job_name: a, extra_scrape_metrics: true, http_headers: {X: {values: [b]}}}]
+remote_write: [{url: "http://m/push"}]
 )");
   CHECK(left_out.diagnostics.text().starts_with(
       "(Warning) scrape_configs extra_scrape_metrics has no counterpart and is left out\n"
@@ -107,7 +108,9 @@ scrape_configs: [{job_name: a, extra_scrape_metrics: true, http_headers: {X: {va
   CHECK(converted("prometheus", "scrape_config_files: [x]").diagnostics.text() ==
         "(Error) The converter does not support converting the provided scrape_config_files "
         "config.");
-  CHECK(converted("prometheus", "scrape_configs: [{job_name: a, http_headers: {X: {files: [b]}}}]")
+  CHECK(converted("prometheus",
+                  "scrape_configs: [{job_name: a, http_headers: {X: {files: [b]}}}]\n"
+                  "remote_write: [{url: 'http://m/push'}]")
             .diagnostics.text()
             .starts_with("(Error) The converter does not support converting the provided HTTP "
                          "Client http_headers files config.\n"));
@@ -169,6 +172,7 @@ scrape_configs:
   - job_name: a
     static_configs: [{targets: [x]}]
     pipeline_stages: [{json: {expressions: {a: b}, colour: red}}, {unknown: {}}, text]
+clients: [{url: "http://l/push"}]
 )");
   CHECK(result.diagnostics.text() ==
         "(Warning) pipeline_stages.json has no field colour, which is ignored\n"
@@ -228,9 +232,11 @@ scrape_configs:
 
 TEST_CASE("what the components refuse is refused, and actions may have capitals") {
   const auto message = [](std::string_view scrape) {
-    return converted("prometheus", fmt::format("scrape_configs: [{{job_name: a, static_configs: "
-                                               "[{{targets: [t]}}], {}}}]",
-                                               scrape))
+    return converted(
+               "prometheus",
+               fmt::format("scrape_configs: [{{job_name: a, static_configs: "
+                           "[{{targets: [t]}}], {}}}]\nremote_write: [{{url: 'http://m/push'}}]",
+                           scrape))
         .diagnostics.text();
   };
   CHECK(message("no_proxy: a") ==

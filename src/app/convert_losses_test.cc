@@ -115,6 +115,25 @@ TEST_CASE("a Prometheus without remote_write converts to something that loads, w
   CHECK(losses_of(result).contains("add an endpoint to prometheus.remote_write.default"));
 }
 
+TEST_CASE("what is to run has no empty values that its components refuse") {
+  CHECK(loadable(conversion_of("promtail", R"(
+scrape_configs:
+  - job_name: a
+    azure_event_hubs: {fully_qualified_namespace: "h:1", connection_string: x, event_hubs: [a]})",
+                               Purpose::run))
+            .contains("\"connection_string\""));
+  CHECK(loadable(conversion_of("static", R"(
+metrics: {configs: [{name: a-b, remote_write: [{url: "http://m/push"}]}]}
+traces:
+  configs:
+    - name: t
+      receivers: {otlp: {protocols: {grpc: }}}
+      remote_write: [{endpoint: "h:1"}]
+      spanmetrics: {metrics_instance: a-b})",
+                               Purpose::run))
+            .contains("[prometheus.remote_write.metrics_a_b.receiver]"));
+}
+
 TEST_CASE("a Collector's processors get no error_mode that its file doesn't have") {
   CHECK_FALSE(
       loadable(conversion_of(
@@ -172,12 +191,12 @@ processors:
       - {pattern: "^x", action: delete})yaml",
                                               "{receivers: [otlp], processors: [resourcedetection, "
                                               "resource, transform], exporters: [debug]}")));
-  for (
-      const char* part :
-      {R"(set(resource.attributes["a"], 1) where resource.attributes["a"] == nil)",
-       R"(["b"], resource.attributes["a"]) where resource.attributes["b"] != nil)",
-       R"(string.format(`set(resource.attributes["c"], %[1]q)`, "5%" + coalesce(sys.env("C"), "")))",
-       R"(delete_matching_keys(resource.attributes, "^x"))", R"(["env", "kubernetes_node"])"}) {
+  for (const char* part :
+       {R"(set(resource.attributes["a"], 1) where resource.attributes["a"] == nil)",
+        R"(["b"], resource.attributes["a"]) where resource.attributes["b"] != nil)",
+        R"(string.format(`set(resource.attributes["c"], %[1]q)`, "5%" + )"
+        R"(coalesce(sys.env("C"), "")))",
+        R"(delete_matching_keys(resource.attributes, "^x"))", R"(["env", "kubernetes_node"])"}) {
     INFO(part, text);
     CHECK(text.contains(part));
   }

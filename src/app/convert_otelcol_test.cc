@@ -136,7 +136,9 @@ service: {pipelines: {traces: {receivers: [otlp], processors: [tail_sampling], e
 )";
   const Conversion text = converted_text("otelcol", sampling);
   CHECK_FALSE(text.text.contains("decision_cache"));
-  CHECK(text.diagnostics.text().contains("processor/tail_sampling: decision_cache (line 7)"));
+  CHECK(text.diagnostics.text_with_lines().contains(
+      "processor/tail_sampling: decision_cache is left out of the text; "
+      "otelcol.processor.tail_sampling has it, too (line 7)"));
   CHECK(converted_text("otelcol", sampling, Purpose::run).text.contains("= 500,"));
 }
 
@@ -184,7 +186,8 @@ service:
       exporters: [datadog, splunk_hec]
 )");
   INFO(result.diagnostics.text());
-  CHECK(result.diagnostics.text().contains("no counterpart of \"middlewares\" (line 2)"));
+  CHECK(
+      result.diagnostics.text_with_lines().contains("no counterpart of \"middlewares\" (line 2)"));
   CHECK(result.text.contains("node = coalesce(sys.env(\"NODE\"), \"\")"));
   CHECK(result.text.contains("value  = 5\n"));
   CHECK(result.text.contains("endpoint = \"https://api.datadoghq.eu\""));

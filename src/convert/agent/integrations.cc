@@ -40,6 +40,15 @@ constexpr Outline newer_settings[] = {
      "enable metrics_instance scrape_interval scrape_timeout relabel_configs "
      "metric_relabel_configs"}};
 
+// The exporter for CloudWatch has maps here, which are taken apart before a schema sees them.
+constexpr Outline cloudwatch_outlines[] = {
+    {"discovery", "cloudwatch_exporter.DiscoveryConfig", "exported_tags jobs"},
+    {"discovery/jobs/*/custom_tags/*", "cloudwatch_exporter.Tag", "key value"},
+    {"discovery/jobs/*/search_tags/*", "cloudwatch_exporter.Tag", "key value"},
+    {"static/*/custom_tags/*", "cloudwatch_exporter.Tag", "key value"},
+    {"static/*/dimensions/*", "cloudwatch_exporter.Dimension", "name value"},
+    {"custom_namespace/*/custom_tags/*", "cloudwatch_exporter.Tag", "key value"}};
+
 // The destination of an exporter's metrics, and the settings of the scrape.
 struct Target {
   std::string job;  // "integrations/node_exporter"
@@ -82,6 +91,7 @@ std::string add_exporter(const Context& context, const Exporter& exporter, const
                          std::string_view label_name) {
   Component component{fmt::format("prometheus.exporter.{}", exporter.component), {}};
   component.arguments.label = label_of(prefix, label_name);
+  if (exporter.component == "cloudwatch") context.check(source, cloudwatch_outlines);
   YamlNode settings = source;
   for (const std::string_view name : common_settings) {
     // With several brokers, the exporter for Kafka needs to be told its instance.

@@ -312,7 +312,9 @@ void fill_metrics_exporter(const Context& context, const YamlNode& settings, Com
     receiver = relabel.id() + ".receiver";
     context.components.push_back(std::move(relabel));
   }
-  component.arguments.set("gc_frequency", Value::string("0s"));
+  // Grafana Alloy's text has this value, although the component refuses it.
+  if (context.purpose == Purpose::text)
+    component.arguments.set("gc_frequency", Value::string("0s"));
   component.arguments.set("forward_to", Expression{fmt::format("[{}]", receiver)});
 }
 

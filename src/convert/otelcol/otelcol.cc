@@ -143,7 +143,9 @@ std::string find_unknown(const YamlNode& root) {
         member.key == "service" || std::ranges::any_of(sections, [&](Section section) {
           return member.key == key_of(section);
         });
-    if (!is_known) add(fmt::format("'otelcol.configSettings' has invalid keys: {}", member.key));
+    if (!is_known)
+      add(fmt::format("'otelcol.configSettings' has invalid keys: {} (line {})", member.key,
+                      member.line));
   }
   for (const Section section : sections) {
     const YamlNode* components = root.find(key_of(section));

@@ -116,7 +116,8 @@ TEST_CASE("settings of HTTP clients that ours don't have are left out, and named
   CHECK(text.contains("insecure_skip_verify"));
   CHECK_FALSE(diagnostics.has(Severity::critical));
   for (const std::string_view name : {"tls", "headers", "auth"})
-    CHECK(diagnostics.text().contains(fmt::format("no counterpart of \"{}\" (line 4)", name)));
+    CHECK(diagnostics.text_with_lines().contains(
+        fmt::format("no counterpart of \"{}\" (line 4)", name)));
   CHECK(converted("tcplog:", "splunk_hec: {hedaers: {}}").diagnostics.has(Severity::critical));
 }
 

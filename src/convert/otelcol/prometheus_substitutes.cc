@@ -156,8 +156,8 @@ void build_prometheus_receiver(const Substitution& s) {
   }
   s.diagnostics.add(Severity::warning,
                     s.what +
-                        ": honor_metadata needs --stability.level=experimental; without it, "
-                        "all metrics become gauges",
+                        ": honor_metadata, which keeps the types of metrics, needs "
+                        "--stability.level=experimental",
                     s.settings.line);
   for (Component& made : std::move(blocks).in_order()) s.others.push_back(std::move(made));
 }

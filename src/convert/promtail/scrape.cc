@@ -237,6 +237,11 @@ class ScrapeConverter {
       made.arguments.set("forward_to", Expression{receivers()});
       made.arguments.set("relabel_rules", rules());
     }
+    if (source.field == "azure_event_hubs" && shared_.purpose == Purpose::run) {
+      // Grafana Alloy's text leaves both empty, which the component refuses.
+      made.arguments.remove("assignor");
+      made.arguments.block("authentication").set("mechanism", Value::string("connection_string"));
+    }
     if (source.component == "loki.source.journal" && shared_.purpose == Purpose::run) {
       // Grafana Alloy's text leaves it out, and the journal is read again.
       Draft& position = made.arguments.block("legacy_position");
