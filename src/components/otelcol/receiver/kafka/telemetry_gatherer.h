@@ -91,7 +91,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
   // component has and hasn't answered yet.
   size_t unsettled_ = 0;
   size_t under_way_ = 0;
-  Event answered_;  // Fewer are under way.
+  alloy::Event answered_;  // Fewer are under way. Other receivers have their own Event.
   // Memory of earlier batches: for large messages, new memory would cost more than what is done
   // with it.
   std::vector<std::shared_ptr<std::string>> spare_;
