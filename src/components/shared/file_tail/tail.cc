@@ -210,10 +210,10 @@ void Tail::finish_files() {
   }
 }
 
-// A file that doesn't exist yet is no problem, unless it never will.
+// A folder is no problem, and neither is a file that doesn't exist yet, unless it never will.
 void Tail::show_problem() {
-  const bool is_stuck = turn_.is_hindered || path_.is_locked_out() || path_.is_skipped() ||
-                        (turn_.failed && !turn_.is_missing);
+  const bool has_failed = turn_.failed && turn_.failed->is_regular && !turn_.is_missing;
+  const bool is_stuck = turn_.is_hindered || path_.is_locked_out() || has_failed;
   const std::string& path = turn_.key.path;
   const std::string_view hint = turn_.settings->pattern_hint;
   if (turn_.is_missing && !has_begun() && !hint.empty() &&

@@ -147,12 +147,12 @@ TEST_CASE("loki.source.file is unhealthy while it can't read a target") {
       return test.harness->health().state == state;
     });
   };
-  SUBCASE("because it is no file") {
-    std::filesystem::create_directory(test.path);
+  SUBCASE("because it is a link to itself") {
+    std::filesystem::create_symlink(test.path, test.path);
     REQUIRE(test.harness->update(test.arguments()));
     test.harness->start();
     REQUIRE(health_becomes(HealthState::unhealthy));
-    CHECK(test.harness->health().message == test.path + ": is directory");
+    CHECK(test.harness->health().message.contains(test.path));
     std::filesystem::remove(test.path);
     test.write("one\n");
   }
