@@ -2,7 +2,8 @@
 bytes of its connections, as a load balancer does that has lost its state. Each has to become
 unhealthy, and to recover on a new connection.
 
-It takes a minute, because a watch is pinged after 30 seconds and given up after 45."""
+It takes over a minute: a watch is given up after 45 seconds of silence, and a writer is unhealthy
+after a minute without a delivery."""
 import collections
 import time
 import unittest

@@ -102,7 +102,7 @@ TEST_CASE("requests that begin together share as few connections as the server a
 
 TEST_CASE("a watch on a connection that doesn't answer pings fails, and the next one works") {
   RelayedServer test(
-      {.http2_prior_knowledge = true, .keep_alive = {.ping_after = 20ms, .ping_timeout = 3s}});
+      {.http2_prior_knowledge = true, .keep_alive = {.ping_after = 20ms, .ping_timeout = 8s}});
   test.watchers.start(*test.client, test.url("/watch"));
   CHECK(test.watchers.await_heads(1));
   test.relay.go_silent();
