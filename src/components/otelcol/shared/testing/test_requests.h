@@ -113,11 +113,14 @@ inline std::string pass_after_outage(TestProcessor& processor, otlp::Signal sign
   processor.consumer().set_full(true);
   harness.start();
   REQUIRE(processor.send(signal, json));
+  // More time would let series expire if the component lags behind the clock.
+  REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+  harness.clock().advance(1min);
+  REQUIRE(harness.wait_until([&] { return harness.metric("otelcol_processor_unsent_items") > 0; }));
   REQUIRE(wait_for(HealthState::unhealthy));
   const auto refused = processor.send(signal, json);
   REQUIRE(!refused);
   CHECK(refused.error().kind() == ErrorKind::full);
-  CHECK(harness.metric("otelcol_processor_unsent_items") > 0);
   processor.consumer().set_full(false);
   REQUIRE(wait_for(HealthState::healthy));
   std::string passed = processor.passed();
