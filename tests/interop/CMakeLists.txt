@@ -31,7 +31,7 @@ target_link_libraries(grpc_peer PRIVATE alloy_net)
 alloy_use_pch(grpc_peer)
 # OTTL against the original's Go module, on random statements (fetches the modules once).
 add_executable(ottl_peer ottl_peer.cc)
-target_link_libraries(ottl_peer PRIVATE alloy_signals)
+target_link_libraries(ottl_peer PRIVATE alloy_ottl)
 alloy_use_pch(ottl_peer)
 find_program(GO go)
 if(GO)
