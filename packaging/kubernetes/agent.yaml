@@ -151,7 +151,6 @@ spec:
             - name: NODE_NAME
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
-            - {name: AUTOMEMLIMIT, value: "0.9"}
           envFrom:
             - secretRef: {name: backends}
           ports:
@@ -169,7 +168,8 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/alloy, readOnly: true}
-            - {name: data, mountPath: /var/lib/alloy/data}
+            # This hides the image's folder, which only the user 473 could enter.
+            - {name: data, mountPath: /var/lib/alloy}
             - {name: logs, mountPath: /var/log/pods, readOnly: true}
       volumes:
         - name: config

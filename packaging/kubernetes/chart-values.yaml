@@ -11,9 +11,7 @@ alloy:
   storagePath: /var/lib/alloy/data
   mounts:
     extra:
-      - {name: data, mountPath: /var/lib/alloy/data}
-  extraEnv:
-    - {name: AUTOMEMLIMIT, value: "0.9"}
+      - {name: data, mountPath: /var/lib/alloy}
   resources:
     requests: {cpu: 20m, memory: 64Mi}
     limits: {memory: 512Mi}

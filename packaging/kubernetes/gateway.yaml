@@ -138,8 +138,6 @@ spec:
             - --server.http.listen-addr=0.0.0.0:12345
             - --cluster.enabled=true
             - --cluster.join-addresses=alloy-gateway-peers
-          env:
-            - {name: AUTOMEMLIMIT, value: "0.9"}
           envFrom:
             - secretRef: {name: backends}
           ports:
