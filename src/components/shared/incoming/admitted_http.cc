@@ -127,13 +127,16 @@ Result<std::string> unpack(const net::ServerRequest& request, std::string_view e
                            : net::unpack_body(encoding, packed, size_max);
 }
 
-Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text) {
+Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text,
+                            uint64_t copies) {
   TRY(const uint64_t weight, weigh_text(text));
-  return reserve_weight(request, text.size(), weight);
+  return reserve_weight(request, text.size(), std::max(weight, text.size() * copies));
 }
 
-Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf) {
+Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf,
+                              uint64_t copies) {
   TRY(const uint64_t weight, weigh_protobuf(protobuf));
+  if (weight <= protobuf.size() * copies) return {};
   return reserve_weight(request, protobuf.size(), weight);
 }
 

@@ -24,7 +24,11 @@ Result<> reserve(const net::ServerRequest& request, uint64_t request_bytes);
 Result<std::string> unpack(const net::ServerRequest& request, std::string_view encoding,
                            std::string_view packed, size_t size_max);
 // These reserve the memory for the values of a body before it is parsed; see request_weight.h.
-Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text);
-Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf);
+// `copies` is the memory per byte that usual requests of the protocol take. The first function
+// reserves at least that, and the second does nothing below it.
+Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text,
+                            uint64_t copies = Admission::copies);
+Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf,
+                              uint64_t copies = Admission::copies);
 
 }  // namespace alloy::incoming

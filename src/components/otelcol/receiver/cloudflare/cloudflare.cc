@@ -219,7 +219,7 @@ class LogpushService final : public HttpService {
   static constexpr std::string_view type = "cloudflare";
 
   LogpushService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
-      : HttpService(arguments.server.http()),
+      : HttpService(arguments.server.http(), /*copies=*/7),
         intake_(std::move(intake)),
         arguments_(arguments),
         format_(time_format(arguments.timestamp_format).value_or(TimeFormat::rfc3339)),

@@ -81,7 +81,7 @@ class DatadogService final : public HttpService {
   }
 
   DatadogService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
-      : HttpService(arguments.server),
+      : HttpService(arguments.server, /*copies=*/10),
         intake_(std::move(intake)),
         arguments_(arguments),
         clock_(options.clock),

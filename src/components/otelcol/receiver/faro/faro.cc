@@ -111,7 +111,9 @@ class PageService final : public HttpService {
   static constexpr std::string_view type = "faro";
 
   PageService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
-      : HttpService(arguments.server), intake_(std::move(intake)), clock_(options.clock) {
+      : HttpService(arguments.server, /*copies=*/10),
+        intake_(std::move(intake)),
+        clock_(options.clock) {
     const auto counter = [&](std::string_view kind) {
       return &options.metrics.counter(fmt::format("otelcol_faro_{}_ingested_total", kind),
                                       fmt::format("Number of Faro {}s ingested.", kind));

@@ -50,7 +50,7 @@ class WriteService final : public HttpService {
   static constexpr std::string_view type = "influxdb";
 
   WriteService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
-      : HttpService(arguments.server),
+      : HttpService(arguments.server, /*copies=*/10),
         intake_(std::move(intake)),
         clock_(options.clock),
         left_out_(options.metrics.counter("otelcol_receiver_influxdb_dropped_fields_total",

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "components/otelcol/shared/arguments/server_arguments.h"
+#include "components/shared/incoming/admission.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol {
@@ -18,7 +19,10 @@ struct Admitted {
 
 class HttpGate {
  public:
-  explicit HttpGate(HttpServerArguments arguments) : arguments_(std::move(arguments)) {}
+  // `copies` is the memory per byte that a usual request takes while it is converted. Protocols
+  // that repeat tags for each item need more than others.
+  explicit HttpGate(HttpServerArguments arguments, uint64_t copies = incoming::Admission::copies)
+      : arguments_(std::move(arguments)), copies_(copies) {}
 
   const HttpServerArguments& arguments() const { return arguments_; }
 
@@ -37,6 +41,7 @@ class HttpGate {
   bool is_allowed_origin(std::string_view origin) const;
 
   const HttpServerArguments arguments_;
+  const uint64_t copies_;
 };
 
 // Returns the attributes of the sender, or the error if it is refused. Returns nothing if only
