@@ -118,6 +118,7 @@ Balancer::BackendPointer Balancer::add_backend(std::string name, std::string fol
   backend->name = std::move(name);
   backend->folder = std::move(folder);
   backend->input = std::make_shared<ExporterInput>(options, "otlp_grpc", outages_);
+  backend->input->metrics().set_role(ExporterMetrics::Role::backend);
   for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
     backend->input->metrics().set_server(signal, server_labels_of(with_port(backend->name)));
   }
@@ -175,6 +176,7 @@ void Balancer::retire(Backend& backend) {
   settings.endpoint = "the remaining backends";
   // The backend belongs to this.
   settings.sender = std::shared_ptr<RequestSender>(std::shared_ptr<void>(), this);
+  backend.input->metrics().set_role(ExporterMetrics::Role::removed_backend);
   backend.input->configure(settings);
   const std::lock_guard lock(outcomes_mutex_);
   backend.is_retired = true;

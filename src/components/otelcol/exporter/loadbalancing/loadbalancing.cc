@@ -10,7 +10,9 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
  public:
   explicit LoadBalancingExporter(Options options)
       : ExporterComponent(std::move(options), "load_balancing"),
-        balancer_(std::make_shared<Balancer>(this->options(), input().outages())) {}
+        balancer_(std::make_shared<Balancer>(this->options(), input().outages())) {
+    exporter_metrics().set_role(ExporterMetrics::Role::balancer);
+  }
 
  private:
   Result<> check(const Arguments& arguments) const override {

@@ -49,6 +49,7 @@ MetricLabels ExporterMetrics::labels_of(otlp::Signal signal) const {
 }
 
 void ExporterMetrics::accepted(otlp::Signal signal, size_t items) {
+  if (is_backend()) return;
   registry_
       .counter(fmt::format("alloy_exporter_accepted_{}_total", otlp::items_name_of(signal)),
                "Items that the exporter took in.", flow::in(books_of(signal)),
@@ -67,7 +68,15 @@ void ExporterMetrics::count_sent(otlp::Signal signal, size_t items) {
            .insert({fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
                     labels_of(signal)})
            .first;
-  registry_.counter(name, "Items that the destination took.", flow::out(books_of(signal)), labels)
+  const FlowMeaning out = flow::out(books_of(signal));
+  registry_
+      .counter(name, "Items that the destination took.", role_ == Role::alone ? out : FlowMeaning(),
+               labels)
+      .add(static_cast<double>(items));
+  if (role_ != Role::backend) return;
+  registry_
+      .counter(fmt::format("alloy_balancer_sent_{}_total", otlp::items_name_of(signal)),
+               "Items that any backend took.", out)
       .add(static_cast<double>(items));
 }
 
@@ -81,9 +90,15 @@ void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& r
   const std::string name =
       fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal));
   of_server_[static_cast<size_t>(signal)].emplace(name, labels);
+  const FlowMeaning lost = flow::lost(books_of(signal), "refused");
   registry_
       .counter(name, "Items that could not be sent and were given up.",
-               flow::lost(books_of(signal), "refused"), std::move(labels))
+               is_backend() ? FlowMeaning() : lost, std::move(labels))
+      .add(static_cast<double>(items));
+  if (!is_backend()) return;
+  registry_
+      .counter(fmt::format("alloy_balancer_failed_{}_total", otlp::items_name_of(signal)),
+               "Items that were given up for any backend.", lost)
       .add(static_cast<double>(items));
 }
 

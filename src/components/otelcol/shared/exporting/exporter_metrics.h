@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <set>
 #include <string>
@@ -18,6 +19,11 @@ class ExporterMetrics final : public SendingObserver {
  public:
   // `exporter` is "otlp_grpc/otelcol.exporter.otlp.default"; `server` labels what was sent.
   ExporterMetrics(MetricRegistry& registry, std::string exporter);
+
+  // Telemetry passes several exporters inside a load balancer, but is in its books only once. What
+  // the backends send and lose is counted in series that stay when a backend goes.
+  enum class Role : unsigned char { alone, balancer, backend, removed_backend };
+  void set_role(Role role) { role_ = role; }
 
   // Sets the destination of requests, for the labels server_address, server_port and url_path.
   void set_server(otlp::Signal signal, MetricLabels labels);
@@ -39,10 +45,12 @@ class ExporterMetrics final : public SendingObserver {
  private:
   MetricLabels labels_of(otlp::Signal signal) const REQUIRES(mutex_);
   void count_sent(otlp::Signal signal, size_t items) REQUIRES(mutex_);
+  bool is_backend() const { return role_ == Role::backend || role_ == Role::removed_backend; }
   MetricLabels queue_labels_of(otlp::Signal signal) const;
 
   MetricRegistry& registry_;
   const std::string exporter_;
+  std::atomic<Role> role_ = Role::alone;
   Mutex mutex_;  // Is held while the series of a server are used, because they may be removed.
   std::array<MetricLabels, otlp::signal_count> servers_ GUARDED_BY(mutex_);
   // The names and labels of these series.
