@@ -15,43 +15,6 @@
 namespace alloy::app::testing {
 namespace {
 
-// These components compute their output from their input alone, so a test can run them for real. A
-// component that reads, asks, listens or sends must not be added.
-constexpr std::array<std::string_view, 34> computing = {"discovery.relabel",
-                                                        "loki.enrich",
-                                                        "loki.process",
-                                                        "loki.relabel",
-                                                        "loki.secretfilter",
-                                                        "otelcol.connector.count",
-                                                        "otelcol.connector.host_info",
-                                                        "otelcol.connector.servicegraph",
-                                                        "otelcol.connector.signaltometrics",
-                                                        "otelcol.connector.spanlogs",
-                                                        "otelcol.connector.spanmetrics",
-                                                        "otelcol.exporter.loki",
-                                                        "otelcol.exporter.prometheus",
-                                                        "otelcol.processor.attributes",
-                                                        "otelcol.processor.batch",
-                                                        "otelcol.processor.cumulativetodelta",
-                                                        "otelcol.processor.deltatocumulative",
-                                                        "otelcol.processor.discovery",
-                                                        "otelcol.processor.filter",
-                                                        "otelcol.processor.groupbyattrs",
-                                                        "otelcol.processor.interval",
-                                                        "otelcol.processor.memory_limiter",
-                                                        "otelcol.processor.metric_start_time",
-                                                        "otelcol.processor.probabilistic_sampler",
-                                                        "otelcol.processor.redaction",
-                                                        "otelcol.processor.span",
-                                                        "otelcol.processor.tail_sampling",
-                                                        "otelcol.processor.transform",
-                                                        "otelcol.receiver.loki",
-                                                        "otelcol.receiver.prometheus",
-                                                        "prometheus.enrich",
-                                                        "prometheus.relabel",
-                                                        "pyroscope.enrich",
-                                                        "pyroscope.relabel"};
-
 bool is_receiver(const MemberType& type) {
   constexpr std::array names = {
       CapsuleTraits<LogsReceiver>::name, CapsuleTraits<MetricsReceiver>::name,
@@ -130,7 +93,7 @@ void visit_members(const Schema& schema, void* object, const Visitor& visit) {
 
 }  // namespace
 
-bool runs_for_real(const ComponentType& type) { return contains(computing, type.name); }
+bool runs_for_real(const ComponentType& type) { return type.is_pure; }
 
 std::span<const ComponentType* const> played_components() {
   static const PlayedComponents played;

@@ -150,6 +150,7 @@ extern constexpr ComponentType loki_process = {
     .name = "loki.process",
     .doc = "Parses, changes, drops and counts log lines in stages.",
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<loki::process::Arguments>,
     .exports = &schema_of<loki::process::Exports>,
     .create = create<loki::process::Process>,

@@ -315,6 +315,7 @@ extern constexpr ComponentType otelcol_processor_batch = {
     .doc = "Combines telemetry into fewer, larger requests.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::processor_batch::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::processor_batch::BatchProcessor>>,

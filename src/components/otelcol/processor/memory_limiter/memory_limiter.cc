@@ -154,6 +154,7 @@ extern constexpr ComponentType otelcol_processor_memory_limiter = {
     .doc = "Refuses telemetry while the program uses too much memory.",
     .stability = Stability::generally_available,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::processor_memory_limiter::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::processor_memory_limiter::Limiter>>,

@@ -429,6 +429,7 @@ extern constexpr ComponentType otelcol_processor_redaction = {
     .doc = "Removes attributes that aren't allowed, and masks values.",
     .stability = Stability::experimental,
     .supports_live_debugging = true,
+    .is_pure = true,
     .arguments = &schema_of<otelcol::redaction::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::ProcessorComponent<otelcol::redaction::Redaction>>,
