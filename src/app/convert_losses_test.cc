@@ -194,8 +194,8 @@ processors:
   for (const char* part :
        {R"(set(resource.attributes["a"], 1) where resource.attributes["a"] == nil)",
         R"(["b"], resource.attributes["a"]) where resource.attributes["b"] != nil)",
-        R"(string.format(`set(resource.attributes["c"], %[1]q)`, "5%" + )"
-        R"(coalesce(sys.env("C"), "")))",
+        R"(string.format(`set(resource.attributes["c"], %[1]q)`, "5%" + coalesce()",
+        R"("5%" + coalesce(sys.env("C"), "")))",
         R"(delete_matching_keys(resource.attributes, "^x"))", R"(["env", "kubernetes_node"])"}) {
     INFO(part, text);
     CHECK(text.contains(part));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "net/url_escape.h"
 
@@ -15,14 +16,12 @@ std::unexpected<Error> invalid(std::string message) {
 }
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 // Splits "scheme:rest" off; without a scheme everything is the rest.
 Result<std::pair<std::string, std::string_view>> split_scheme(std::string_view text) {
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (is_letter(c)) continue;
-    if (is_digit(c) || c == '+' || c == '-' || c == '.') {
+    if (ascii::is_digit(c) || c == '+' || c == '-' || c == '.') {
       if (i == 0) break;
       continue;
     }
@@ -39,7 +38,7 @@ Result<std::pair<std::string, std::string_view>> split_scheme(std::string_view t
 
 bool is_optional_port(std::string_view text) {
   if (text.empty()) return true;
-  return text[0] == ':' && std::ranges::all_of(text.substr(1), is_digit);
+  return text[0] == ':' && std::ranges::all_of(text.substr(1), ascii::is_digit);
 }
 
 Result<std::string> parse_host(std::string_view host) {
@@ -66,7 +65,7 @@ Result<> parse_authority(std::string_view authority, Url& url) {
   TRY(url.host, parse_host(authority.substr(at + 1)));
   const std::string_view user_info = authority.substr(0, at);
   const bool valid = std::ranges::all_of(user_info, [](char c) {
-    return is_letter(c) || is_digit(c) ||
+    return is_letter(c) || ascii::is_digit(c) ||
            std::string_view("-._:~!$&'()*+,;=%@").find(c) != std::string_view::npos;
   });
   if (!valid) return invalid("net/url: invalid userinfo");

@@ -6,19 +6,13 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "text/hex.h"
 
 namespace alloy::net {
 namespace {
 
 constexpr bool is_alphanumeric(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 constexpr bool is_one_of(char c, std::string_view set) { return set.contains(c); }
@@ -96,8 +90,8 @@ Result<std::string> unescape_url_part(std::string_view text, UrlPart part) {
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == '%') {
-      const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-      const int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
+      const int high = i + 2 < text.size() ? hex_digit_value(text[i + 1]) : -1;
+      const int low = high >= 0 ? hex_digit_value(text[i + 2]) : -1;
       // Hosts may only escape what is not ASCII, and the "%" of an IPv6 zone.
       const bool forbidden = part == UrlPart::host && high < 8 && text.substr(i, 3) != "%25";
       if (low < 0 || forbidden) {

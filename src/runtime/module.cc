@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "base/backoff.h"
 #include "runtime/value_nodes.h"
 #include "services/tracer.h"
 #include "text/hex.h"
@@ -354,7 +355,7 @@ void Module::retry_later(const NodePointer& node) {
   schedule.is_retried_at_start = !is_running_;
   if (schedule.is_retrying || is_stopping_ || !is_running_) return;
   schedule.is_retrying = true;
-  schedule.retry_delay = std::clamp(schedule.retry_delay * 2, retry_delay_min, retry_delay_max);
+  schedule.retry_delay = grown_pause(schedule.retry_delay, retry_delay_min, retry_delay_max);
   tasks_.spawn(retry(shared_from_this(), node, schedule.retry_delay));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ascii.h"
 #include "base/civil_time.h"
 #include "base/time_layout.h"
 #include "wire/syslog_text.h"
@@ -42,8 +43,6 @@ constexpr std::array zones = std::to_array<Zone>({{"UTC", 0},
                                                   {"PST", -480},
                                                   {"PDT", -420}});
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 struct Fields {
   std::optional<int64_t> year;
   int month = 0;
@@ -58,7 +57,7 @@ std::optional<int> take_digits(SyslogText& text, size_t count) {
   const std::string_view rest = text.rest().substr(0, count);
   int number = 0;
   for (const char c : rest) {
-    if (!is_digit(c)) return std::nullopt;
+    if (!ascii::is_digit(c)) return std::nullopt;
     number = 10 * number + (c - '0');
   }
   if (rest.size() < count) return std::nullopt;
@@ -84,9 +83,10 @@ bool take_clock(SyslogText& text, Fields& fields) {
   if (!second || *hour > 23 || *minute > 59 || *second > 60) return false;
   fields.second_of_day = (*hour * 60 + *minute) * 60 + *second;
   const std::string_view rest = text.rest();
-  if (rest.size() < 2 || (rest[0] != '.' && rest[0] != ',') || !is_digit(rest[1])) return true;
+  if (rest.size() < 2 || (rest[0] != '.' && rest[0] != ',') || !ascii::is_digit(rest[1]))
+    return true;
   text.skip(1);
-  for (int64_t unit = second_ns / 10; is_digit(text.peek()); unit /= 10) {
+  for (int64_t unit = second_ns / 10; ascii::is_digit(text.peek()); unit /= 10) {
     fields.fraction_ns += unit * (text.peek() - '0');
     text.skip(1);
   }
@@ -157,7 +157,7 @@ SyslogTime read_iso(std::string_view whole) {
   static const std::array<TimeLayout, 3> layouts = {TimeLayout("2006-01-02T15:04:05Z07:00"),
                                                     TimeLayout("2006-01-02T15:04:05Z0700"),
                                                     TimeLayout("2006-01-02T15:04:05")};
-  if (whole.empty() || !is_digit(whole.front())) return {};
+  if (whole.empty() || !ascii::is_digit(whole.front())) return {};
   std::string_view word = SyslogText(whole).take_word();
   // A colon behind it belongs to what follows.
   if (word.ends_with(':')) word.remove_suffix(1);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "text/hex.h"
 
 namespace alloy::net::grpc {
 namespace {
@@ -74,13 +75,6 @@ void add_any(ProtobufWriter& status, std::string_view type_url, std::string_view
   status.message(3, any);
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 }  // namespace
 
 std::string name_of(Code code) {
@@ -108,13 +102,13 @@ std::string decode_message(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i) {
-    const bool is_escape = text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 &&
-                           hex_digit(text[i + 2]) >= 0;
+    const bool is_escape = text[i] == '%' && i + 2 < text.size() &&
+                           hex_digit_value(text[i + 1]) >= 0 && hex_digit_value(text[i + 2]) >= 0;
     if (!is_escape) {
       out += text[i];
       continue;
     }
-    out += static_cast<char>(hex_digit(text[i + 1]) << 4 | hex_digit(text[i + 2]));
+    out += static_cast<char>(hex_digit_value(text[i + 1]) << 4 | hex_digit_value(text[i + 2]));
     i += 2;
   }
   return out;

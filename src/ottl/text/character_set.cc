@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/unicode.h"
 
 namespace alloy::ottl {
@@ -46,18 +47,10 @@ class Converter {
   iconv_t handle_;
 };
 
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return result;
-}
-
 }  // namespace
 
 Result<std::string> decode_characters(std::string_view bytes, std::string_view encoding) {
-  std::string name = lower(encoding);
+  std::string name = ascii::lower(encoding);
   for (const std::string_view alias : {"", "utf-8", "utf8", "ascii", "us-ascii"}) {
     if (name == alias) return valid_utf8(bytes);
   }

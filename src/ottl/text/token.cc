@@ -1,13 +1,13 @@
 #include "ottl/text/token.h"
 
+#include "text/hex.h"
+
 namespace alloy::ottl {
 namespace {
 
 bool is_number(char c) { return c >= '0' && c <= '9'; }
 bool is_lower(char c) { return (c >= 'a' && c <= 'z') || c == '_'; }
 bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
-bool is_hex(char c) { return is_number(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'); }
-
 template <class Is>
 size_t run_of(std::string_view text, size_t from, Is is) {
   size_t end = from;
@@ -35,7 +35,7 @@ struct Found {
 Found number(std::string_view text) {
   if (text.starts_with("0x")) {
     // Whole bytes only; what is left over becomes a token of its own, which fits nowhere.
-    const size_t digits = run_of(text, 2, is_hex);
+    const size_t digits = run_of(text, 2, is_hex_digit);
     if (digits >= 2) return {TokenKind::bytes, 2 + digits / 2 * 2};
   }
   const size_t whole = run_of(text, 0, is_number);

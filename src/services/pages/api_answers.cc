@@ -6,14 +6,13 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 namespace alloy::pages {
 namespace {
 
 constexpr size_t limit_max = 1000;
-
-char lower(char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); }
 
 }  // namespace
 
@@ -53,7 +52,7 @@ Result<uint64_t> number_parameter(std::string_view query, std::string_view name,
 
 Result<ListQuery> ListQuery::parse(std::string_view query) {
   ListQuery out{.words = query_parameter(query, "q").value_or("")};
-  std::ranges::transform(out.words, out.words.begin(), lower);
+  std::ranges::transform(out.words, out.words.begin(), ascii::to_lower);
   TRY(out.offset, number_parameter(query, "offset", out.offset));
   TRY(out.limit, number_parameter(query, "limit", out.limit));
   out.limit = std::min(out.limit, limit_max);
@@ -62,7 +61,7 @@ Result<ListQuery> ListQuery::parse(std::string_view query) {
 
 bool ListQuery::matches(std::string_view text) const {
   return std::ranges::all_of(split(words, ' '), [&](std::string_view word) {
-    return !std::ranges::search(text, word, {}, lower).empty() || word.empty();
+    return !std::ranges::search(text, word, {}, ascii::to_lower).empty() || word.empty();
   });
 }
 

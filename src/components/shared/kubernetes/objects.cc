@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
+
 namespace alloy::kubernetes {
 namespace {
 
@@ -20,12 +22,6 @@ Texts texts(JsonNode object) {
   Texts all;
   for (const auto& [name, value] : object.members()) all.emplace_back(name, value.text());
   return all;
-}
-
-std::string lower(std::string value) {
-  for (char& c : value)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return value;
 }
 
 template <class T>
@@ -203,7 +199,7 @@ Pod decode_pod(JsonNode object) {
   pod.ready = "unknown";
   for (const JsonNode& condition : status["conditions"].elements()) {
     if (condition["type"].text() != "Ready") continue;
-    pod.ready = lower(text(condition["status"]));
+    pod.ready = ascii::lower(text(condition["status"]));
     break;
   }
   add_containers(pod, spec["containers"], status["containerStatuses"], false);

@@ -1,6 +1,7 @@
 // The roles node, pod, service and ingress.
 #include "components/shared/kubernetes/roles.h"
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "components/shared/kubernetes/kubernetes_pod.h"
 
@@ -17,13 +18,6 @@ constexpr std::array roles = {
 };
 
 constexpr std::string_view namespace_label = "__meta_kubernetes_namespace";
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
 
 const std::string* first_of(const Texts& texts, std::string_view name) {
   for (const auto& [key, value] : texts)
@@ -68,8 +62,8 @@ std::vector<Target> node_targets(const ClusterObject& object, Lookup&, const Att
   TargetBuilder builder;
   builder.put("__meta_kubernetes_node_provider_id", node.provider_id);
   for (const auto& [type, status] : node.conditions)
-    builder.put_copy("__meta_kubernetes_node_condition_" + sanitize_label_name(lower(type)),
-                     lower(status));
+    builder.put_copy("__meta_kubernetes_node_condition_" + sanitize_label_name(ascii::lower(type)),
+                     ascii::lower(status));
   put_object_meta(builder, node.meta, "node");
   builder.put_copy("__address__", join_host_port(*address, node.kubelet_port));
   builder.put("instance", node.meta.name);

@@ -6,6 +6,7 @@
 #include <boost/asio/ip/network_v4.hpp>
 #include <boost/asio/ip/network_v6.hpp>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "net/address.h"
 #include "net/http/client/authorization.h"
@@ -14,14 +15,6 @@ namespace alloy::net {
 namespace ip = boost::asio::ip;
 
 namespace {
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + 32);
-  }
-  return out;
-}
 
 bool network_contains(const std::string& network, const ip::address& address) {
   boost::system::error_code error;
@@ -65,13 +58,13 @@ std::string unescape_credential(std::string_view text) {
 }  // namespace
 
 bool bypasses_proxy(std::string_view no_proxy, std::string_view host_name, std::string_view port) {
-  const std::string host = lower_case(trim(host_name));
+  const std::string host = ascii::lower(trim(host_name));
   if (host == "localhost") return true;
   boost::system::error_code no_address;
   const ip::address address = ip::make_address(host, no_address);
   if (!no_address && address.is_loopback()) return true;
   for (const std::string_view item : split(no_proxy, ',')) {
-    const std::string rule = lower_case(trim(item));
+    const std::string rule = ascii::lower(trim(item));
     if (rule.empty()) continue;
     if (rule == "*") return true;
     if (rule.contains('/')) {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/environment.h"
 #include "base/text.h"
 #include "components/shared/cloud_tokens/google.h"
@@ -188,7 +189,7 @@ Task<Result<>> Puller::acknowledge(std::string ids) {
 }
 
 Task<> Puller::run(std::shared_ptr<Puller> self, StopToken stop) {
-  Duration pause = pause_min;
+  Backoff backoff(pause_min, pause_max);
   while (!stop.stop_requested()) {
     auto pulled = co_await self->pull(stop);
     Result<> done;
@@ -199,13 +200,12 @@ Task<> Puller::run(std::shared_ptr<Puller> self, StopToken stop) {
     }
     if (stop.stop_requested()) break;
     if (done) {
-      pause = pause_min;
+      backoff.reset();
       continue;
     }
     self->logger_.error("failed to receive pubsub messages", {{"error", done.error()}});
     self->errors_.add(1);
-    co_await self->clock_.sleep(pause, stop);
-    pause = std::min(2 * pause, pause_max);
+    co_await self->clock_.sleep(backoff.next(), stop);
   }
 }
 

@@ -5,18 +5,18 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
+
 namespace alloy::loki::source_syslog {
 namespace {
 
 constexpr size_t length_digits_max = 10;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 // Returns the length of a number like "130 " at the beginning, or 0. `is_cut` is set if more data
 // could make it one.
 size_t length_digits(std::string_view text, bool& is_cut) {
   size_t digits = 0;
-  while (digits < text.size() && is_digit(text[digits])) ++digits;
+  while (digits < text.size() && ascii::is_digit(text[digits])) ++digits;
   is_cut = digits > 0 && digits <= length_digits_max && digits == text.size();
   const bool is_length =
       digits > 0 && digits <= length_digits_max && digits < text.size() && text[digits] == ' ';

@@ -9,6 +9,7 @@
 #include "components/otelcol/exporter/googlecloud/requests.h"
 #include "components/otelcol/exporter/googlecloud/time_message.h"
 #include "net/url.h"
+#include "text/hex.h"
 #include "text/json_document.h"
 #include "text/number_text.h"
 
@@ -27,12 +28,6 @@ constexpr std::string_view log_name_key = "gcp.log_name";
 constexpr std::string_view source_location_key = "gcp.source_location";
 constexpr std::string_view http_request_key = "gcp.http_request";
 constexpr std::string_view trace_sampled_key = "gcp.trace_sampled";
-
-std::string hex_of(std::string_view bytes) {
-  std::string text;
-  for (const char c : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return text;
-}
 
 uint32_t number_of_severity(std::string_view text) {
   std::string name;
@@ -184,9 +179,9 @@ Result<ProtobufWriter> entry_frame(const otlp::LogRecord& record, const std::str
                                                       : number_of_severity(record.severity_text);
   entry.number(10, severity_of(number));
   if (!record.trace_id.empty()) {
-    entry.text(22, fmt::format("projects/{}/traces/{}", project, hex_of(record.trace_id)));
+    entry.text(22, fmt::format("projects/{}/traces/{}", project, to_hex(record.trace_id)));
   }
-  if (!record.span_id.empty()) entry.text(27, hex_of(record.span_id));
+  if (!record.span_id.empty()) entry.text(27, to_hex(record.span_id));
   bool is_sampled = (record.flags & 1) != 0;
   for (const otlp::KeyValue& pair : record.attributes) {
     if (pair.key == trace_sampled_key) {

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "signals/otlp/any_value_json.h"
 #include "signals/otlp/messages.h"
+#include "text/hex.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::exporter_kafka {
@@ -47,12 +48,6 @@ struct ZipkinSpan {
   std::vector<Annotation> annotations;
   Tags tags;
 };
-
-std::string hex_text(std::string_view bytes) {
-  std::string text;
-  for (const char c : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return text;
-}
 
 std::string json_of(const otlp::Attributes& attributes) {
   std::string json;
@@ -147,8 +142,8 @@ Result<ZipkinSpan> convert(const otlp::Span& span, const std::string& service, T
   for (uint32_t i = 0; i < span.links.size(); ++i) {
     const otlp::SpanLink& link = span.links[i].read();
     tags[fmt::format("otlp.link.{}", i)] =
-        fmt::format("{}|{}|{}|{}|{}", hex_text(link.trace_id), hex_text(link.span_id),
-                    link.trace_state, json_of(link.attributes), link.dropped_attributes_count);
+        fmt::format("{}|{}|{}|{}|{}", to_hex(link.trace_id), to_hex(link.span_id), link.trace_state,
+                    json_of(link.attributes), link.dropped_attributes_count);
   }
   made.tags = std::move(tags);
   return made;
@@ -218,11 +213,11 @@ std::string json_endpoint(std::string_view member, const std::optional<Endpoint>
 std::string write_json(const ZipkinSpan& span) {
   constexpr std::array<std::string_view, 5> kinds = {"", "CLIENT", "SERVER", "PRODUCER",
                                                      "CONSUMER"};
-  std::string trace_id = hex_text(span.trace_id);
+  std::string trace_id = to_hex(span.trace_id);
   // Zipkin's ids of 64 bits stay what they were.
   if (trace_id.starts_with("0000000000000000")) trace_id.erase(0, 16);
-  std::string json = fmt::format(R"({{"traceId":"{}","id":"{}")", trace_id, hex_text(span.id));
-  if (!span.parent_id.empty()) json += fmt::format(R"(,"parentId":"{}")", hex_text(span.parent_id));
+  std::string json = fmt::format(R"({{"traceId":"{}","id":"{}")", trace_id, to_hex(span.id));
+  if (!span.parent_id.empty()) json += fmt::format(R"(,"parentId":"{}")", to_hex(span.parent_id));
   if (!span.name.empty()) json += R"(,"name":)" + quoted(span.name);
   if (span.kind != 0) json += fmt::format(R"(,"kind":"{}")", kinds[span.kind]);
   if (span.microseconds != 0) json += fmt::format(R"(,"timestamp":{})", span.microseconds);

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <vector>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "components/otelcol/processor/redaction/redis_commands.h"
 #include "components/otelcol/processor/redaction/words.h"
@@ -13,9 +14,8 @@ namespace alloy::otelcol::redaction {
 namespace {
 
 bool is_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_name(char c) {
-  return is_letter(c) || is_digit(c) || c == '_' || c == '$' ||
+  return is_letter(c) || ascii::is_digit(c) || c == '_' || c == '$' ||
          static_cast<unsigned char>(c) >= 0x80;
 }
 
@@ -65,7 +65,7 @@ size_t end_of_quoted(std::string_view query, size_t at, bool has_backslashes) {
 size_t end_of_dollar_quoted(std::string_view query, size_t at) {
   size_t tag_end = at + 1;
   while (tag_end < query.size() && query[tag_end] != '$' && is_name(query[tag_end])) ++tag_end;
-  if (tag_end >= query.size() || query[tag_end] != '$' || is_digit(query[at + 1])) return at;
+  if (tag_end >= query.size() || query[tag_end] != '$' || ascii::is_digit(query[at + 1])) return at;
   const std::string_view tag = query.substr(at, tag_end + 1 - at);
   const size_t end = query.find(tag, tag_end + 1);
   return end == std::string_view::npos ? query.size() : end + tag.size();
@@ -92,7 +92,7 @@ size_t end_of_literal(std::string_view query, size_t at, const SqlDialect& diale
   if (c == '"' && dialect.has_text_in_double_quotes) {
     return end_of_quoted(query, at, dialect.has_backslashes);
   }
-  if (c == '$' && at + 1 < query.size() && is_digit(query[at + 1])) {
+  if (c == '$' && at + 1 < query.size() && ascii::is_digit(query[at + 1])) {
     return end_of_number(query, at + 1);
   }
   if (c == '$' && dialect.has_dollar_quotes) return end_of_dollar_quoted(query, at);
@@ -101,7 +101,7 @@ size_t end_of_literal(std::string_view query, size_t at, const SqlDialect& diale
                        (at == 0 || !std::string_view("+-/=<>!&|^%~@:#").contains(query[at - 1]));
   const std::string_view number = query.substr(at + (is_sign ? 1 : 0));
   const size_t digit = is_sign && number.starts_with('.') ? 1 : 0;
-  if (digit < number.size() && is_digit(number[digit])) return end_of_number(query, at + 1);
+  if (digit < number.size() && ascii::is_digit(number[digit])) return end_of_number(query, at + 1);
   return at;
 }
 

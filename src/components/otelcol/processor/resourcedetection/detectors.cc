@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "components/otelcol/processor/resourcedetection/platforms.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "text/search_expression.h"
@@ -56,10 +57,11 @@ bool is_needed(std::string_view name, const Arguments& arguments) {
 
 // A needed answer is asked for until there is one, or time is up.
 Task<> ask_patiently(std::string_view name, const Search* search, Result<Facts>* out) {
-  constexpr Duration pause_max = 30s;
+  Backoff backoff(1s, 30s);
   const bool is_repeated =
       is_needed(name, *search->arguments) && search->arguments->timeout > Duration::zero();
-  for (Duration pause = 1s;; pause = std::min(2 * pause, pause_max)) {
+  while (true) {
+    const Duration pause = backoff.next();
     auto facts = co_await ask(name, *search);
     // A detector that was stopped by the timeout must not replace earlier results.
     if (facts || *out || !search->stop.stop_requested()) *out = std::move(facts);

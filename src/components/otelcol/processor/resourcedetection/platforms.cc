@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 
 namespace alloy::otelcol::resourcedetection {
@@ -18,12 +19,6 @@ Findings findings_of(const Arguments& arguments) {
   return Findings((arguments.*detector).resource_attributes);
 }
 
-std::string lower(std::string_view text) {
-  std::string changed(text);
-  for (char& c : changed) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return changed;
-}
-
 // "fr-par-1" is a zone of "fr-par".
 std::string region_of_zone(std::string_view zone) {
   const size_t dash = zone.rfind('-');
@@ -36,7 +31,8 @@ std::string cluster_of_group(std::string_view group) {
   std::vector<std::string_view> parts;
   for (const std::string_view part : split(group, '_')) parts.push_back(part);
   constexpr size_t parts_usual = 4;
-  return std::string(parts.size() == parts_usual && lower(parts[0]) == "mc" ? parts[2] : group);
+  return std::string(parts.size() == parts_usual && ascii::lower(parts[0]) == "mc" ? parts[2]
+                                                                                   : group);
 }
 
 Result<> add_azure_tags(const Arguments& arguments, const JsonNode& document, Findings& findings) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/message_pack.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/telemetry_builder.h"
@@ -97,8 +98,6 @@ std::string hide_values(std::string_view statement) {
 }
 
 bool is_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0; }
-bool is_digit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; }
-
 // Datadog joins data by names in lower case with underscores for what tags can't contain
 // (docs.datadoghq.com/getting_started/tagging). Letters of other scripts stay.
 std::string normalize_tag(std::string_view text, bool starts_with_letter) {
@@ -109,7 +108,7 @@ std::string normalize_tag(std::string_view text, bool starts_with_letter) {
       tag += static_cast<char>(is_other ? c : std::tolower(c));
     } else if (tag.empty() && starts_with_letter) {
       continue;
-    } else if (is_digit(c) || c == '.' || c == '/' || c == '-') {
+    } else if (ascii::is_digit(c) || c == '.' || c == '/' || c == '-') {
       tag += c;
     } else if (!tag.ends_with('_')) {
       tag += '_';
@@ -123,7 +122,7 @@ std::string normalize_tag(std::string_view text, bool starts_with_letter) {
 std::string normalize_operation(std::string_view text) {
   std::string name;
   for (const char c : text) {
-    if (is_letter(c) || (is_digit(c) && !name.empty())) {
+    if (is_letter(c) || (ascii::is_digit(c) && !name.empty())) {
       name += c;
     } else if (!name.empty() && c == '.' && name.back() == '_') {
       name.back() = '.';

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/backoff.h"
 #include "components/otelcol/shared/receiving/intake.h"
 
 namespace alloy::otelcol {
@@ -65,16 +66,16 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
   // False if it was asked to stop before.
   Task<bool> pass_on(otlp::Signal signal, std::string_view encoded, size_t items,
                      std::string_view transport, StopToken stop) {
-    constexpr Duration pause_max = 30s;
+    Backoff backoff(1s, 30s);
     std::shared_ptr<void> kept;
-    for (Duration pause = 1s; !stop.stop_requested(); pause = std::min(pause * 2, pause_max)) {
+    while (!stop.stop_requested()) {
       const auto refusal =
           co_await intake_.take(signal, encoded, items, nullptr, transport, stop, &kept);
       if (!refusal) co_return true;
       this->logger().warn("the next component refuses telemetry",
                           {{"err", refusal->message}, {"is_permanent", refusal->is_permanent}});
       if (refusal->is_permanent) co_return true;
-      co_await this->clock().sleep(refusal->retry_after.value_or(pause), stop);
+      co_await this->clock().sleep(refusal->retry_after.value_or(backoff.next()), stop);
     }
     co_return false;
   }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "components/shared/incoming/admitted_http.h"
 #include "net/http/body_codec.h"
@@ -13,12 +14,6 @@ namespace alloy::otelcol {
 namespace {
 
 constexpr size_t body_default_max = 20 << 20;
-
-std::string lower(std::string_view text) {
-  std::string lowered(text);
-  for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lowered;
-}
 
 // Tells whether a text matches a pattern with at most one "*", as in Grafana Alloy's CORS library.
 bool fits(std::string_view pattern, std::string_view text) {
@@ -41,7 +36,7 @@ std::shared_ptr<const otlp::ClientContext> make_context(const net::Headers& head
   context->authenticated = std::move(authenticated);
   if (!include_metadata) return context;
   for (const net::Header& header : headers) {
-    const std::string name = lower(header.name);
+    const std::string name = ascii::lower(header.name);
     const auto known =
         std::ranges::find(context->metadata, name, [](const auto& entry) { return entry.first; });
     if (known != context->metadata.end()) {
@@ -63,14 +58,14 @@ std::optional<Result<AuthHandler::Attributes>> authenticate_quickly(const Server
 
 std::string media_type(const net::Headers& headers) {
   const std::string_view type = headers.get("Content-Type");
-  return lower(trim(type.substr(0, type.find(';'))));
+  return ascii::lower(trim(type.substr(0, type.find(';'))));
 }
 
 bool HttpGate::is_allowed_origin(std::string_view origin) const {
   if (!arguments_.cors || origin.empty()) return false;
-  const std::string lowered = lower(origin);
+  const std::string lowered = ascii::lower(origin);
   return std::ranges::any_of(arguments_.cors->allowed_origins, [&](const std::string& pattern) {
-    return fits(lower(pattern), lowered);
+    return fits(ascii::lower(pattern), lowered);
   });
 }
 
@@ -84,10 +79,11 @@ std::optional<net::ServerResponse> HttpGate::preflight(const net::ServerRequest&
                        "Origin, Access-Control-Request-Method, Access-Control-Request-Headers");
   const std::string_view origin = request.headers.get("Origin");
   const std::string_view method = request.headers.get("Access-Control-Request-Method");
-  const std::string wanted = lower(request.headers.get("Access-Control-Request-Headers"));
+  const std::string wanted = ascii::lower(request.headers.get("Access-Control-Request-Headers"));
   // Accept and the like are always allowed; Grafana Alloy adds those that OTLP needs.
   std::vector<std::string> allowed = {"accept", "content-type", "x-requested-with", "origin"};
-  for (const std::string& name : arguments_.cors->allowed_headers) allowed.push_back(lower(name));
+  for (const std::string& name : arguments_.cors->allowed_headers)
+    allowed.push_back(ascii::lower(name));
   const bool takes_any = std::ranges::find(allowed, "*") != allowed.end();
   const bool are_allowed = std::ranges::all_of(split(wanted, ','), [&](std::string_view name) {
     name = trim(name);
@@ -127,7 +123,7 @@ Task<std::expected<Admitted, net::ServerResponse>> HttpGate::admit(
     const int status = known->error().kind() == ErrorKind::full ? 503 : 401;
     co_return std::unexpected(net::text_response(status, net::status_text(status)));
   }
-  const std::string encoding = lower(request.headers.get("Content-Encoding"));
+  const std::string encoding = ascii::lower(request.headers.get("Content-Encoding"));
   const auto& accepted = arguments_.compression_algorithms;
   // Bodies without compression are always fine: no sender could guess that they are not.
   if (!encoding.empty() && encoding != "identity" &&
