@@ -143,7 +143,7 @@ constexpr Source upcloud_sources[] = {{"cloud.provider", member, "cloud_name"},
                                       {"host.name", member, "hostname"}};
 // https://www.vultr.com/metadata
 constexpr Source vultr_sources[] = {{"cloud.provider", constant, "vultr"},
-                                    {"cloud.region", member, "region.regioncode", lower},
+                                    {"cloud.region", member, "region.regioncode", ascii::lower},
                                     {"host.id", member, "instance-v2-id"},
                                     {"host.name", member, "hostname"}};
 
