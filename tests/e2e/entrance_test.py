@@ -2,7 +2,6 @@
 components is checked against the registry, and so are the lists in the manual."""
 import concurrent.futures
 import gzip
-import http.client
 import json
 import pathlib
 import re
@@ -86,16 +85,20 @@ def log_request(size):
 
 
 def post(port, path, body, headers=None, before_the_end=lambda: None):
-    """Returns the status. The last byte is sent after before_the_end()."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
-    try:
-        connection.request("POST", path, memoryview(body)[:-1], {
-            "Content-Type": "application/x-protobuf", "Content-Length": len(body), **(headers or {})})
+    """Returns the status. The client asks before it sends the body, so a refusal costs no time. It
+    calls before_the_end() when it has the server's first answer."""
+    fields = {"Host": "x", "Content-Type": "application/x-protobuf", "Content-Length": len(body),
+              "Expect": "100-continue", **(headers or {})}
+    head = f"POST {path} HTTP/1.1\r\n" + "".join(f"{k}: {v}\r\n" for k, v in fields.items())
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT) as s, s.makefile("rb") as answers:
+        s.sendall(head.encode() + b"\r\n")
+        status = int(answers.readline().split()[1])
         before_the_end()
-        connection.send(body[-1:])
-        return connection.getresponse().status
-    finally:
-        connection.close()
+        if status != 100:
+            return status
+        answers.readline()
+        s.sendall(body)
+        return int(answers.readline().split()[1])
 
 
 def call(port, path, message, before_the_end=lambda: None):
@@ -193,7 +196,7 @@ class Entrance(Story):
         limit = self.memory("VmHWM") + 40 * MIB
         self.assertEqual(self.alloy.stop(), 0)
         # The clients reserve more than the room. No parser takes long to refuse these bytes.
-        body = b"\xff" * MIB
+        body = b"?" * MIB
         for identity, kind, port, path in self.start(servers, limit):
             with self.subTest(identity):
                 together(20, lambda wait: post(port, path, body, before_the_end=wait)
