@@ -115,6 +115,12 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   co_return Outcome();
 }
 
+// Nothing runs after a first load that fails, so empty exports can open no guard there. The others
+// are then evaluated with them and report their own mistakes, as in Grafana Alloy.
+bool ComponentNode::lacks_export(std::string_view) const {
+  return instance() == nullptr && !environment_.is_first_load_of_program;
+}
+
 // A component whose guard is empty runs, but refuses everybody.
 void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
   Arguments arguments;

@@ -25,7 +25,7 @@ class ComponentNode final : public Node, private ComponentHost {
 
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
-  bool lacks_export(std::string_view) const override { return instance() == nullptr; }
+  bool lacks_export(std::string_view) const override;
   bool is_visible() const override { return true; }
   bool is_started() const override { return true; }
   bool is_component() const override { return true; }

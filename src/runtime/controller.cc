@@ -114,7 +114,10 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     co_return failure(Stage::parsing, std::move(content).error(), std::move(source.files));
 
   const HeapRoom room(heap_bytes_per_byte * source.size());
+  state_->environment.is_first_load_of_program =
+      state_->is_root() && state_->root->structure() == nullptr;
   auto loaded = co_await state_->root->load(*std::move(content));
+  state_->environment.is_first_load_of_program = false;
   if (!loaded && loaded.error().is_structure)
     co_return failure(Stage::structure, std::move(loaded).error().diagnostics,
                       std::move(source.files));

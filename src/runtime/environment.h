@@ -1,6 +1,7 @@
 // State that all modules of a controller share.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@ namespace alloy::runtime {
 struct Environment {
   ControllerOptions options;
   std::unordered_map<std::string_view, const ComponentType*> components;
+  // If this load fails, the program ends before anything has run.
+  std::atomic<bool> is_first_load_of_program = false;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);
