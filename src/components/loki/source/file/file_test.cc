@@ -122,8 +122,11 @@ TEST_CASE("loki.source.file hands on whole lines, as they are written") {
   CHECK(test.lines_become({"one", "two", ""}));
   test.write("ee\n");
   CHECK(test.lines_become({"one", "two", "", "three"}));
-  CHECK(test.harness->metric("loki_source_file_read_lines_total") == 4);
-  CHECK(test.harness->metric("loki_source_file_file_bytes_total") == 16);
+  // The figures are published after the lines have been handed on.
+  CHECK(test.harness->wait_until([&] {
+    return test.harness->metric("loki_source_file_read_lines_total") == 4 &&
+           test.harness->metric("loki_source_file_file_bytes_total") == 16;
+  }));
   CHECK(test.harness->metric("loki_source_file_files_active_total") == 1);
 }
 
