@@ -2,12 +2,17 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <set>
+
+#include <fmt/format.h>
 
 #include "app/testing/tested_config.h"
 #include "base/contains.h"
 #include "component/registry.h"
 #include "runtime/testing/test_files.h"
 #include "syntax/parser.h"
+#include "values/evaluate.h"
 #include "values/references.h"
 #include "values/stdlib.h"
 
@@ -17,63 +22,215 @@ namespace {
 // No folder can be made below this path, so a component that wants one fails or does without.
 constexpr std::string_view no_storage = "/dev/null/storage";
 
-// In a trial, other exports are empty, and the environment isn't that of the running program.
-bool is_same_in_trial(const Reference& reference) {
-  constexpr std::array<std::string_view, 5> wiring = {"receiver", "input", "targets", "output",
-                                                      "rules"};
-  constexpr std::array<std::string_view, 4> of_machine = {"sys", "env", "file", "constants"};
-  const std::string_view first = reference.names.front().name;
-  if (find_standard(first) != nullptr) return !contains(of_machine, first);
-  return reference.names.size() > 2 && contains(wiring, reference.names.back().name);
-}
-
 bool is_about_files(std::string_view message) {
   return message.contains("no such file") || message.contains("not a directory") ||
          message.contains("permission denied");
 }
 
+// What the value of an expression depends on, from the most certain to the least.
+enum class Dependence : unsigned char {
+  text,     // It is the same in a trial as in the running program.
+  modules,  // The arguments and exports of modules, or the item of a foreach.
+  outside,  // The machine, or an export that is empty in a trial.
+};
+
+// Lists of targets and rules are empty in a trial. That doesn't change whether a component can be
+// built, but it matters to an expression that looks into them.
+enum class Lists : unsigned char { are_wiring, are_values };
+
+// Decides which mistakes of a trial the running program would find too.
 class TrialJudge {
  public:
-  explicit TrialJudge(const runtime::ConfigSource& source) {
-    for (const syntax::SourcePointer& text : source.files)
-      if (auto file = syntax::parse_file(text)) files_.push_back(*std::move(file));
-  }
-
-  // Tells whether the mistake is about a computing component whose arguments are all in the text.
-  bool is_certain(const syntax::Diagnostic& mistake) const {
-    if (is_about_files(mistake.message)) return false;
-    for (const syntax::FilePointer& file : files_) {
-      if (file->name() != mistake.range.file) continue;
-      for (const syntax::Statement* statement : file->body()) {
-        const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-        if (block == nullptr || block->start.offset != mistake.range.start.offset) continue;
-        return is_built_in(block->name) &&
-               std::ranges::all_of(references(block->body), is_same_in_trial);
-      }
+  TrialJudge(const runtime::ConfigSource& source, const runtime::ValidateOptions& options) {
+    for (const runtime::ServiceBlock& service : options.services) settings_.emplace(service.name);
+    for (const syntax::SourcePointer& text : source.files) add_text(text, std::nullopt);
+    for (const Block& block : blocks_) {
+      if (is_component(block) || settings_.contains(block.statement->name)) continue;
+      if (dependence_of(block, Lists::are_values) == Dependence::outside)
+        are_modules_known_ = false;
     }
-    return false;
   }
 
-  // A trial has no network, and the files of modules may be elsewhere when the program runs.
-  bool has_imports() const {
-    return std::ranges::any_of(
-        files_, [](const syntax::FilePointer& file) { return has_import(file->body()); });
+  // Returns the ids of the components whose arguments are in the text, wherever the id occurs.
+  std::set<std::string, std::less<>> known_components() const {
+    std::set<std::string, std::less<>> known;
+    std::set<std::string, std::less<>> unknown;
+    for (const Block& block : blocks_) {
+      if (!is_component(block)) continue;
+      const bool is_known = dependence_of(block, Lists::are_wiring) <= known_at_most();
+      (is_known ? known : unknown)
+          .insert(fmt::format("{}.{}", block.statement->name, block.statement->label));
+    }
+    std::erase_if(known, [&](const std::string& id) { return unknown.contains(id); });
+    return known;
+  }
+
+  syntax::Diagnostics certain_of(const runtime::LoadFailure& failure) const {
+    if (failure.stage == runtime::LoadFailure::Stage::structure)
+      return has_outside_import_ ? syntax::Diagnostics() : failure.diagnostics;
+    // A module that fails only in the trial leaves its users without its exports.
+    const bool are_all_certain =
+        std::ranges::all_of(failure.diagnostics, [&](const syntax::Diagnostic& mistake) {
+          return dependence_of(mistake) <= known_at_most();
+        });
+    const Dependence limit = are_all_certain ? known_at_most() : Dependence::text;
+    syntax::Diagnostics certain;
+    std::set<std::string> seen;  // Each instance of a module finds the same mistake.
+    for (const syntax::Diagnostic& mistake : failure.diagnostics) {
+      if (dependence_of(mistake) <= limit && seen.insert(mistake.to_string()).second)
+        certain.add(placed_in_files(mistake));
+    }
+    return certain;
   }
 
  private:
-  static bool has_import(syntax::Body body) {
-    return std::ranges::any_of(body, [](const syntax::Statement* statement) {
+  struct Text {
+    syntax::FilePointer file;
+    std::optional<syntax::Range> import;  // The import.string in a file that leads to this text.
+  };
+  // A block of a module, as opposed to one within the arguments of a component.
+  struct Block {
+    const syntax::BlockStatement* statement = nullptr;
+    size_t text = 0;
+  };
+
+  void add_text(const syntax::SourcePointer& source, const std::optional<syntax::Range>& import) {
+    auto file = syntax::parse_file(source);
+    if (!file) return;
+    texts_.push_back({*file, import});
+    add_blocks((*file)->body(), texts_.size() - 1);
+  }
+
+  void add_blocks(syntax::Body body, size_t text) {
+    for (const syntax::Statement* statement : body) {
       const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-      return block != nullptr && (block->name.starts_with("import.") || has_import(block->body));
+      if (block == nullptr) continue;
+      const bool is_import = block->name.starts_with("import.");
+      if (block->name != "template") blocks_.push_back({block, text});
+      if (is_import || block->name == "declare") own_names_.emplace(block->label);
+      if (block->name == "foreach") own_names_.insert(text_of(*block, "var").value_or(""));
+      if (has_blocks_of_module(*block)) add_blocks(block->body, text);
+      if (is_import) add_import(*block, text);
+    }
+  }
+
+  // A trial has no network, and the files of modules may be elsewhere when the program runs.
+  void add_import(const syntax::BlockStatement& block, size_t text) {
+    auto content = block.name == "import.string" ? text_of(block, "content") : std::nullopt;
+    if (!content) {
+      has_outside_import_ = true;
+      are_modules_known_ = false;
+      return;
+    }
+    const syntax::Range here{texts_[text].file->name(), block.start, block.left_curly};
+    add_text(syntax::make_source(std::string(block.label), *std::move(content)),
+             texts_[text].import.value_or(here));
+  }
+
+  static bool has_blocks_of_module(const syntax::BlockStatement& block) {
+    return block.name == "declare" || block.name == "foreach" || block.name == "template";
+  }
+
+  // Returns the value of an attribute if it is a string that refers to nothing.
+  static std::optional<std::string> text_of(const syntax::BlockStatement& block,
+                                            std::string_view name) {
+    for (const syntax::Statement* statement : block.body) {
+      const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+      if (attribute == nullptr || attribute->name.name != name) continue;
+      if (!references(*attribute->value).empty()) break;
+      const Variables none;
+      const auto value = evaluate(*attribute->value, {.scope = none, .file = ""});
+      if (value && value->is_string()) return value->as_string();
+    }
+    return std::nullopt;
+  }
+
+  bool is_component(const Block& block) const {
+    const std::string_view name = block.statement->name;
+    const auto types = built_in_components();
+    return !own_names_.contains(name.substr(0, name.find('.'))) &&
+           std::ranges::find(types, name, &ComponentType::name) != types.end();
+  }
+
+  Dependence known_at_most() const {
+    return are_modules_known_ ? Dependence::modules : Dependence::text;
+  }
+
+  Dependence dependence_of(const Reference& reference, Lists lists) const {
+    constexpr std::array<std::string_view, 2> receivers = {"receiver", "input"};
+    constexpr std::array<std::string_view, 3> list_exports = {"targets", "output", "rules"};
+    constexpr std::array<std::string_view, 5> of_machine = {"sys", "env", "file", "constants",
+                                                            "module_path"};
+    const std::string_view first = reference.names.front().name;
+    const std::string_view last = reference.names.back().name;
+    if (contains(of_machine, first)) return Dependence::outside;
+    if (first == "argument" || own_names_.contains(first)) {
+      // An import may take the name of a family of components, which stay usable.
+      return is_family(first) ? Dependence::outside : Dependence::modules;
+    }
+    if (find_standard(first) != nullptr) return Dependence::text;
+    const bool is_wiring =
+        contains(receivers, last) || (lists == Lists::are_wiring && contains(list_exports, last));
+    if (reference.names.size() > 2 && is_wiring) return Dependence::text;
+    return Dependence::outside;
+  }
+
+  static bool is_family(std::string_view name) {
+    return std::ranges::any_of(built_in_components(), [&](const ComponentType* type) {
+      return type->name.substr(0, type->name.find('.')) == name;
     });
   }
 
-  static bool is_built_in(std::string_view name) {
-    const auto types = built_in_components();
-    return std::ranges::find(types, name, &ComponentType::name) != types.end();
+  Dependence dependence_of(const Block& block, Lists lists) const {
+    Dependence most = is_component(block) ? Dependence::text : Dependence::modules;
+    for (const syntax::Statement* const& statement : block.statement->body) {
+      const bool is_block = syntax::as<syntax::BlockStatement>(*statement) != nullptr;
+      if (is_block && has_blocks_of_module(*block.statement)) continue;
+      for (const Reference& reference : references(syntax::Body(&statement, 1)))
+        most = std::max(most, dependence_of(reference, lists));
+    }
+    return most;
   }
 
-  std::vector<syntax::FilePointer> files_;
+  // Returns the innermost block around the place in each text of that name.
+  std::vector<Block> blocks_at(const syntax::Range& place) const {
+    std::vector<Block> found;
+    for (const Block& block : blocks_) {
+      if (texts_[block.text].file->name() != place.file) continue;
+      const uint32_t offset = place.start.offset;
+      if (offset < block.statement->start.offset || offset > block.statement->end.offset) continue;
+      if (!found.empty() && found.back().text == block.text) found.pop_back();
+      found.push_back(block);
+    }
+    return found;
+  }
+
+  Dependence dependence_of(const syntax::Diagnostic& mistake) const {
+    const std::vector<Block> blocks = blocks_at(mistake.range);
+    if (blocks.size() != 1 || is_about_files(mistake.message)) return Dependence::outside;
+    const Block& block = blocks.front();
+    if (settings_.contains(block.statement->name)) return Dependence::outside;
+    if (block.statement->start.offset == mistake.range.start.offset)
+      return dependence_of(block, Lists::are_wiring);
+    // An expression also fails if a component that it refers to has failed.
+    return std::max(dependence_of(block, Lists::are_values), Dependence::modules);
+  }
+
+  // The text of an import.string is no file that the user could open.
+  syntax::Diagnostic placed_in_files(syntax::Diagnostic mistake) const {
+    const auto& import = texts_[blocks_at(mistake.range).front().text].import;
+    if (!import) return mistake;
+    mistake.message = "in the imported text, " + mistake.to_string();
+    mistake.range = *import;
+    return mistake;
+  }
+
+  std::vector<Text> texts_;
+  std::vector<Block> blocks_;                     // Each comes before those within it.
+  std::set<std::string, std::less<>> own_names_;  // Of declares, imports and foreach variables.
+  std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Blocks of the program.
+  bool are_modules_known_ = true;  // Nothing from outside goes into or comes out of any module.
+  bool has_outside_import_ = false;
 };
 
 }  // namespace
@@ -91,17 +248,11 @@ syntax::Diagnostics find_mistakes_by_loading(const runtime::ConfigSource& source
                                      .services = options.services,
                                      .stability_min = options.stability_min,
                                      .community_enabled = options.community_enabled};
-  const runtime::LoadResult loaded =
-      testing::TestedConfig(surroundings, real_clock().wall()).load(configuration);
-  if (loaded) return {};
-  const runtime::LoadFailure& failure = loaded.error();
-  const TrialJudge judge(configuration);
-  if (failure.stage == runtime::LoadFailure::Stage::structure)
-    return judge.has_imports() ? syntax::Diagnostics() : failure.diagnostics;
-  syntax::Diagnostics certain;
-  for (const syntax::Diagnostic& mistake : failure.diagnostics)
-    if (judge.is_certain(mistake)) certain.add(mistake);
-  return certain;
+  const TrialJudge judge(configuration, options);
+  testing::TestedConfig trial(surroundings, real_clock().wall());
+  trial.cast().apply_start_rules(judge.known_components());
+  const runtime::LoadResult loaded = trial.load(configuration);
+  return loaded ? syntax::Diagnostics() : judge.certain_of(loaded.error());
 }
 
 }  // namespace alloy::app

@@ -5,9 +5,10 @@
 namespace alloy::app {
 namespace {
 
-std::string found_by_loading(std::string text) {
-  const auto found = find_mistakes_by_loading(runtime::config_from_text("f", std::move(text)),
-                                              {.stability_min = Stability::experimental});
+std::string found_by_loading(std::string text, Stability allowed = Stability::experimental) {
+  const auto found =
+      find_mistakes_by_loading(runtime::config_from_text("f", std::move(text)),
+                               {.stability_min = allowed, .community_enabled = true});
   return found.empty() ? "" : found.to_string();
 }
 
@@ -54,6 +55,69 @@ loki.secretfilter "d" {
 otelcol.processor.batch "e" {
   output { }
 })") == "");
+}
+
+TEST_CASE("a trial load applies the start rules of components that it doesn't build") {
+  CHECK(found_by_loading("local.file \"f\" {\n filename = \"x\"\n poll_frequency = \"0s\"\n}") ==
+        "f:1:1: Failed to build component: building component: poll_frequency must be greater "
+        "than 0");
+  CHECK(found_by_loading("otelcol.receiver.jaeger \"j\" {\n protocols { }\n output { }\n}")
+            .contains("at least one protocol must be enabled"));
+  const std::string writer = R"(
+prometheus.remote_write "w" {
+  endpoint {
+    url              = "http://127.0.0.1:1"
+    protobuf_message = "io.prometheus.write.v2.Request"
+  }
+})";
+  CHECK(found_by_loading(writer) == "");
+  CHECK(found_by_loading(writer, Stability::generally_available).contains("stability.level"));
+}
+
+TEST_CASE("a key from the environment is no mistake, and hides none before the exporter") {
+  const std::string exporter = R"(
+otelcol.exporter.datadog "d" {
+  api { api_key = sys.env("NOT_SET_ANYWHERE") }
+})";
+  CHECK(found_by_loading(exporter) == "");
+  CHECK(found_by_loading(exporter + R"(
+otelcol.receiver.filelog "f" {
+  include  = ["/x"]
+  start_at = "middle"
+  output { logs = [otelcol.exporter.datadog.d.input] }
+})")
+            .contains("invalid start_at location 'middle'"));
+}
+
+TEST_CASE("a trial load finds the mistakes of modules whose text and arguments it knows") {
+  const auto with_argument = [](const std::string& value) {
+    return found_by_loading(R"(
+discovery.file "d" { files = ["/x.json"] }
+declare "m" {
+  argument "v" { }
+  export "first" { value = argument.v.value[0] }
+}
+m "a" { v = )" + value + " }");
+  };
+  CHECK(with_argument("[]").contains("out of range"));
+  CHECK(with_argument("[1]") == "");
+  CHECK(with_argument("discovery.file.d.targets") == "");
+  CHECK(with_argument(R"(encoding.from_json(sys.env("NOT_SET_ANYWHERE")))") == "");
+  CHECK(found_by_loading(R"(
+import.string "m" { content = "declare \"d\" {\n local.file \"f\" { filename = 1 + \"x\" }\n}" }
+m.d "x" { })")
+            .starts_with("f:2:1: in the imported text, m:2:"));
+  CHECK(found_by_loading("import.string \"m\" { content = sys.env(\"NOT_SET_ANYWHERE\") }\n"
+                         "m.d \"x\" { }") == "");
+  CHECK(found_by_loading(R"(
+foreach "f" {
+  collection = [{a = "x"}, {b = "y"}]
+  var        = "item"
+  template {
+    local.file "f" { filename = item.a }
+  }
+})")
+            .contains(R"(field "a" does not exist)"));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "component/registry.h"
+#include "component/start_rules.h"
 #include "runtime/blocks.h"
 #include "schema/decode.h"
 
@@ -121,6 +122,8 @@ class Cast::StandIn final : public Component {
   Task<Result<>> apply(std::shared_ptr<const void> arguments) override {
     if (role_.exports == nullptr && options().id.starts_with("import."))
       co_return fail("a test has no network: say with `modules` where the module lies");
+    if (role_.has_start_rules)
+      CO_TRY(StartRules::check(*type_.arguments, arguments.get(), options().stability_min));
     *arguments_ = encode(*type_.arguments, arguments.get());
     co_return publish();
   }
@@ -245,6 +248,7 @@ std::vector<Item> Cast::take_arrivals(const std::string& id) {
 std::unique_ptr<Component> Cast::create(const ComponentType& real, Options options) {
   const std::string id = options.global_id();
   Role& role = roles_[id];
+  role.has_start_rules = ruled_.contains(options.id);
   if (role.exports != nullptr || !runs_for_real(real))
     return std::make_unique<StandIn>(std::move(options), real, role, store_);
   role.is_real = true;

@@ -38,6 +38,9 @@ class Cast {
   Result<> set_exports(const std::string& id, ObjectPointer exports);
   // Notes what arrives at the component from now on, though it is a real one.
   void watch(const std::string& id) { watched_.insert(id); }
+  // Makes the stand-ins of these ids ("local.file.c", in any module) refuse the arguments that the
+  // StartRules of their components refuse.
+  void apply_start_rules(std::set<std::string, std::less<>> ids) { ruled_ = std::move(ids); }
   // Returns the items that have arrived since the last call.
   std::vector<Item> take_arrivals(const std::string& id);
 
@@ -51,10 +54,12 @@ class Cast {
     std::vector<Item> arrivals;
     StandIn* stand_in = nullptr;
     bool is_real = false;  // The component itself runs.
+    bool has_start_rules = false;
   };
 
   SeriesStore& store_;
   std::set<std::string, std::less<>> watched_;
+  std::set<std::string, std::less<>> ruled_;
   std::map<std::string, Role, std::less<>> roles_;  // By id; a role stays where it is.
   std::vector<std::unique_ptr<Tap>> taps_;
 };

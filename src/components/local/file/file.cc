@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "component/component.h"
+#include "component/start_rules.h"
 
 namespace alloy::local::file {
 namespace {
@@ -46,6 +47,11 @@ struct Exports {
 constexpr Duration settle_time = 20ms;
 constexpr int settle_rounds_max = 10;
 
+Result<> check_frequency(const Arguments& arguments) {
+  if (arguments.poll_frequency > Duration::zero()) return {};
+  return fail("poll_frequency must be greater than 0");
+}
+
 class File final : public AwaitingComponentWith<Arguments, Exports> {
  public:
   explicit File(Options options);
@@ -75,8 +81,7 @@ File::File(Options options)
                                         "The last successful access in unix seconds")) {}
 
 Task<Result<>> File::update(Arguments arguments) {
-  if (arguments.poll_frequency <= Duration::zero())
-    co_return fail("poll_frequency must be greater than 0");
+  CO_TRY(check_frequency(arguments));
   CO_TRY(auto content, co_await read(arguments.filename));
   arguments_ = std::move(arguments);
   publish(std::move(content));
@@ -161,6 +166,8 @@ Task<> File::watch(std::string filename, Duration frequency, StopToken stop) {
     }
   }
 }
+
+const StartRules start_rules = StartRules::of<Arguments, check_frequency>();
 
 }  // namespace
 }  // namespace alloy::local::file

@@ -1,6 +1,7 @@
 // local.file_match finds the files that match patterns and exports them as targets, again and
 // again.
 #include "component/component.h"
+#include "component/start_rules.h"
 #include "components/local/file_match/search.h"
 #include "components/shared/file_tail/file_health.h"
 #include "signals/targets.h"
@@ -35,6 +36,11 @@ struct Exports {
   }
 };
 
+Result<> check_period(const Arguments& arguments) {
+  if (arguments.sync_period <= Duration::zero()) return fail("sync_period must be greater than 0");
+  return {};
+}
+
 class FileMatch final : public ComponentWith<Arguments, Exports> {
  public:
   using ComponentWith::ComponentWith;
@@ -51,7 +57,7 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
 };
 
 Result<> FileMatch::update(Arguments arguments) {
-  if (arguments.sync_period <= Duration::zero()) return fail("sync_period must be greater than 0");
+  TRY(check_period(arguments));
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   pause_.request_stop();
   return {};
@@ -92,6 +98,8 @@ Task<> FileMatch::pause(Duration duration, StopToken stop) {
   const std::stop_callback on_stop(stop, [pause = pause_]() mutable { pause.request_stop(); });
   co_await clock().sleep(duration, pause_.get_token());
 }
+
+const StartRules start_rules = StartRules::of<Arguments, check_period>();
 
 }  // namespace
 }  // namespace alloy::local::file_match

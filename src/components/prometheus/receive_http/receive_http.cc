@@ -1,5 +1,6 @@
 // prometheus.receive_http takes Prometheus remote write requests and passes their metrics on.
 #include "component/component.h"
+#include "component/start_rules.h"
 #include "components/prometheus/receive_http/arguments.h"
 #include "components/prometheus/receive_http/write_handler.h"
 #include "components/shared/own_http_server.h"
@@ -43,6 +44,8 @@ class ReceiveHttp final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<WriteHandler> handler_;
   OwnHttpServer server_;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::prometheus::receive_http

@@ -2,6 +2,7 @@
 #include <atomic>
 
 #include "component/component.h"
+#include "component/start_rules.h"
 #include "components/prometheus/scrape/arguments.h"
 #include "components/prometheus/scrape/loop_settings.h"
 #include "components/prometheus/scrape/target_info.h"
@@ -168,6 +169,8 @@ std::optional<Described> Scrape::debug_info() const {
     info.targets.push_back(make_target_info(status, std::string(status.labels.get("job"))));
   return described(std::move(info));
 }
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check_stability>();
 
 }  // namespace
 }  // namespace alloy::prometheus::scrape

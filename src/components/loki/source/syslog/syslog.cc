@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "component/component.h"
+#include "component/start_rules.h"
 #include "components/loki/source/syslog/arguments.h"
 #include "components/loki/source/syslog/listener.h"
 #include "components/shared/listener.h"
@@ -37,6 +38,20 @@ bool same_rules(const RelabelRulesPointer& left, const RelabelRulesPointer& righ
 }
 
 constexpr Duration retry_interval = 10s;
+
+Result<> check_stability(const Arguments& arguments, Stability allowed) {
+  if (allowed == Stability::experimental) return {};
+  for (const ListenerArguments& listener : arguments.listeners) {
+    if (listener.format == Format::raw) {
+      return fail("\"raw\" syslog format is available only at experimental stability level");
+    }
+    if (listener.cisco) {
+      return fail(
+          "rfc3164_cisco_components block is available only at experimental stability level");
+    }
+  }
+  return {};
+}
 
 class Syslog final : public ComponentWith<Arguments> {
  public:
@@ -81,17 +96,7 @@ class Syslog final : public ComponentWith<Arguments> {
 };
 
 Result<> Syslog::update(Arguments arguments) {
-  if (options().stability_min != Stability::experimental) {
-    for (const ListenerArguments& listener : arguments.listeners) {
-      if (listener.format == Format::raw) {
-        return fail("\"raw\" syslog format is available only at experimental stability level");
-      }
-      if (listener.cisco) {
-        return fail(
-            "rfc3164_cisco_components block is available only at experimental stability level");
-      }
-    }
-  }
+  TRY(check_stability(arguments, options().stability_min));
   forwarder_->set_receivers(arguments.forward_to);
   arguments_ = std::move(arguments);
   changed_.notify();
@@ -209,6 +214,8 @@ std::optional<Described> Syslog::debug_info() const {
   const std::lock_guard lock(mutex_);
   return described(shown_);
 }
+
+const StartRules start_rules = StartRules::of<Arguments, check_stability>();
 
 }  // namespace
 }  // namespace alloy::loki::source_syslog

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "component/start_rules.h"
 #include "components/otelcol/auth/oauth2/statement.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/arguments/tls_arguments.h"
@@ -83,6 +84,15 @@ Result<JwtAlgorithm> algorithm_of(std::string_view name) {
   return fail("unknown signature algorithm " + quote(name), ErrorKind::invalid);
 }
 
+Result<> check_grant(const Arguments& a) {
+  if (a.grant_type.empty() || a.grant_type == client_credentials) return {};
+  if (a.grant_type != statement_grant) {
+    return fail("unknown grant type " + quote(a.grant_type), ErrorKind::invalid);
+  }
+  TRY(algorithm_of(a.signature_algorithm));
+  return {};
+}
+
 class Handler final : public AuthHandler {
  public:
   Handler(Executor& executor, net::OAuth2 options, std::string user_agent,
@@ -155,10 +165,8 @@ class OAuth2 final : public ComponentWith<Arguments, AuthExports> {
     for (const auto& [name, values] : a.endpoint_params) {
       for (const std::string& value : values) details.parameters.emplace(name, value);
     }
-    if (a.grant_type.empty() || a.grant_type == client_credentials) return details;
-    if (a.grant_type != statement_grant) {
-      return fail("unknown grant type " + quote(a.grant_type), ErrorKind::invalid);
-    }
+    TRY(check_grant(a));
+    if (a.grant_type != statement_grant) return details;
     TRY(const JwtAlgorithm algorithm, algorithm_of(a.signature_algorithm));
     details.make_form = [clock = &clock(),
                          statement = Statement{.client_id = a.client_id,
@@ -178,6 +186,8 @@ class OAuth2 final : public ComponentWith<Arguments, AuthExports> {
     return details;
   }
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_grant>();
 
 }  // namespace
 }  // namespace alloy::otelcol::auth_oauth2

@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "base/text.h"
+#include "component/start_rules.h"
 #include "components/otelcol/exporter/datadog/host_name.h"
 #include "components/otelcol/exporter/datadog/log_items.h"
 #include "components/otelcol/exporter/datadog/metric_payloads.h"
@@ -200,6 +201,15 @@ class DatadogSender final : public RequestSender {
   std::deque<std::pair<size_t, std::shared_ptr<const Payloads>>> remembered_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  if (arguments.api.api_key.value.empty()) return fail("missing API key");
+  for (const std::string& expression : arguments.traces.ignore_resources) {
+    if (RE2(expression, RE2::Quiet).ok()) continue;
+    return fail(fmt::format("'{}' is not valid resource filter regular expression", expression));
+  }
+  return {};
+}
+
 class DatadogExporter final : public ExporterComponent<Arguments> {
  public:
   explicit DatadogExporter(Options options) : ExporterComponent(std::move(options), "datadog") {
@@ -207,14 +217,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
   }
 
  private:
-  Result<> check(const Arguments& arguments) const override {
-    if (arguments.api.api_key.value.empty()) return fail("missing API key");
-    for (const std::string& expression : arguments.traces.ignore_resources) {
-      if (RE2(expression, RE2::Quiet).ok()) continue;
-      return fail(fmt::format("'{}' is not valid resource filter regular expression", expression));
-    }
-    return {};
-  }
+  Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const Identity& identity = options().services.get<Identity>();
@@ -270,6 +273,8 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
   bool tells_of_host_ = false;
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::exporter_datadog

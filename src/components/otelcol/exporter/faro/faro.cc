@@ -1,4 +1,5 @@
 // otelcol.exporter.faro sends log records and spans to a collector of Grafana Faro.
+#include "component/start_rules.h"
 #include "components/otelcol/exporter/faro/payloads.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
@@ -67,6 +68,11 @@ class FaroSender final : public RequestSender {
   Clock& clock_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  if (net::parse_url(arguments.client.endpoint)) return {};
+  return fail("endpoint must be a valid URL");
+}
+
 class FaroExporter final : public ExporterComponent<Arguments> {
  public:
   explicit FaroExporter(Options options) : ExporterComponent(std::move(options), "faro") {
@@ -74,10 +80,7 @@ class FaroExporter final : public ExporterComponent<Arguments> {
   }
 
  private:
-  Result<> check(const Arguments& arguments) const override {
-    if (net::parse_url(arguments.client.endpoint)) return {};
-    return fail("endpoint must be a valid URL");
-  }
+  Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
@@ -87,6 +90,8 @@ class FaroExporter final : public ExporterComponent<Arguments> {
                                              std::vector<otlp::Signal>{otlp::Signal::logs});
   }
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::exporter_faro

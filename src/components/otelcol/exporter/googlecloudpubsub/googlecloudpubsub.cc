@@ -7,6 +7,7 @@
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "base/time_text.h"
+#include "component/start_rules.h"
 #include "components/otelcol/exporter/googlecloudpubsub/watermark.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/exporter.h"
@@ -204,39 +205,41 @@ class PubSubSender final : public RequestSender {
   Clock& clock_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  const std::vector<std::string_view> parts = split(arguments.topic, '/');
+  const bool is_topic = parts.size() == 4 && parts[0] == "projects" && !parts[1].empty() &&
+                        parts[2] == "topics" && !parts[3].empty();
+  if (!is_topic) {
+    return fail(
+        fmt::format("topic '{}' is not a valid format, use "
+                    "'projects/<project_id>/topics/<name>'",
+                    arguments.topic));
+  }
+  if (!arguments.compression.empty() && arguments.compression != "gzip") {
+    return fail(
+        fmt::format("compression {} is not supported. supported compression formats are "
+                    "gzip, or empty for none",
+                    arguments.compression));
+  }
+  const auto& watermark = arguments.watermark;
+  if (watermark && !watermark->behavior.empty() && watermark->behavior != "current" &&
+      watermark->behavior != "earliest") {
+    return fail("watermark behavior has to be current or earliest");
+  }
+  const auto& ordering = arguments.ordering;
+  if (ordering && ordering->enabled && ordering->from_resource_attribute.empty()) {
+    return fail("'from_resource_attribute' is required if ordering is enabled");
+  }
+  return {};
+}
+
 class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
  public:
   explicit GoogleCloudPubSubExporter(Options options)
       : ExporterComponent(std::move(options), "googlecloudpubsub") {}
 
  private:
-  Result<> check(const Arguments& arguments) const override {
-    const std::vector<std::string_view> parts = split(arguments.topic, '/');
-    const bool is_topic = parts.size() == 4 && parts[0] == "projects" && !parts[1].empty() &&
-                          parts[2] == "topics" && !parts[3].empty();
-    if (!is_topic) {
-      return fail(
-          fmt::format("topic '{}' is not a valid format, use "
-                      "'projects/<project_id>/topics/<name>'",
-                      arguments.topic));
-    }
-    if (!arguments.compression.empty() && arguments.compression != "gzip") {
-      return fail(
-          fmt::format("compression {} is not supported. supported compression formats are "
-                      "gzip, or empty for none",
-                      arguments.compression));
-    }
-    const auto& watermark = arguments.watermark;
-    if (watermark && !watermark->behavior.empty() && watermark->behavior != "current" &&
-        watermark->behavior != "earliest") {
-      return fail("watermark behavior has to be current or earliest");
-    }
-    const auto& ordering = arguments.ordering;
-    if (ordering && ordering->enabled && ordering->from_resource_attribute.empty()) {
-      return fail("'from_resource_attribute' is required if ordering is enabled");
-    }
-    return {};
-  }
+  Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const std::string domain =
@@ -252,6 +255,8 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
     return std::make_shared<PubSubSender>(std::move(client), arguments, options());
   }
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::exporter_googlecloudpubsub

@@ -1,6 +1,7 @@
 // otelcol.exporter.otlphttp sends telemetry as OTLP over HTTP.
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/otelcol/shared/batches/resource_order.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
@@ -97,26 +98,28 @@ class HttpSender final : public RequestSender {
   const Logger logger_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  if (!net::parse_url(arguments.client.endpoint)) return fail("endpoint must be a valid URL");
+  for (const auto& [signal, endpoint] : {std::pair{"traces", &arguments.traces_endpoint},
+                                         std::pair{"metrics", &arguments.metrics_endpoint},
+                                         std::pair{"logs", &arguments.logs_endpoint}}) {
+    if (endpoint->empty() && arguments.client.endpoint.empty()) {
+      return fail(fmt::format("either endpoint or {}_endpoint must be specified", signal));
+    }
+    if (!net::parse_url(*endpoint)) {
+      return fail(fmt::format("{}_endpoint must be a valid URL", signal));
+    }
+  }
+  return {};
+}
+
 class OtlpHttpExporter final : public ExporterComponent<Arguments> {
  public:
   explicit OtlpHttpExporter(Options options) : ExporterComponent(std::move(options), "otlp_http") {}
 
  private:
   // Each signal needs a URL, or none is sent.
-  Result<> check(const Arguments& arguments) const override {
-    if (!net::parse_url(arguments.client.endpoint)) return fail("endpoint must be a valid URL");
-    for (const auto& [signal, endpoint] : {std::pair{"traces", &arguments.traces_endpoint},
-                                           std::pair{"metrics", &arguments.metrics_endpoint},
-                                           std::pair{"logs", &arguments.logs_endpoint}}) {
-      if (endpoint->empty() && arguments.client.endpoint.empty()) {
-        return fail(fmt::format("either endpoint or {}_endpoint must be specified", signal));
-      }
-      if (!net::parse_url(*endpoint)) {
-        return fail(fmt::format("{}_endpoint must be a valid URL", signal));
-      }
-    }
-    return {};
-  }
+  Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
@@ -129,6 +132,8 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
     return std::make_shared<HttpSender>(std::move(poster), arguments, options());
   }
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::exporter_otlphttp

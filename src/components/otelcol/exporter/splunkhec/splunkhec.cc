@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/otelcol/exporter/splunkhec/arguments.h"
 #include "components/otelcol/exporter/splunkhec/events.h"
 #include "components/otelcol/exporter/splunkhec/fields.h"
@@ -179,17 +180,19 @@ class HecSender final : public RequestSender {
   const Logger logger_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  if (arguments.client.endpoint.empty()) return fail(R"(requires a non-empty "endpoint")");
+  if (arguments.splunk.token.value.empty()) return fail(R"(requires a non-empty "token")");
+  return {};
+}
+
 class SplunkHecExporter final : public ExporterComponent<Arguments> {
  public:
   explicit SplunkHecExporter(Options options)
       : ExporterComponent(std::move(options), "splunk_hec") {}
 
  private:
-  Result<> check(const Arguments& arguments) const override {
-    if (arguments.client.endpoint.empty()) return fail(R"(requires a non-empty "endpoint")");
-    if (arguments.splunk.token.value.empty()) return fail(R"(requires a non-empty "token")");
-    return {};
-  }
+  Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const std::string version = arguments.splunk.splunk_app_version.empty()
@@ -261,6 +264,8 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
   SplunkArguments splunk_;
   Event changed_;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::exporter_splunkhec

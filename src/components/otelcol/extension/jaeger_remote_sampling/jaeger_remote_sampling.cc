@@ -1,5 +1,6 @@
 // otelcol.extension.jaeger_remote_sampling tells Jaeger's clients how to sample.
 #include "base/protobuf.h"
+#include "component/start_rules.h"
 #include "components/otelcol/extension/jaeger_remote_sampling/source.h"
 #include "components/otelcol/shared/receiving/grpc_gate.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
@@ -45,6 +46,19 @@ class SamplingService final : public HttpService {
   const std::shared_ptr<Source> source_;
 };
 
+Result<> check_arguments(const Arguments& arguments) {
+  const auto refuse = [](std::string message) {
+    return fail(std::move(message), ErrorKind::invalid);
+  };
+  const SourceArguments& source = arguments.source;
+  const int sources = !source.content.empty() + !source.file.empty() + source.remote.has_value();
+  if (!arguments.grpc && !arguments.http)
+    return refuse("http or grpc must be configured to serve the sampling document");
+  if (sources > 1) return refuse("only one of contents, file or remote can be configured");
+  if (sources == 0) return refuse("one of contents, file or remote must be configured");
+  return {};
+}
+
 class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
  public:
   explicit JaegerRemoteSampling(Options options)
@@ -54,7 +68,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
         http_(executor()) {}
 
   Task<Result<>> update(Arguments arguments) override {
-    CO_TRY(check(arguments));
+    CO_TRY(check_arguments(arguments));
     problem_.clear();
     unheard_.reset();
     auto listening = co_await listen(arguments);
@@ -109,19 +123,6 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
 
   AnyExecutor executor() const { return options().executor.any(); }
 
-  static Result<> check(const Arguments& arguments) {
-    const auto refuse = [](std::string message) {
-      return fail(std::move(message), ErrorKind::invalid);
-    };
-    const SourceArguments& source = arguments.source;
-    const int sources = !source.content.empty() + !source.file.empty() + source.remote.has_value();
-    if (!arguments.grpc && !arguments.http)
-      return refuse("http or grpc must be configured to serve the sampling document");
-    if (sources > 1) return refuse("only one of contents, file or remote can be configured");
-    if (sources == 0) return refuse("one of contents, file or remote must be configured");
-    return {};
-  }
-
   Task<Result<>> listen(const Arguments& arguments) {
     if (!source_ || arguments.source != source_arguments_) {
       CO_TRY(source_, co_await run_blocking(options().executor.blocking(), [this, arguments] {
@@ -160,6 +161,8 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
   std::optional<Arguments> unheard_;  // Arguments whose ports couldn't all be opened.
   bool is_running_ = false;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::extension_jaeger_remote_sampling

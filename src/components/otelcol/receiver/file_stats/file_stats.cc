@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/otelcol/shared/receiving/metric_sheet.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "services/identity.h"
@@ -237,6 +238,8 @@ class FileStats {
   const WallTime start_;
   std::string version_;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, FileStats::check>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_file_stats

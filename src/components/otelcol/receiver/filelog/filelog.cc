@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/private_storage.h"
+#include "component/start_rules.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
 #include "components/shared/file_tail/file_health.h"
@@ -307,6 +308,16 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   Following plain_;
   Following compressed_;
 };
+
+Result<> check_without_files(const Arguments& arguments) {
+  TRY(arguments.check());
+  TRY(FileSearch::create(arguments));
+  TRY(operators::Chain::create(arguments.operators, {real_clock(), Logger()}));
+  if (arguments.multiline) TRY(operators::RecordPattern::create(*arguments.multiline));
+  return {};
+}
+
+const StartRules start_rules = StartRules::of<Arguments, check_without_files>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_filelog

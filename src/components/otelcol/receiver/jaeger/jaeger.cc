@@ -1,6 +1,7 @@
 // otelcol.receiver.jaeger takes spans of Jaeger's clients and agents, by gRPC, HTTP and UDP.
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/otelcol/receiver/jaeger/arguments.h"
 #include "components/otelcol/receiver/jaeger/datagram_server.h"
 #include "components/otelcol/receiver/jaeger/protobuf_batch.h"
@@ -74,6 +75,15 @@ std::optional<Listening<Arguments>> listening_of(const std::optional<Arguments>&
   return Listening<Arguments>{arguments->server.endpoint, *arguments};
 }
 
+Result<> check_arguments(const Arguments& arguments) {
+  const ProtocolArguments& protocols = arguments.protocols;
+  if (protocols == ProtocolArguments())
+    return fail("at least one protocol must be enabled", ErrorKind::invalid);
+  if (protocols.thrift_binary) TRY(protocols.thrift_binary->check());
+  if (protocols.thrift_compact) TRY(protocols.thrift_compact->check());
+  return {};
+}
+
 class Jaeger final : public ListeningReceiver<Arguments> {
  public:
   explicit Jaeger(Options options)
@@ -86,14 +96,7 @@ class Jaeger final : public ListeningReceiver<Arguments> {
  private:
   AnyExecutor executor() const { return options().executor.any(); }
 
-  Result<> check(const Arguments& arguments) override {
-    const ProtocolArguments& protocols = arguments.protocols;
-    if (protocols == ProtocolArguments())
-      return fail("at least one protocol must be enabled", ErrorKind::invalid);
-    if (protocols.thrift_binary) TRY(protocols.thrift_binary->check());
-    if (protocols.thrift_compact) TRY(protocols.thrift_compact->check());
-    return {};
-  }
+  Result<> check(const Arguments& arguments) override { return check_arguments(arguments); }
   Task<Result<>> listen(Arguments arguments) override {
     if (!has_output()) arguments.protocols = {};
     const ProtocolArguments& wanted = arguments.protocols;
@@ -162,6 +165,8 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   Listener<DatagramServer, BinaryArguments> binary_;
   Listener<DatagramServer, CompactArguments> compact_;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_jaeger

@@ -1,6 +1,7 @@
 // otelcol.receiver.nginx reads metrics off NGINX's status page.
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/otelcol/shared/receiving/metric_sheet.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "net/http/client/http_client.h"
@@ -143,6 +144,8 @@ class StatusPage {
   std::string version_;
   std::unique_ptr<net::HttpClient> client_;
 };
+
+const StartRules start_rules = StartRules::of<Arguments, StatusPage::check>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_nginx

@@ -1,6 +1,7 @@
 // otelcol.receiver.syslog takes syslog messages by TCP and UDP.
 #include <algorithm>
 
+#include "component/start_rules.h"
 #include "components/otelcol/shared/operators/log_receiver.h"
 
 namespace alloy::otelcol::receiver_syslog {
@@ -225,6 +226,8 @@ operators::OperatorList Arguments::operators() const {
 }
 
 constexpr char type_in_metrics[] = "syslog";
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_syslog

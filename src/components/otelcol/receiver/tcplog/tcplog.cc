@@ -1,4 +1,5 @@
 // otelcol.receiver.tcplog takes lines by TCP.
+#include "component/start_rules.h"
 #include "components/otelcol/shared/operators/log_receiver.h"
 
 namespace alloy::otelcol::receiver_tcplog {
@@ -62,6 +63,8 @@ struct Arguments {
 };
 
 constexpr char type_in_metrics[] = "tcp_log";
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::otelcol::receiver_tcplog

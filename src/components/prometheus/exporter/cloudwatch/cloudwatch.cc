@@ -1,5 +1,6 @@
 // prometheus.exporter.cloudwatch exposes metrics of AWS CloudWatch.
 #include "base/sha256.h"
+#include "component/start_rules.h"
 #include "components/prometheus/exporter/cloudwatch/collection.h"
 #include "components/shared/exporter/exporter.h"
 
@@ -74,6 +75,8 @@ Task<> CloudWatch::run(StopToken stop) {
     co_await changed_.wait(stop, decoupled.enabled ? decoupled.scrape_interval : Duration::max());
   }
 }
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::prometheus::exporter_cloudwatch

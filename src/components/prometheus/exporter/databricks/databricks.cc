@@ -2,6 +2,7 @@
 // pipelines and queries.
 #include <fmt/format.h>
 
+#include "component/start_rules.h"
 #include "components/prometheus/exporter/databricks/questions.h"
 #include "components/prometheus/exporter/databricks/warehouse.h"
 #include "components/shared/exporter/exporter.h"
@@ -139,6 +140,8 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
       .source = std::make_shared<Databricks>(std::move(arguments), std::move(http), options.logger),
       .program = "databricks"};
 }
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::prometheus::exporter_databricks

@@ -1,6 +1,7 @@
 // prometheus.exporter.snowflake exposes what a Snowflake account says of its use.
 #include "base/executor.h"
 #include "base/file.h"
+#include "component/start_rules.h"
 #include "components/prometheus/exporter/snowflake/questions.h"
 #include "components/prometheus/exporter/snowflake/session.h"
 #include "components/shared/exporter/exporter.h"
@@ -118,6 +119,8 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
       .source = std::make_shared<Snowflake>(std::move(arguments), std::move(client), options),
       .program = "snowflake"};
 }
+
+const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
 
 }  // namespace
 }  // namespace alloy::prometheus::exporter_snowflake
