@@ -1,0 +1,141 @@
+"""Makes a random graph of real components for simulation_test.py, and its configuration."""
+import dataclasses
+
+SIGNALS = ("traces", "logs", "metrics")
+RETRY = 'retry_on_failure {\ninitial_interval = "50ms"\nmax_interval = "300ms"\n}'
+PROCESSORS = {
+    "attributes": 'action {\nkey = "seen"\nvalue = "yes"\naction = "upsert"\n}',
+    "groupbyattrs": 'keys = ["team"]',
+    "memory_limiter": 'check_interval = "1s"\nlimit = "4GiB"',
+    "transform": 'trace_statements {\ncontext = "span"\nstatements = [`set(attributes["a"], 1)`]\n}',
+}
+SAMPLER = 'decision_wait = "1s"\npolicy {\nname = "all"\ntype = "always_sample"\n}'
+KINDS = {"traces": ("otlphttp", "otlp", "loadbalancing", "loki"),
+         "logs": ("otlphttp", "otlp", "loki"),
+         "metrics": ("otlphttp", "otlp", "prometheus")}
+
+
+@dataclasses.dataclass
+class Destination:
+    """A writer or exporter, with the bridges in front of it. `name` is its path at the backend."""
+    name: str
+    signal: str
+    kind: str
+    queue_size: int
+    consumers: int
+    renames: int = 0
+    port: int = 0  # The gateway takes gRPC for it here.
+
+    @property
+    def id(self):
+        kind = {"loki": "loki.write", "prometheus": "prometheus.remote_write"}.get(
+            self.kind, f"otelcol.exporter.{self.kind}")
+        return f"{kind}.{self.name}_{self.renames}"
+
+    @property
+    def input(self):
+        if self.kind == "loki" and self.signal == "traces":
+            return f"otelcol.connector.spanlogs.{self.name}.input"
+        if self.kind in ("loki", "prometheus"):
+            return f"otelcol.exporter.{self.kind}.{self.name}.input"
+        return f"{self.id}.input"
+
+    @property
+    def is_grpc(self):
+        return self.kind in ("otlp", "loadbalancing")
+
+    @property
+    def keeps_order(self):
+        return self.kind in ("loki", "prometheus") or (self.kind != "loadbalancing" and self.consumers == 1)
+
+    def text(self, backend):
+        kind, label = self.id.rsplit(".", 1)
+        url = f"http://{backend}/{self.name}"
+        queue = f"sending_queue {{\nqueue_size = {self.queue_size}\nnum_consumers = {self.consumers}\n}}\n{RETRY}"
+        plain = "tls {\ninsecure = true\n}"
+        bodies = {
+            "otlphttp": f'client {{\nendpoint = "{url}"\n}}\n{queue}',
+            "otlp": f'client {{\nendpoint = "127.0.0.1:{self.port}"\n{plain}\n}}\n{queue}',
+            "loadbalancing": f'resolver {{\nstatic {{\nhostnames = ["127.0.0.1:{self.port}"]\n}}\n}}\n'
+                             f"protocol {{\notlp {{\nclient {{\n{plain}\n}}\n"
+                             + queue.replace("sending_queue", "queue").replace("retry_on_failure", "retry")
+                             + "\n}\n}",
+            "loki": f'endpoint {{\nurl = "{url}/loki"\nbatch_wait = "50ms"\nmin_backoff_period = "50ms"\n'
+                    'max_backoff_period = "300ms"\n}',
+            "prometheus": f'endpoint {{\nurl = "{url}/prometheus"\nqueue_config {{\nbatch_send_deadline = "50ms"\n'
+                          'max_backoff = "300ms"\n}\n}'}
+        text = block(kind, label, bodies[self.kind])
+        if self.kind in ("loki", "prometheus"):
+            only_points = "include_scope_info = false\ninclude_target_info = false\n" * (self.kind == "prometheus")
+            text += block(f"otelcol.exporter.{self.kind}", self.name, f"{only_points}forward_to = [{self.id}.receiver]")
+        if self.kind == "loki" and self.signal == "traces":
+            text += block("otelcol.connector.spanlogs", self.name,
+                          "spans = true\n" + output("logs", [f"otelcol.exporter.loki.{self.name}.input"]))
+        return text
+
+    def gateway_text(self, backend):
+        """A second program turns gRPC into HTTP. It keeps nothing, so the backend's answers pass."""
+        if not self.is_grpc:
+            return ""
+        return (block("otelcol.receiver.otlp", self.name, f'grpc {{\nendpoint = "127.0.0.1:{self.port}"\n}}\n'
+                      + output(self.signal, [f"otelcol.exporter.otlphttp.{self.name}.input"]))
+                + block("otelcol.exporter.otlphttp", self.name,
+                        f'client {{\nendpoint = "http://{backend}/{self.name}"\n}}\n'
+                        "sending_queue {\nenabled = false\n}\nretry_on_failure {\nenabled = false\n}"))
+
+
+def block(kind, label, body):
+    return f'{kind} "{label}" {{\n{body}\n}}\n'
+
+
+def output(signal, inputs):
+    return f"output {{\n{signal} = [{', '.join(inputs)}]\n}}"
+
+
+class Pipeline:
+    """The processors of one signal, and the destinations behind the last one."""
+
+    def __init__(self, signal, chance):
+        self.signal = signal
+        self.processors = [(kind, PROCESSORS[kind]) for kind in chance.sample(sorted(PROCESSORS), chance.randrange(3))
+                           if kind != "transform" or signal == "traces"]
+        if signal == "traces" and chance.random() < 0.4:
+            self.processors.append(("tail_sampling", SAMPLER))
+        if chance.random() < 0.8:
+            size = chance.choice((5, 50, 8192))
+            self.processors.insert(chance.randrange(len(self.processors) + 1), (
+                "batch", f'timeout = "50ms"\nsend_batch_size = {size}\nsend_batch_max_size = {chance.choice((0, size))}'))
+        self.destinations = [
+            Destination(f"{signal}{i}", signal, chance.choice(KINDS[signal]), queue_size=chance.choice((2, 5, 1000)),
+                        consumers=chance.choice((1, 10))) for i in range(chance.randrange(1, 4))]
+
+    def has(self, processor):
+        return any(kind == processor for kind, _ in self.processors)
+
+    def inputs_from(self, position):
+        if position < len(self.processors):
+            return [f"otelcol.processor.{self.processors[position][0]}.{self.signal}.input"]
+        return [destination.input for destination in self.destinations]
+
+    def text(self, backend):
+        return "".join(
+            [block(f"otelcol.processor.{kind}", self.signal, f"{body}\n{output(self.signal, self.inputs_from(i + 1))}")
+             for i, (kind, body) in enumerate(self.processors)]
+            + [destination.text(backend) for destination in self.destinations])
+
+
+class Graph:
+    def __init__(self, chance):
+        self.pipelines = [Pipeline(signal, chance) for signal in chance.sample(SIGNALS, chance.randrange(1, 4))]
+        self.destinations = [one for pipeline in self.pipelines for one in pipeline.destinations]
+
+    def text(self, port, backend):
+        outputs = "\n".join(f"{one.signal} = [{', '.join(one.inputs_from(0))}]" for one in self.pipelines)
+        receiver = f'http {{\nendpoint = "127.0.0.1:{port}"\n}}\noutput {{\n{outputs}\n}}'
+        return block("otelcol.receiver.otlp", "in", receiver) + "".join(one.text(backend) for one in self.pipelines)
+
+    def __str__(self):
+        return "; ".join(
+            " -> ".join([one.signal, *(kind for kind, _ in one.processors),
+                         str([f"{d.name}: {d.kind} {d.queue_size}/{d.consumers}" for d in one.destinations])])
+            for one in self.pipelines)
