@@ -20,9 +20,10 @@ set(ALLOY_BUSY_CODE
   "text/template/(executor|value)[.]"
 
   # Connections and messages, without what sets them up.
-  "net/socket/(accept|client_connection|stream|throttle|transport|udp)"
+  "net/socket/(accept|client_connection|socket_stream|stream|throttle|transport|udp)"
   "net/http/(client/|server/)?(accept|answer|body|content|curl_multi|exchange[.]|http|kept_connection|server|whole_gzip)"
   net/url
+  net/http2/
   net/grpc/
   net/gzip/
 
@@ -52,8 +53,8 @@ set(ALLOY_QUIET_CODE
   "^syntax/diagnostics"
   "^wire/faro_"
   "^queue/log_open[.]"
-  "^components/shared/outgoing/(outages|queue_store|sender_set_aside)[.]"
-  "^components/shared/file_tail/(archives|directories|mount_watch|rotated_files|tail_(archives|copies|path|resume|search)|targets)[.]"
+  "^components/shared/outgoing/(outages|queue_store)[.]"
+  "^components/shared/file_tail/(archives|directories|mount_watch|rotated_files|what_happened|targets)[.]"
   "^components/shared/kafka/(group|library|session|session_events|topic_filter)[.]"
   "^components/prometheus/remote_write/(address_rotation|endpoint|remote_write|shards)[.]"
   "^components/prometheus/scrape/(failure_log|fetch_once|scrape|shed_scrapes|target_info)[.]"
