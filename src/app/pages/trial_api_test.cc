@@ -76,8 +76,7 @@ TEST_CASE("trials end before a small text has become a large one") {
            R"({{ $a := repeat 50000 "a" }}{{ replace "a" $a $a }})",
            R"({{ $a := repeat 50000 "a" }}{{ regexReplaceAll "a" $a $a }})",
            R"({{ printf (repeat 20000 "%99999[1]d") 1 }})",
-           "{{ $a := list 1 }}" + times(60, "{{ $a = list $a $a }}") + "{{ $a }}",
-           R"({{ $a := dict }}{{ $_ := set $a "a" $a }}{{ toJson $a }})"}) {
+           "{{ $a := list 1 }}" + times(60, "{{ $a = list $a $a }}") + "{{ $a }}"}) {
     const std::string answer = trials.in_template(text);
     CHECK_MESSAGE(answer.contains("the template does too much"), text);
   }

@@ -1,5 +1,7 @@
 // sprig's functions over maps.
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "text/template/convert.h"
 #include "text/template/functions.h"
@@ -14,6 +16,24 @@ const Map& members_of(const Value& value) {
 
 // The data is a new map for each line, so changes to it are lost.
 Map copy_of(const Value& value) { return members_of(value.whole()); }
+
+// Maps are shared, so one that came to contain itself could never be printed or freed.
+constexpr const char* contains_itself = "a map can't contain itself";
+
+bool leads_to(const Value& value, const Map& map) {
+  std::vector<const Value*> left = {&value};
+  std::set<const void*> seen;
+  while (!left.empty()) {
+    const Value& next = *left.back();
+    left.pop_back();
+    if (next.is_list() && seen.insert(&next.as_list()).second) {
+      for (const Value& element : next.as_list()) left.push_back(&element);
+    } else if (next.kind() == Kind::map && seen.insert(&next.as_map()).second) {
+      for (const auto& [name, member] : next.as_map()) left.push_back(&member);
+    }
+  }
+  return seen.contains(&map);
+}
 
 bool dict(Arguments in, Value& out, Failure&) {
   Map members;
@@ -31,8 +51,9 @@ bool get(Arguments in, Value& out, Failure&) {
   return true;
 }
 
-bool set(Arguments in, Value& out, Failure&) {
+bool set(Arguments in, Value& out, Failure& failure) {
   out = in[0].whole();
+  if (leads_to(in[2], out.as_map())) return failure(contains_itself);
   out.as_map()[in[1].as_text()] = in[2];
   return true;
 }
@@ -88,21 +109,25 @@ bool choose(Arguments in, Value& out, Failure&) {
   return true;
 }
 
-void merge_into(Map& into, const Map& from, bool overwrites) {
+// Returns false if a map would contain itself.
+bool merge_into(Map& into, const Map& from, bool overwrites) {
   for (const auto& [name, member] : from) {
     Value& present = into[name];
     if (present.kind() == Kind::map && member.kind() == Kind::map) {
-      merge_into(present.as_map(), member.as_map(), overwrites);
+      if (!merge_into(present.as_map(), member.as_map(), overwrites)) return false;
     } else if (overwrites ? !is_empty(member) : is_empty(present)) {
+      if (leads_to(member, into)) return false;
       present = member;
     }
   }
+  return true;
 }
 
 template <bool overwrites>
-bool merge(Arguments in, Value& out, Failure&) {
+bool merge(Arguments in, Value& out, Failure& failure) {
   out = in[0].whole();
-  for (const Value& value : in.subspan(1)) merge_into(out.as_map(), copy_of(value), overwrites);
+  for (const Value& value : in.subspan(1))
+    if (!merge_into(out.as_map(), copy_of(value), overwrites)) return failure(contains_itself);
   return true;
 }
 

@@ -134,6 +134,13 @@ TEST_CASE("an assignment to what was never declared fails when it is reached") {
   CHECK(made("{{ $x = 1 }}") == "failed: undefined variable: $x");
 }
 
+TEST_CASE("a map can't be made to contain itself") {
+  for (const std::string way :
+       {R"(set $a "a" $a)", R"(set $a "a" (list (dict "b" $a)))", R"(merge $a (dict "a" $a))"})
+    CHECK_MESSAGE(made("{{ $a := dict }}{{ " + way + " }}").contains("can't contain itself"), way);
+  CHECK(made(R"({{ $b := dict }}{{ set (dict "a" $b) "b" $b | toJson }})") == R"({"a":{},"b":{}})");
+}
+
 TEST_CASE("a template can't keep the program busy") {
   CHECK(made("{{ range 100000 }}{{ end }}done") == "done");
   const std::string long_text = "repeat 1000 (repeat 1000 \"x\")";
