@@ -195,6 +195,8 @@ class Round:
             yield "items were invented"
         # A batch processor can't know what became of the batches that were under way to a renamed output.
         may_repeat = self.has("kill") or (destination.renames > 0 and pipeline.has("batch"))
+        # A stop has five seconds, and repeats the request that a slow backend hasn't answered by then.
+        may_repeat |= self.has("stop") and f"slow {destination.name}" in self.events
         if len(arrived) > len(set(arrived)) and not may_repeat:
             copies = [number for number, count in collections.Counter(arrived).items() if count > 1]
             yield f"{len(arrived) - len(set(arrived))} copies arrived without a kill: {copies[:10]}"
