@@ -15,8 +15,7 @@ BUILD := build/dev
 RELEASE := build/release
 
 # ccache: a precompiled header counts by what it was made from (cmake/compile_pch), and nothing is
-# preprocessed only to look it up. A checkout elsewhere compiles anew: precompiled headers contain
-# the path.
+# preprocessed only to look it up. Paths count from the checkout, so the cache serves other clones.
 export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
 export CCACHE_BASEDIR := $(CURDIR)
 export CCACHE_NOHASHDIR := 1
