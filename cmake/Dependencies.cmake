@@ -21,7 +21,7 @@ pkg_check_modules(mongoc REQUIRED libmongoc-1.0)
 add_library(alloy_mongoc_headers INTERFACE)
 target_include_directories(alloy_mongoc_headers SYSTEM INTERFACE ${mongoc_INCLUDE_DIRS})
 
-# Asio: header only, coroutines on, no deprecated interfaces.
-add_library(alloy_asio INTERFACE)
-target_compile_definitions(alloy_asio INTERFACE BOOST_ASIO_NO_DEPRECATED)
-target_link_libraries(alloy_asio INTERFACE Boost::headers Threads::Threads)
+# Asio without its deprecated interfaces. What isn't a template is compiled once.
+add_library(alloy_asio STATIC ${CMAKE_SOURCE_DIR}/cmake/library_code.cc)
+target_compile_definitions(alloy_asio PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
+target_link_libraries(alloy_asio PUBLIC Boost::headers fmt::fmt Threads::Threads)

@@ -45,6 +45,11 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
+// It is in cmake/library_code.cc.
+#if FMT_VERSION < 100000
+extern template void fmt::detail::vformat_to(buffer<char>&, string_view, format_args, locale_ref);
+#endif
+
 namespace alloy::precompiled {
 
 // Never called: makes the compiler instantiate what most files would instantiate on their own.
