@@ -11,7 +11,6 @@ endif()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Options)
 include(Dependencies)
-include(SpeedOrSize)
 include(Layers)
 
 enable_testing()

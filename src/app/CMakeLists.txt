@@ -25,13 +25,6 @@ set_source_files_properties(version.cc PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_BI
 add_executable(alloy main.cc)
 target_link_libraries(alloy PRIVATE alloy_app)
 alloy_use_pch(alloy)
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  alloy_prefer_busy_code(alloy alloy_net alloy_signals alloy_wire alloy_queue alloy_base)
-  # Functions that run are neighbours, so that less of the program is in memory (scripts/order-functions).
-  set(order ${CMAKE_SOURCE_DIR}/cmake/functions.order)
-  target_link_options(alloy PRIVATE -Wl,--symbol-ordering-file=${order},--no-warn-symbol-ordering)
-  set_target_properties(alloy PROPERTIES LINK_DEPENDS ${order})
-endif()
 
 if(tests)
   alloy_join_sources(tests app_test ${tests})
