@@ -6,7 +6,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "base/sha256.h"
 #include "ottl/function.h"
 #include "ottl/text/character_set.h"
 #include "ottl/text/murmur.h"

@@ -3,8 +3,8 @@
 #include <filesystem>
 
 #include "base/file.h"
-#include "base/sha256.h"
 #include "runtime/testing/test_files.h"
+#include "text/digest.h"
 
 namespace alloy::runtime {
 namespace fs = std::filesystem;
@@ -42,9 +42,9 @@ size_t ConfigSource::size() const {
 }
 
 std::string ConfigSource::sha256() const {
-  Sha256 hash;
-  for (const auto& file : files) hash.add(file->text);
-  return hash.hex();
+  std::string all;
+  for (const auto& file : files) all += file->text;
+  return sha256_hex(all);
 }
 
 ConfigSource config_from_text(std::string name, std::string text, std::string module_path) {

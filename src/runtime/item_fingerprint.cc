@@ -1,9 +1,9 @@
 // The names of foreach children, which appear in ids, metrics and folders, and so have to be
 // Grafana Alloy's: hashes are over the texts that Go's fmt prints with %#v.
-#include "base/sha256.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "runtime/foreach_node.h"
+#include "text/digest.h"
 
 namespace alloy::runtime {
 namespace {

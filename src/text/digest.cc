@@ -36,6 +36,7 @@ std::string keyed_digest(const EVP_MD* kind, std::string_view key, std::string_v
 
 std::string md5_hex(std::string_view text) { return digest(EVP_md5(), text); }
 std::string sha1_hex(std::string_view text) { return digest(EVP_sha1(), text); }
+std::string sha256_hex(std::string_view text) { return digest(EVP_sha256(), text); }
 std::string sha512_hex(std::string_view text) { return digest(EVP_sha512(), text); }
 std::string sha3_256_hex(std::string_view text) { return digest(EVP_sha3_256(), text); }
 

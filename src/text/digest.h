@@ -8,6 +8,7 @@ namespace alloy {
 
 std::string md5_hex(std::string_view text);
 std::string sha1_hex(std::string_view text);
+std::string sha256_hex(std::string_view text);
 std::string sha512_hex(std::string_view text);
 std::string sha3_256_hex(std::string_view text);
 

@@ -4,6 +4,11 @@
 
 namespace alloy {
 
+TEST_CASE("digests are those of FIPS 180-4") {
+  CHECK(sha256_hex("") == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+  CHECK(sha256_hex("abc") == "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+}
+
 TEST_CASE("keyed digests are those of RFC 4231, test case 2") {
   constexpr std::string_view key = "Jefe";
   constexpr std::string_view text = "what do ya want for nothing?";

@@ -6,11 +6,11 @@
 
 #include "app/peers/providers.h"
 #include "app/peers/signed_request.h"
-#include "base/sha256.h"
 #include "base/text.h"
 #include "base/time_text.h"
 #include "net/url_escape.h"
 #include "text/base64.h"
+#include "text/digest.h"
 #include "text/hex.h"
 #include "text/json_document.h"
 

@@ -1,9 +1,9 @@
 // Finding nodes among the machines of clouds that are made up.
 #include "app/peer_discovery.h"
 #include "app/peers/signed_request.h"
-#include "base/sha256.h"
 #include "components/discovery/shared/testing/fake_server.h"
 #include "components/shared/testing/test_surroundings.h"
+#include "text/digest.h"
 
 namespace alloy::app {
 namespace {

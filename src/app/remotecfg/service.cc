@@ -8,9 +8,9 @@
 
 #include "base/file.h"
 #include "base/private_storage.h"
-#include "base/sha256.h"
 #include "base/text.h"
 #include "schema/json.h"
+#include "text/digest.h"
 
 namespace alloy::app::remotecfg {
 namespace {

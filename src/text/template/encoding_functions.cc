@@ -1,7 +1,6 @@
 // Digests and encodings: Alloy's Hash and Sha2Hash, and sprig's.
 #include <algorithm>
 
-#include "base/sha256.h"
 #include "text/digest.h"
 #include "text/template/convert.h"
 #include "text/template/functions.h"

@@ -2,13 +2,13 @@
 // tables, as log entries, and their metrics.
 #include <fmt/format.h>
 
-#include "base/sha256.h"
 #include "components/database_observability/mysql/collectors.h"
 #include "components/database_observability/shared/observer.h"
 #include "components/shared/mysql/connection.h"
 #include "components/shared/mysql/source.h"
 #include "services/cluster/cluster.h"
 #include "services/identity.h"
+#include "text/digest.h"
 
 namespace alloy::database_observability::mysql {
 namespace {

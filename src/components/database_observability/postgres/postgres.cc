@@ -1,6 +1,5 @@
 // database_observability.postgres tells what happens in a PostgreSQL server: statements, waits,
 // plans, tables and errors, as log entries, and its metrics.
-#include "base/sha256.h"
 #include "components/database_observability/postgres/collectors.h"
 #include "components/database_observability/postgres/server_log.h"
 #include "components/database_observability/shared/observer.h"
@@ -8,6 +7,7 @@
 #include "components/shared/postgres/connection.h"
 #include "components/shared/postgres/source.h"
 #include "services/identity.h"
+#include "text/digest.h"
 
 namespace alloy::database_observability::postgres {
 namespace {

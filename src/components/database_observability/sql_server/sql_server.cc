@@ -2,10 +2,10 @@
 // tables, as log entries, and how often and how long statements run.
 #include <fmt/format.h>
 
-#include "base/sha256.h"
 #include "components/database_observability/shared/observer.h"
 #include "components/database_observability/sql_server/collectors.h"
 #include "components/shared/mssql/connection.h"
+#include "text/digest.h"
 
 namespace alloy::database_observability::sql_server {
 namespace {

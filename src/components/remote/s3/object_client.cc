@@ -2,11 +2,11 @@
 #include "components/remote/s3/object_client.h"
 
 #include "base/environment.h"
-#include "base/sha256.h"
 #include "base/text.h"
 #include "components/shared/aws/bucket_url.h"
 #include "components/shared/aws/endpoints.h"
 #include "components/shared/clouds/retries.h"
+#include "text/digest.h"
 #include "text/xml.h"
 
 namespace alloy::remote::s3 {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/environment.h"
-#include "base/sha256.h"
 #include "components/shared/aws/endpoints.h"
+#include "text/digest.h"
 #include "text/json_document.h"
 #include "text/xml.h"
 

@@ -6,9 +6,9 @@
 #include <map>
 #include <vector>
 
-#include "base/sha256.h"
 #include "base/text.h"
 #include "net/signing.h"
+#include "text/digest.h"
 #include "text/hex.h"
 
 namespace alloy::aws {

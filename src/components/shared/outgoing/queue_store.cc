@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/sha256.h"
 #include "base/text.h"
 #include "net/url.h"
+#include "text/digest.h"
 
 namespace alloy::outgoing {
 namespace {

@@ -8,11 +8,11 @@
 #include "base/contains.h"
 #include "base/executor.h"
 #include "base/file.h"
-#include "base/sha256.h"
 #include "base/text.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "components/shared/postgres/connection.h"
 #include "components/shared/postgres/questions.h"
+#include "text/digest.h"
 
 namespace alloy::postgres {
 namespace {

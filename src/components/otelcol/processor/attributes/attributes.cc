@@ -7,10 +7,10 @@
 #include <fmt/ranges.h>
 
 #include "base/current.h"
-#include "base/sha256.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/item_matcher.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "text/digest.h"
 #include "text/go_strings.h"
 #include "text/number_text.h"
 

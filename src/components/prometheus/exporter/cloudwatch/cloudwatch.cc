@@ -1,8 +1,8 @@
 // prometheus.exporter.cloudwatch exposes metrics of AWS CloudWatch.
-#include "base/sha256.h"
 #include "component/start_rules.h"
 #include "components/prometheus/exporter/cloudwatch/collection.h"
 #include "components/shared/exporter/exporter.h"
+#include "text/digest.h"
 
 namespace alloy::prometheus::exporter_cloudwatch {
 namespace {

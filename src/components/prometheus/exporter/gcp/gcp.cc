@@ -4,7 +4,6 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "base/sha256.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/gcp/time_series.h"
 #include "components/shared/cloud_tokens/google.h"
@@ -13,6 +12,7 @@
 #include "components/shared/exporter/side_by_side.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
+#include "text/digest.h"
 
 namespace alloy::prometheus::exporter_gcp {
 namespace {
