@@ -93,6 +93,7 @@ class Archive:
         if not stamp.exists() or stamp.read_text() != wanted:
             self._apt("install", "--download-only", *names)
             shutil.rmtree(root, ignore_errors=True)
+            root.mkdir(parents=True)
             for name, version in versions.items():
                 pattern = f"{name}_{version.replace(':', '%3a')}_*.deb"
                 output_of("dpkg-deb", "-x", *(self._folder / "archives").glob(pattern), root)
