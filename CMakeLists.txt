@@ -1,6 +1,8 @@
 # The build lists folders, never files: a new .cc, _test.cc or component folder is picked up by itself.
 cmake_minimum_required(VERSION 3.25)
-project(alloy LANGUAGES C CXX)
+file(STRINGS VERSION own_version)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS VERSION)
+project(alloy VERSION ${own_version} LANGUAGES C CXX)
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND
    NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))

@@ -20,7 +20,8 @@ add_custom_target(alloy_revision
           -P ${CMAKE_SOURCE_DIR}/cmake/Revision.cmake
   BYPRODUCTS ${CMAKE_BINARY_DIR}/revision/revision.inc)
 add_dependencies(alloy_app alloy_revision)
-set_source_files_properties(version.cc PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_BINARY_DIR}/revision)
+set_source_files_properties(version.cc PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_BINARY_DIR}/revision
+  COMPILE_DEFINITIONS "ALLOY_OWN_VERSION=\"${PROJECT_VERSION}\"")
 
 add_executable(alloy main.cc)
 target_link_libraries(alloy PRIVATE alloy_app)

@@ -13,7 +13,8 @@ BuildLabels build_labels() {
           .goversion = std::string(v.compiler),
           .revision = std::string(v.revision),
           .tags = std::string(v.tags),
-          .version = std::string(v.version)};
+          .version = std::string(v.version),
+          .own_version = std::string(v.own_version)};
 }
 
 graphql::ApiOptions graphql_options(const RunOptions& options) {

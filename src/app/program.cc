@@ -304,8 +304,10 @@ void Program::give_up(const std::string& what, const Error& why) {
 
 Task<> Program::live(Program* self) {
   const Version& v = version();
-  self->logger_.info("Alloy is starting",
-                     {{"version", v.version}, {"branch", v.branch}, {"revision", v.revision}});
+  self->logger_.info("Alloy is starting", {{"version", v.version},
+                                           {"own_version", v.own_version},
+                                           {"branch", v.branch},
+                                           {"revision", v.revision}});
   const auto tell = [self](std::string_view what, const Error& why) {
     // At once, whatever the configuration will say of logging.
     self->log_sink_->configure(LogLevel::info, LogFormat::logfmt);

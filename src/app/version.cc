@@ -14,6 +14,7 @@ namespace alloy::app {
 const Version& version() {
   static constexpr Version build = {
       .version = ALLOY_VERSION,
+      .own_version = ALLOY_OWN_VERSION,
       .branch = ALLOY_BRANCH,
       .revision = ALLOY_REVISION,
       .build_user = "",
@@ -39,9 +40,10 @@ std::string version_text(std::string_view program) {
       "  build date:       {}\n"
       "  go version:       {}\n"
       "  platform:         {}\n"
-      "  tags:             {}\n",
+      "  tags:             {}\n"
+      "  own version:      {}\n",
       program, v.version, v.branch, v.revision, v.build_user, v.build_date, v.compiler, v.platform,
-      v.tags);
+      v.tags, v.own_version);
 }
 
 }  // namespace alloy::app

@@ -7,7 +7,8 @@
 namespace alloy::app {
 
 struct Version {
-  std::string_view version;  // "v1.18.0-devel": the release of Grafana Alloy this one matches.
+  std::string_view version;      // "v1.18.0-devel": the release of Grafana Alloy this one matches.
+  std::string_view own_version;  // "1.0.0": the release of this project.
   std::string_view branch;
   std::string_view revision;
   std::string_view build_user;
