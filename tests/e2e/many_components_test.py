@@ -1,5 +1,5 @@
-"""Tests the web UI with 5,000 components and 50,000 targets: the browser must stay fast and the
-program nearly idle."""
+"""Tests the web UI with 5,000 components and 50,000 targets: every page must work, and the
+program stay nearly idle."""
 import contextlib
 import json
 import os
@@ -17,8 +17,6 @@ STAGES = 4994  # Together with the rest of the configuration, that makes 5,000 c
 TARGETS = 50_000
 OLD = 100  # A rule drops this many of them.
 PAGES = 10
-# The aim is 100 ms. A shared machine is at times half as fast, also in processor time.
-FRAME_MILLISECONDS_MAX = 200
 
 CONFIG = """
 discovery.file "all" { files = ["%(found)s"] }
@@ -107,19 +105,17 @@ class ManyComponents(Story):
         eventually(lambda: sum(self.logs.lines.values()) == 2 * STAGES, 60, "all lines to arrive")
 
     @unittest.skipIf(MISSING, MISSING)
-    def test_no_frame_takes_long(self):
+    def test_every_page_shows_its_part(self):
+        self.walk(self.open_browser())
+
+    def open_browser(self):
         self.begin(TARGETS)
         self.wait_for_flows()
-        page = self.enter(Browser(self.folder, traced=True))
-        # Other programs on the same core slow the frames down, so the best of three walks counts.
-        for _ in range(3):
-            slow = self.walk(page)
-            if max(slow.values()) < FRAME_MILLISECONDS_MAX:
-                return
-        self.fail(f"milliseconds of the longest frames: {slow}")
+        return self.enter(Browser(self.folder, traced=True))
 
     def walk(self, page):
-        """Returns the longest frame of each page, in milliseconds of processor time."""
+        """Fails unless each page shows what it should. Returns the longest frame of each, in milliseconds
+        of processor time, for bench/page_frames.py."""
         page.open(self.alloy.url("/"))
         slow = {}
 
