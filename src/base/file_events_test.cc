@@ -62,7 +62,10 @@ TEST_CASE("a change of a watched file is told, and can be again by another run")
 TEST_CASE("when events got lost, every watch is told") {
   size_t events_max = 0;
   std::ifstream("/proc/sys/fs/inotify/max_queued_events") >> events_max;
-  if (events_max == 0 || events_max > 100'000) return;
+  if (events_max == 0 || events_max > 100'000) {
+    MESSAGE("skipped: the kernel's queue of events is too long to be filled");
+    return;
+  }
   TestFiles files;
   const auto events = *FileEvents::create();
   const int noisy[] = {files.open("a"), files.open("b")};

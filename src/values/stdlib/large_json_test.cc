@@ -44,8 +44,8 @@ TEST_CASE("a large JSON text means the same as a small one") {
         "invalid character ']' after top-level value");
 }
 
-TEST_CASE("a large JSON text takes little more memory as a value") {
-  if (is_sanitized) return;  // Its memory is not counted by the C library.
+// The C library doesn't count the memory of a sanitizer.
+TEST_CASE("a large JSON text takes little more memory as a value" * doctest::skip(is_sanitized)) {
   const std::string text = targets_text(100'000);
   const size_t before = ::mallinfo2().uordblks + ::mallinfo2().hblkhd;
   const auto value = decode_json(text);

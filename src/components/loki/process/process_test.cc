@@ -196,8 +196,9 @@ TEST_CASE("loki.process lets lines through as fast as the limit says") {
   process.harness.stop();
 }
 
-TEST_CASE("loki.process takes no memory for lines that a limit drops") {
-  if (is_sanitized) return;  // Its memory is not counted by the C library.
+// The C library doesn't count the memory of a sanitizer.
+TEST_CASE("loki.process takes no memory for lines that a limit drops" *
+          doctest::skip(is_sanitized)) {
   Fixture process;
   REQUIRE(process.configure(R"(
     stage.limit {

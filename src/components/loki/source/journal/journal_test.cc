@@ -40,8 +40,10 @@ TEST_CASE("loki.source.journal is unhealthy while its directory is missing, and 
   REQUIRE(becomes(HealthState::unhealthy));
   const std::string message = test.journal.health().message;
   CHECK(message.starts_with("error creating journal tailer: "));
-  // Without systemd's library it stays like that.
-  if (message.find("libsystemd") != std::string::npos) return;
+  if (message.contains("libsystemd")) {
+    MESSAGE("skipped: without libsystemd, it can't recover");
+    return;
+  }
   std::filesystem::create_directory(test.folder + "/later");
   CHECK(becomes(HealthState::healthy));
   CHECK(test.journal.health().message == "journal tailer is running");
