@@ -2,7 +2,8 @@
 # itself is CMake's (CMakePresets.json).
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help deps demo build release test unit e2e interop asan tsan check format lint lint-scripts bench conformance docs install deb image clean
+.PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation fuzz asan tsan \
+  check format lint lint-scripts bench compare conformance docs install deb image dist trials before-release clean
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
@@ -10,9 +11,14 @@ DESTDIR ?=
 COMPONENTS ?=
 BASE ?=
 SERVER ?=
-QUOTING_CASES ?= ../shared/conformance/cases
+MORE_CASES ?=
+MINUTES ?= 60
+FUZZ_SECONDS ?= 60
+PEERS ?=
+ROUNDS ?= 3
 BUILD := build/dev
 RELEASE := build/release
+PROGRAM ?= $(RELEASE)/bin/alloy
 
 # ccache: a precompiled header counts by what it was made from (cmake/compile_pch), and nothing is
 # preprocessed only to look it up. Paths count from the checkout, so the cache serves other clones.
@@ -24,45 +30,57 @@ export CCACHE_DEPEND := 1
 export CTEST_OUTPUT_ON_FAILURE := 1
 
 help: ## List the commands
-	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-deps: ## Install the missing Debian packages (all of them: SET=all)
+deps: ## Install the missing Debian packages for building and testing (all of them: SET=all)
 	@scripts/install-dependencies $(SET)
+
+build-deps:
+	@scripts/install-dependencies build
 
 demo: build ## Build, then run examples/tour.alloy and show data flowing
 	@scripts/demo $(BUILD)/bin/alloy
 
-build: deps ## Build the program for development (build/dev/bin/alloy)
+build: build-deps ## Build the program for development (build/dev/bin/alloy)
 	@cmake --preset dev
 	@cmake --build $(BUILD) --target alloy -j $(JOBS)
 
-release: deps ## Build the optimised program, build/release/bin/alloy (COMPONENTS=loki.*,...: only with these)
-	@cmake --preset release $(if $(COMPONENTS),'-DALLOY_COMPONENTS=$(COMPONENTS)')
+release: build-deps ## Build the optimised program, build/release/bin/alloy (COMPONENTS=loki.*,...: only with these)
+	@cmake --preset release '-DALLOY_COMPONENTS=$(or $(COMPONENTS),*)'
 	@cmake --build $(RELEASE) --target alloy -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -Q -R '^hardening$$'
 
-# Other work on the machine can disturb a test, so each gets a second try; the output keeps the first failure.
-test: deps ## Build everything and run every test: unit, tidy, fuzz corpus, docs, end to end
+test: deps ## Run every test: end to end with the optimised program, the others under sanitizers
+	@scripts/test $(JOBS)
+
+unit: deps ## Build and run only the unit tests, without sanitizers
 	@cmake --preset dev
 	@cmake --build $(BUILD) -j $(JOBS)
-	@ctest --test-dir $(BUILD) -j $(JOBS) -LE interop --repeat until-pass:2
+	@ctest --test-dir $(BUILD) -j $(JOBS) -L 'unit|fuzz|docs'
 
-unit: deps ## Build and run only the quick tests (no peers)
-	@cmake --preset dev
-	@cmake --build $(BUILD) -j $(JOBS)
-	@ctest --test-dir $(BUILD) -j $(JOBS) -LE "e2e|interop"
+e2e: deps release ## Run only the end-to-end tests, against real peers
+	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
+	@ctest --test-dir $(RELEASE) -j $(JOBS) -L e2e
 
-e2e: build ## Run only the end-to-end tests, against real peers
-	@ctest --test-dir $(BUILD) -L e2e
+interop: deps release ## Run against a real Kubernetes API server and Kafka broker; needs micromamba, Maven and Java (SERVER=kubernetes or kafka)
+	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
+	@tests/interop/servers/run $(RELEASE) $(SERVER)
 
-interop: build ## Run against a real Kubernetes API server and Kafka broker; needs micromamba, Maven and Java (SERVER=kubernetes or kafka)
-	@cmake --build $(BUILD) --target kafka_mock_cluster -j $(JOBS)
-	@tests/interop/servers/run $(BUILD) $(SERVER)
+interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with the original's libraries; needs Go
+	@cmake --build $(RELEASE) --target syntax_peer grpc_peer ottl_peer -j $(JOBS)
+	@ctest --test-dir $(RELEASE) -L interop --no-tests=error
+
+simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
+	@cd tests/e2e && ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
+
+fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
+	@cmake --preset fuzz
+	@scripts/fuzz $(FUZZ_SECONDS) $(JOBS)
 
 asan: deps ## Run the unit tests under the address and undefined-behaviour sanitizers
 	@cmake --preset asan
 	@cmake --build build/asan --target unit_tests -j $(JOBS)
-	@ctest --test-dir build/asan -j $(JOBS) -L 'unit|fuzz' --repeat until-pass:2
+	@ctest --test-dir build/asan -j $(JOBS) -L 'unit|fuzz'
 
 tsan: deps ## Run the unit tests under the thread sanitizer
 	@cmake --preset tsan
@@ -95,12 +113,15 @@ bench: ## Count the CPU instructions of each stage (BASE=COMMIT: compare, and fa
 	@cmake --build build/bench --target stages -j $(JOBS)
 	@bench/stages.py $(BASE)
 
-# Cases that quote other projects' texts aren't part of this one; they are run where they are at hand.
-conformance: build ## Run the recorded behaviour of the original (LISTED=--listed: only what must pass)
-	@tests/conformance/conform run --alloy $(BUILD)/bin/alloy --baseline tests/conformance-baseline.txt \
-	  $(LISTED) --cases tests/conformance/cases $(addprefix --cases ,$(wildcard $(QUOTING_CASES)))
+compare: release ## Measure the program near and in the field, beside others (PEERS=NAME[:KIND]=PROGRAM,...); needs Go
+	@bench/compare cost --rounds $(ROUNDS) --agents ours:alloy=$(PROGRAM),$(PEERS)
+	@bench/compare backlog --rounds $(ROUNDS) --agents ours:alloy=$(PROGRAM),$(PEERS)
 
-docs: deps ## Write docs/components/ anew from the schemas and the components' own pages
+conformance: release ## Run the recorded behaviour of the original (LISTED=--listed: only what must pass)
+	@tests/conformance/conform run --alloy $(RELEASE)/bin/alloy --baseline tests/conformance-baseline.txt \
+	  $(LISTED) --cases tests/conformance/cases $(addprefix --cases ,$(wildcard $(MORE_CASES)))
+
+docs: build-deps ## Write docs/components/ anew from the schemas and the components' own pages
 	@cmake --preset dev
 	@cmake --build $(BUILD) --target component_reference -j $(JOBS)
 	@$(BUILD)/bin/component_reference . docs/components
@@ -114,6 +135,9 @@ deb: release ## Make a Debian package of the release build, in build/packages
 
 image: release ## Write a container image of the release build, build/packages/alloy.oci.tar
 	@packaging/make-image $(RELEASE)/bin/alloy build/packages/alloy.oci.tar
+
+before-release: ## Run what is too slow for each change; it takes hours
+	@$(MAKE) --no-print-directory -j1 tsan interop interop-go simulation fuzz dist trials
 
 clean: ## Remove all build folders
 	@rm -rf build

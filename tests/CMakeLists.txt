@@ -28,6 +28,23 @@ set_tests_properties(build PROPERTIES TIMEOUT 600 LABELS build ENVIRONMENT "CXX=
 add_test(NAME snmp_modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snmp_modules_test.py -v)
 set_tests_properties(snmp_modules PROPERTIES TIMEOUT 300 LABELS build)
 
+# Some unit tests can't run under sanitizers (base/is_sanitized.h). `make test` runs their files optimised.
+file(GLOB_RECURSE unit_test_files ${CMAKE_SOURCE_DIR}/src/*_test.cc)
+set(unsanitized)
+foreach(file ${unit_test_files})
+  file(STRINGS ${file} found REGEX "base/is_sanitized[.]h" LIMIT_INPUT 2000)
+  if(found)
+    list(APPEND unsanitized ${file})
+  endif()
+endforeach()
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  add_executable(unsanitized_test ${unsanitized})
+  target_link_libraries(unsanitized_test PRIVATE alloy_app alloy_doctest_main)
+  alloy_use_pch(unsanitized_test pch_component)
+  add_test(NAME unsanitized COMMAND unsanitized_test)
+  set_tests_properties(unsanitized PROPERTIES TIMEOUT 600 LABELS unsanitized)
+endif()
+
 # Everything that `make asan` and `make tsan` run.
 get_property(unit_programs GLOBAL PROPERTY ALLOY_TEST_PROGRAMS)
 add_custom_target(unit_tests DEPENDS tidy_test ${unit_programs})
@@ -35,11 +52,13 @@ add_custom_target(unit_tests DEPENDS tidy_test ${unit_programs})
 # Brokers for e2e/kafka_test.py.
 add_executable(kafka_mock_cluster e2e/kafka_mock_cluster.cc)
 target_link_libraries(kafka_mock_cluster PRIVATE rdkafka)
-set_property(GLOBAL APPEND PROPERTY ALLOY_TEST_PROGRAMS kafka_mock_cluster)
+
+add_custom_target(story_programs DEPENDS alloy kafka_mock_cluster outage_peer)
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND ALLOY_HARDEN)
   add_test(NAME hardening COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hardening_test.py
                                   $<TARGET_FILE:alloy>)
+  set_tests_properties(hardening PROPERTIES LABELS build)
 endif()
 
 # Against real peers from Debian's packages. Each file is one story and finds its own free ports.

@@ -9,7 +9,7 @@ import time
 from peers import Process, http
 
 PEER = os.environ.get("OUTAGE_PEER",
-                      str(pathlib.Path(__file__).parents[2] / "build/dev/bin/outage_peer"))
+                      str(pathlib.Path(__file__).parents[2] / "build/release/bin/outage_peer"))
 PAGE = os.sysconf("SC_PAGE_SIZE")
 TICK = os.sysconf("SC_CLK_TCK")
 

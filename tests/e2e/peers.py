@@ -22,7 +22,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-ALLOY = os.environ.get("ALLOY", str(pathlib.Path(__file__).parents[2] / "build/dev/bin/alloy"))
+ALLOY = os.environ.get("ALLOY", str(pathlib.Path(__file__).parents[2] / "build/release/bin/alloy"))
 # The time limits are for an idle machine. Tests run side by side on few cores, so everything may
 # take many times as long.
 BUSY = 5
