@@ -127,14 +127,25 @@ docs: build-deps ## Write docs/components/ anew from the schemas and the compone
 	@$(BUILD)/bin/component_reference . docs/components
 
 install: release ## Install the release build below PREFIX (/usr/local), honouring DESTDIR
-	@scripts/install $(RELEASE)/bin/alloy "$(DESTDIR)$(PREFIX)"
+	@packaging/install $(RELEASE)/bin/alloy "$(PREFIX)" "$(DESTDIR)"
 
 deb: release ## Make a Debian package of the release build, in build/packages
 	@rm -f build/packages/alloy_*.deb
-	@packaging/make-deb $(RELEASE)/bin/alloy build/packages
+	@packaging/make-dist --native $(RELEASE)/bin/alloy --format deb --into build/packages
 
-image: release ## Write a container image of the release build, build/packages/alloy.oci.tar
-	@packaging/make-image $(RELEASE)/bin/alloy build/packages/alloy.oci.tar
+image: release ## Write a container image of the release build, in build/packages
+	@packaging/make-dist --native $(RELEASE)/bin/alloy --format image --into build/packages
+
+dist: release ## Write the tarballs, debs, rpms and images for amd64 and arm64 to build/dist; needs micromamba
+	@scripts/install-dependencies dist
+	@scripts/order-functions $(RELEASE)/bin/alloy
+	@packaging/make-dist
+
+trials: release ## Try build/dist in bare systems, with real servers and under qemu; needs root and micromamba
+	@scripts/install-dependencies trials
+	@cmake --build $(RELEASE) --target kafka_mock_cluster -j $(JOBS)
+	@tests/dist/run
+	@packaging/portable/try-arm64
 
 before-release: ## Run what is too slow for each change; it takes hours
 	@$(MAKE) --no-print-directory -j1 tsan interop interop-go simulation fuzz dist trials

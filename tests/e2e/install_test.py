@@ -14,7 +14,7 @@ class Install(Story):
 
     def test_the_installed_program_names_its_commit_and_sends_metrics(self):
         prefix = pathlib.Path(self.folder, "usr")
-        subprocess.run([HERE.parents[1] / "scripts/install", ALLOY, prefix], check=True,
+        subprocess.run([HERE.parents[1] / "packaging/install", ALLOY, prefix], check=True,
                        stdout=subprocess.DEVNULL)
         installed = prefix / "bin/alloy"
         said = subprocess.run([installed, "--version"], cwd="/", check=True, capture_output=True, text=True)
@@ -24,6 +24,13 @@ class Install(Story):
                               env=os.environ | {"ALLOY": str(installed), "PYTHONPATH": str(HERE)},
                               capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_the_service_names_the_prefix_without_the_folder_it_is_staged_in(self):
+        subprocess.run([HERE.parents[1] / "packaging/install", ALLOY, "/opt/alloy", self.folder], check=True,
+                       stdout=subprocess.DEVNULL)
+        unit = (self.folder / "opt/alloy/lib/systemd/system/alloy.service").read_text()
+        self.assertIn("\nExecStart=/opt/alloy/bin/alloy run ", unit)
+        self.assertNotIn("@", unit)
 
 
 if __name__ == "__main__":
