@@ -1,10 +1,10 @@
 # Values for Grafana's Helm chart, to use beside your own:
 #
-#   helm upgrade --install alloy grafana/alloy -f your-values.yaml -f chart-values.yaml
+#   helm upgrade --install alloy grafana/alloy -f chart-values.yaml -f your-values.yaml
 image:
   registry: registry.example.com
   repository: alloy
-  tag: latest
+  tag: YOUR_TAG
 
 alloy:
   # The chart's default, /tmp/alloy, is lost with the container, and all that is queued with it.
