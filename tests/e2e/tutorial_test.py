@@ -2,8 +2,9 @@
 import pathlib
 import re
 import unittest
+import urllib.request
 
-from peers import Alloy, Prometheus, Story, eventually
+from peers import Alloy, Prometheus, Story, eventually, free_port
 
 PAGE = (pathlib.Path(__file__).parents[2] / "docs/tutorial.md").read_text()
 
@@ -11,7 +12,7 @@ PAGE = (pathlib.Path(__file__).parents[2] / "docs/tutorial.md").read_text()
 class Tutorial(Story):
 
     def test_it_works_from_start_to_end(self):
-        metrics, logs = re.findall(r"```alloy\n(.*?)```", PAGE, re.S)
+        metrics, logs, telemetry = re.findall(r"```alloy\n(.*?)```", PAGE, re.S)
         prometheus = self.enter(Prometheus(self.folder, "secret"))
         metrics = metrics.replace("http://localhost:9090", prometheus.base_url.replace("//", "//alloy:secret@"))
         alloy = self.enter(Alloy(self.folder, metrics))
@@ -19,10 +20,18 @@ class Tutorial(Story):
 
         log = self.folder / "app.log"
         log.write_text("".join(line + "\n" for line in re.findall(r"echo '(.*)' >> app\.log", PAGE)))
-        self.assertEqual(alloy.reload(metrics + logs.replace("app.log", str(log)))[0], 200)
+        logs = logs.replace("app.log", str(log))
+        self.assertEqual(alloy.reload(metrics + logs)[0], 200)
         printed = eventually(lambda: re.search(".*payment failed.*", alloy.log()), what="the line to be printed")
         self.assertIn(r'level=\"error\"', printed[0])
         self.assertNotIn("cache hit", alloy.log())
+
+        address = f"127.0.0.1:{free_port()}"
+        self.assertEqual(alloy.reload(metrics + logs + telemetry.replace("localhost:4318", address))[0], 200)
+        record = re.search(r"-d '(.*)'", PAGE)[1].encode()
+        request = urllib.request.Request(f"http://{address}/v1/logs", record, {"Content-Type": "application/json"})
+        urllib.request.urlopen(request, timeout=100).close()
+        eventually(lambda: "paid card=hidden" in alloy.log(), what="the record to be printed")
 
 
 if __name__ == "__main__":
