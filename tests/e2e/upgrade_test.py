@@ -1,6 +1,7 @@
 """Tests that this release reads and delivers everything that an earlier one has stored."""
 import json
 import pathlib
+import re
 import tarfile
 import unittest
 
@@ -11,6 +12,19 @@ from peers import Story, eventually, free_port, http
 from stored_data import BLOCK, FILE_LINES, SAMPLES, stored_alloy
 
 STORED = pathlib.Path(__file__).parent / "stored"
+FILES_ON_DISK = pathlib.Path(__file__).parents[2] / "docs/storage.md"
+
+
+def undescribed_files(storage):
+    """Returns the files below a storage folder that the tables of the manual don't have."""
+    cells = re.findall(r"^\| (`.*?) \|", FILES_ON_DISK.read_text().split("## Every file")[1], re.M)
+    paths = [path for cell in cells for path in re.findall(r"`([^`]+)`", cell)]
+    # A row of a folder doesn't describe the files of a queue in it, which have their own rows.
+    paths = [path + "*" if path.endswith("/") else path for path in paths
+             if not re.search(r"(queue|batch)/.*/$|\.d/$", path)]
+    described = re.compile("(^|/)(" + "|".join(re.sub(r"<.*?>|\\\*", "[^/]+", re.escape(path)) for path in paths) + ")$")
+    files = (path.relative_to(storage).as_posix() for path in storage.rglob("*") if path.is_file())
+    return sorted(name for name in files if not described.search(name.removesuffix(".new")))
 
 
 class Upgrade(Story):
@@ -44,6 +58,7 @@ class Upgrade(Story):
         self.assertEqual(logs.repeated(), {})
         self.assertEqual(set(logs.lines), expected)
         self.assertEqual(json.loads(seed.read_text())["UID"], uid)
+        self.assertEqual(undescribed_files(folder / "storage"), [])
         if packed.name != "format-1.tar.gz":
             self.check_telemetry(folder)
 
@@ -53,6 +68,7 @@ class Upgrade(Story):
         eventually(lambda: len(backend.offered) >= len(stored_telemetry.EXPECTED), 60, "all telemetry")
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual(sorted(backend.offered), stored_telemetry.EXPECTED)
+        self.assertEqual(undescribed_files(folder / stored_telemetry.STORAGE), [])
         # Grafana Alloy has files with these names.
         self.assertEqual(list((folder / stored_telemetry.STORAGE).glob("*/exporter_*_logs")), [])
 

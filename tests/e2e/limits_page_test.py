@@ -1,0 +1,83 @@
+"""Holds the figures of docs/limits.md against the constants and defaults of the program."""
+import pathlib
+import re
+import unittest
+
+TOP = pathlib.Path(__file__).parents[2]
+ROWS = [line for line in (TOP / "docs/limits.md").read_text().splitlines() if line.startswith("| ")]
+UNITS = {"GiB": 1 << 30, "MiB": 1 << 20, "KiB": 1 << 10}
+
+# Words that identify a row, a folder below src/, and the constants in it that the row states.
+LIMITS = [
+    ("response of a scraped target", "components/prometheus/scrape", "body_size_max"),
+    ("one header of a response", "net/http/client", "head_line_bytes_max"),
+    ("all headers of a response", "net/http/client", "head_size_max"),
+    ("content of `remote.http`", "components/remote", "content_bytes_max"),
+    ("content of `remote.http`", "components/remote/vault", "answer_bytes_max"),
+    ("configuration file", "base", "file_bytes_max"),
+    ("clone of `import.git`", "runtime", "git_received_bytes_max"),
+    ("line of a log file", "components/shared/file_tail", "line_bytes_max"),
+    ("line of a pod's log", "components/loki/shared/pod_tail", "line_bytes_max"),
+    ("unanswered requests of one component", "components/shared/incoming", "in_progress_bytes_max"),
+    ("metadata of a gRPC call", "net/grpc", "field_text_bytes_max"),
+    ("| `faro.receiver`", "components/faro/receiver", "body_bytes_max"),
+    ("its source maps", "components/faro/receiver", "map_bytes_max"),
+    ("| `loki.source.api`", "components/loki/source/api", "text_bytes_max"),
+    ("| `loki.source.awsfirehose`", "components/loki/source/awsfirehose", "body_bytes_max unpacked_bytes_max record_bytes_max"),
+    ("| `loki.source.gcplog`", "components/loki/source/gcplog", "body_bytes_max"),
+    ("`loki.source.heroku`", "components/loki/source/heroku", "body_bytes_max"),
+    ("| `loki.source.gelf`", "components/loki/source/gelf", "message_bytes_max waiting_bytes_max"),
+    ("| `loki.source.syslog`", "components/loki/source/syslog", "line_bytes_max"),
+    ("| `otelcol.receiver.datadog`", "components/otelcol/shared/receiving", "body_default_max"),
+    ("| `otelcol.receiver.fluentforward`", "components/otelcol/receiver/fluentforward", "event_bytes_max"),
+    ("| `prometheus.exporter.catchpoint`", "components/prometheus/exporter/catchpoint", "webhook_size_max"),
+    ("| `prometheus.exporter.statsd`", "components/prometheus/exporter/statsd", "series_default_max"),
+    ("| `prometheus.receive_http`", "components/prometheus/receive_http", "body_bytes_max"),
+    ("| `pyroscope.receive_http`", "components/pyroscope/receive_http", "body_bytes_max"),
+    ("| an error", "base", "message_bytes_max"),
+    ("| a log message", "base", "text_bytes_max"),
+    ("series of `otelcol.processor.cumulativetodelta`", "components/otelcol/processor/cumulativetodelta", "series_max"),
+    ("`.metric_start_time`", "components/otelcol/processor/metric_start_time", "series_max"),
+    ("series of `otelcol.processor.interval`", "components/otelcol/processor/interval", "series_max bytes_max"),
+    ("resources of `otelcol.connector.spanmetrics`", "components/otelcol/connector/spanmetrics", "series_max bytes_max surplus_resources_max"),
+    ("unmatched calls", "components/otelcol/connector/servicegraph", "series_max series_bytes_max"),
+    ("hosts of `otelcol.connector.host_info`", "components/otelcol/connector/host_info", "hosts_max bytes_max"),
+]
+
+
+def values_of(folder, name):
+    """Returns the values of the constants with this name, which are numbers that may be shifted."""
+    text = "".join(path.read_text() for path in (TOP / "src" / folder).rglob("*")
+                   if path.suffix in (".cc", ".h") and not path.name.endswith("_test.cc"))
+    found = re.findall(rf"constexpr \S+ {name} = (?:\w+\{{)?([\d']+)\}}?(?: << (\d+))?;", text)
+    return {int(number.replace("'", "")) << int(shift or 0) for number, shift in found}
+
+
+def figures_in(row):
+    return {int(number.replace(",", "")) * UNITS.get(unit, 1)
+            for number, unit in re.findall(r"(\d+(?:,\d{3})*)(?: ?([KMG]iB))?", row)}
+
+
+class LimitsPage(unittest.TestCase):
+
+    def test_its_figures_are_the_constants_of_the_program(self):
+        for words, folder, names in LIMITS:
+            for name in names.split():
+                with self.subTest(words, constant=name):
+                    [row] = [row for row in ROWS if words in row]
+                    values = values_of(folder, name)
+                    self.assertTrue(values)
+                    self.assertLessEqual(values, figures_in(row))
+
+    def test_its_defaults_are_those_on_the_pages_of_the_components(self):
+        pages = "".join(page.read_text() for page in (TOP / "docs/components").glob("*.md"))
+        defaults = re.findall(r"`(\w+)` \((\d+ [KMG]iB)\)", "\n".join(ROWS))
+        self.assertGreater(len(defaults), 5)
+        for name, size in defaults:
+            with self.subTest(name):
+                rows = re.findall(rf"^\| `{name}` \|.*", pages, re.M)
+                self.assertTrue(any(figures_in(size) <= figures_in(row) for row in rows), rows[:1])
+
+
+if __name__ == "__main__":
+    unittest.main()
