@@ -137,8 +137,11 @@ Result<> OdbcConnection::open(const DataSource& source) {
   is_open_ = worked(odbc.driver_connect(connection_.get(), nullptr, characters(text),
                                         static_cast<SQLSMALLINT>(text.size()), nullptr, 0, nullptr,
                                         SQL_DRIVER_NOPROMPT));
-  if (!is_open_) return connection_.problem();
-  return {};
+  if (is_open_) return {};
+  if (!source.has_login_beyond_latin1()) return connection_.problem();
+  return fail(fmt::format(
+      "{}; the driver can only log in with a user, password and database in Latin-1's characters",
+      connection_.problem().error().message()));
 }
 
 // One value of the present row.

@@ -1,5 +1,7 @@
 #include "components/shared/mssql/data_source.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "net/socket/dial.h"
@@ -50,6 +52,22 @@ std::string braced(std::string_view text) {
   return result + "}";
 }
 
+// Until it is connected, FreeTDS takes all text for Latin-1, whatever ClientCharset says
+// (odbc_mb2utf() in its source). Characters that Latin-1 doesn't have stay as they are.
+std::string as_latin1(std::string_view text) {
+  std::string result;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool has_two_bytes = (text[i] == '\xc2' || text[i] == '\xc3') && i + 1 < text.size();
+    if (has_two_bytes) {
+      result += static_cast<char>((text[i] & 0x03) << 6 | (text[i + 1] & 0x3f));
+      ++i;
+    } else {
+      result += text[i];
+    }
+  }
+  return result;
+}
+
 }  // namespace
 
 Result<DataSource> DataSource::parse(std::string_view text) {
@@ -95,7 +113,14 @@ std::string DataSource::connection_string() const {
   if (port != 0) result += fmt::format(";PORT={}", port);
   if (!database.empty()) result += ";DATABASE=" + braced(database);
   if (is_read_only) result += ";ApplicationIntent=ReadOnly";
-  return fmt::format("{};UID={};PWD={}", result, braced(user), braced(password));
+  return as_latin1(fmt::format("{};UID={};PWD={}", result, braced(user), braced(password)));
+}
+
+bool DataSource::has_login_beyond_latin1() const {
+  constexpr unsigned char first_byte_of_u0100 = 0xc4;
+  return std::ranges::any_of(user + password + database, [](char c) {
+    return static_cast<unsigned char>(c) >= first_byte_of_u0100;
+  });
 }
 
 }  // namespace alloy::mssql

@@ -36,6 +36,8 @@ struct DataSource {
 
   // For ODBC: "DRIVER=FreeTDS;SERVER=...".
   std::string connection_string() const;
+  // The driver garbles such a user, password or database.
+  bool has_login_beyond_latin1() const;
 };
 
 // FreeTDS can only be told in its own configuration to verify certificates.

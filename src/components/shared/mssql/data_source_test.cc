@@ -19,6 +19,14 @@ TEST_CASE("connection strings of SQL Server are URLs") {
             .contains("SERVER={db\\EXPRESS}"));
 }
 
+TEST_CASE("the driver gets a login in Latin-1") {
+  const auto source = DataSource::parse("sqlserver://m%C3%B6:%C2%A7@db");
+  REQUIRE(source);
+  CHECK(source->connection_string().ends_with("UID={m\xf6};PWD={\xa7}"));
+  CHECK_FALSE(source->has_login_beyond_latin1());
+  CHECK(DataSource::parse("sqlserver://sa:%E2%82%AC@db")->has_login_beyond_latin1());
+}
+
 TEST_CASE("errors about connection strings don't show the password") {
   for (const char* text : {"postgres://sa:hidden@db", "sqlserver://sa:hidden@db:x",
                            "sqlserver://sa:hidden@db?encrypt=strict", "sa:hidden@db"}) {
