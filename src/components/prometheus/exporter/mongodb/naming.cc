@@ -217,7 +217,8 @@ void Naming::add(const Document& document, const std::string& path, const OwnedL
     if (value.kind == Document::Kind::number) {
       add_number(path, key, value.number, more);
     } else if (value.kind == Document::Kind::object) {
-      add(value, join(path, key), more);
+      // A folder that has several mounts is listed once for each, with the same numbers.
+      if (&document[key] == &value) add(value, join(path, key), more);
     } else if (value.kind == Document::Kind::array) {
       add_items(value, join(path, key), more);
     }

@@ -26,6 +26,15 @@ TEST_CASE("every number of a document becomes a metric with the server's labels"
   CHECK(metrics.write().contains("mongodb_ss_uptime{rs_nm=\"rs0\"} 12\n"));
 }
 
+TEST_CASE("a folder with two mounts makes one series and no conflict") {
+  Metrics metrics;
+  Document mounts = object("/dev/shm", object("free", number(1)));
+  mounts.members.push_back({"/dev/shm", object("free", number(1))});
+  Naming({}, false, metrics).add(mounts, "mounts");
+  CHECK(metrics.write().contains("mongodb_mounts_dev_shm_free 1\n"));
+  CHECK(metrics.conflicts().empty());
+}
+
 TEST_CASE("items of a list are told apart by their names, and nameless ones make one series") {
   Metrics metrics;
   Naming naming({}, false, metrics);
