@@ -1,7 +1,10 @@
 """Lists the work of others that a package contains, with its licences."""
 import json
+import re
 from dataclasses import dataclass
 from pathlib import Path
+
+COMMON_LICENCE = r"/usr/share/common-licenses/[\w.-]*\w"
 
 
 @dataclass(frozen=True)
@@ -31,5 +34,9 @@ def table(title: str, parts: list[Part]) -> str:
 
 
 def licence_texts(parts: list[Part]) -> str:
-    return "\n".join(f"==== {part.name} {part.version} ====\n\n{part.licence_text.rstrip()}\n"
-                     for part in parts)
+    texts = {f"{part.name} {part.version}": part.licence_text for part in parts}
+    # Debian's files only refer to the usual licences, which other systems don't have there.
+    for path in sorted(set(re.findall(COMMON_LICENCE, "\n".join(texts.values())))):
+        if Path(path).is_file():
+            texts[path] = Path(path).read_text()
+    return "\n".join(f"==== {title} ====\n\n{text.rstrip()}\n" for title, text in texts.items())
