@@ -1,5 +1,5 @@
-// Runs the examples in the tables of the pages about OTTL, time formats and expressions of
-// operators, and checks that the pages lack no function, path or directive.
+// Runs the examples in the tables of the pages about OTTL, time formats, templates and expressions
+// of operators, and checks that the pages lack no function, path or directive.
 #include <algorithm>
 #include <set>
 
@@ -13,6 +13,8 @@
 #include "ottl/program.h"
 #include "ottl/text/time_parser.h"
 #include "text/go_strings.h"
+#include "text/template/functions.h"
+#include "text/template/text_template.h"
 #include "wire/otlp_json.h"
 
 namespace alloy {
@@ -286,6 +288,50 @@ TEST_CASE("expressions of operators give what their page says, and it has each f
   }
   for (const std::string_view name : function_names()) {
     CHECK_MESSAGE(all.contains(fmt::format("{}(", name)), name);
+  }
+}
+
+class ExtractedValues final : public go_template::Data {
+ public:
+  bool find(std::string_view name, std::string_view& text) const override {
+    const auto found = values_.find(name);
+    if (found != values_.end()) text = found->second;
+    return found != values_.end();
+  }
+  std::map<std::string, go_template::Value> all() const override {
+    std::map<std::string, go_template::Value> copies;
+    for (const auto& [name, text] : values_) copies[name] = go_template::Value::text(text);
+    return copies;
+  }
+
+ private:
+  const std::map<std::string, std::string, std::less<>> values_ = {
+      {"level", "warn"}, {"path", "/cart/17"}, {"took", "250"}};
+};
+
+std::string result_of_template(std::string_view text) {
+  const auto parsed = TextTemplate::parse(text);
+  if (!parsed) return parsed.error().message();
+  std::string result;
+  return parsed->execute(ExtractedValues(), result) ? fmt::format("`{}`", result) : "fails";
+}
+
+TEST_CASE("templates give what their page says, under every name of each function") {
+  for (const Cells& row : rows_of("templates.md", "| for | template | result |")) {
+    CHECK(result_of_template(trim(row[1], "`")) == row[2]);
+  }
+  std::set<std::string> listed;
+  for (const Cells& row : rows_of("templates.md", "| what it does | template | result |")) {
+    const Cells names = code_of(row[0]);
+    REQUIRE(row[2].contains(names.at(0)));
+    for (const std::string& name : names) {
+      CAPTURE(name);
+      CHECK(result_of_template(replace_text(trim(row[2], "`"), names[0], name, 1)) == row[3]);
+      listed.insert(name);
+    }
+  }
+  for (const std::string_view name : go_template::function_names()) {
+    CHECK_MESSAGE(listed.contains(std::string(name)), name);
   }
 }
 

@@ -29,16 +29,26 @@ const FunctionsByName& self_contained_functions() {
   return all;
 }
 
-}  // namespace
-
-const Function* find_function(std::string_view name) {
+const FunctionsByName& all_functions() {
   static const auto all = [] {
     FunctionsByName found = self_contained_functions();
     add_family(found, environment_functions);
     return found;
   }();
-  const auto found = all.find(name);
-  return found == all.end() ? nullptr : found->second;
+  return all;
+}
+
+}  // namespace
+
+const Function* find_function(std::string_view name) {
+  const auto found = all_functions().find(name);
+  return found == all_functions().end() ? nullptr : found->second;
+}
+
+std::vector<std::string_view> function_names() {
+  std::vector<std::string_view> names;
+  for (const auto& [name, function] : all_functions()) names.push_back(name);
+  return names;
 }
 
 bool is_self_contained(const Function& function) {

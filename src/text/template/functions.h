@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "text/template/value.h"
 
@@ -38,6 +39,8 @@ struct Function {
 
 // Returns null if there is none.
 const Function* find_function(std::string_view name);
+
+std::vector<std::string_view> function_names();
 
 // Tells whether a function sees nothing of the program and its machine but the time.
 bool is_self_contained(const Function& function);
