@@ -23,6 +23,7 @@ namespace {
 struct LspOptions {
   SourceOptions source;
   lsp::ConfigurationRule rule = lsp::ConfigurationRule::automatic;
+  std::string manual_url = "http://localhost:12345/manual";
   bool uses_standard_streams = true;  // There is no other way.
 };
 
@@ -118,7 +119,8 @@ Result<int> run_server(const LspOptions& options, Console& console) {
                                    .is_strict = true,
                                    .check_test_file = testing::check_test_file},
                       .rule = options.rule,
-                      .version = std::string(version().version)},
+                      .version = std::string(version().version),
+                      .manual_url = options.manual_url},
                      send);
   return serve(server, is_unheard);
 }
@@ -131,6 +133,8 @@ Command lsp_command() {
   flags.add({"configuration", rule_value(options->rule),
              "What is judged together: file, folder, or auto, which is the folder if one of its "
              "files refers to another"});
+  flags.add({"manual-url", &options->manual_url,
+             "Where a running program serves its manual, to which hints link; empty for no links"});
   flags.add({"stdio", &options->uses_standard_streams,
              "Use standard input and output; many editors say so"});
   return {

@@ -1,4 +1,5 @@
 // textDocument/hover: what the word below the cursor means.
+#include "base/text.h"
 #include "lsp/descriptions.h"
 #include "lsp/session.h"
 
@@ -12,7 +13,8 @@ struct Explanation {
 
 class Explainer {
  public:
-  Explainer(Session& session, const TextPointer& text) : text_(text), meanings_(session, text) {}
+  Explainer(Session& session, const TextPointer& text)
+      : text_(text), meanings_(session, text), manual_url_(session.manual_url) {}
 
   Explanation explain(size_t offset) const {
     const Outline& outline = text_->outline;
@@ -35,23 +37,43 @@ class Explainer {
   Explanation explain_use(const NameUse& use, size_t offset) const;
   std::string explain_member(const StatementPlace& block, std::string_view name) const;
   std::string explain_block(const StatementPlace& block) const;
+  std::string explain_component(const ComponentType& component) const {
+    return with_link(describe(component), fmt::format("components/{}", component.name));
+  }
+  std::string with_link(std::string text, std::string_view page) const {
+    if (manual_url_.empty()) return text;
+    return fmt::format("{}\n\n[Manual]({}/{})", text, trim(manual_url_, "/"), page);
+  }
 
   TextPointer text_;
   Meanings meanings_;
+  std::string manual_url_;
 };
+
+// Returns the place of a block's heading in a page. Its name has no dots: "import.file" is at
+// "#importfile".
+std::string heading_in(std::string_view page, std::string name) {
+  std::erase(name, '.');
+  return fmt::format("{}#{}", page, name);
+}
 
 std::string Explainer::explain_block(const StatementPlace& block) const {
   const std::string& name = block.statement().name;
   const BlockMeaning meaning = meanings_.meaning_of(block);
-  if (meaning.component != nullptr) return describe(*meaning.component);
+  if (meaning.component != nullptr) return explain_component(*meaning.component);
   if (meaning.custom) return describe(*meaning.custom);
   const bool has_label = block.statement().has_label;
   if (name == "declare" && has_label)
     return describe(CustomComponent{meanings_.shared_names(), block});
   if ((name == "argument" || name == "export") && has_label) return describe_declared(block);
-  if (meaning.field != nullptr) return describe_part(*meaning.field, name);
+  if (meaning.field != nullptr) {
+    const std::string text = describe_part(*meaning.field, name);
+    return name.starts_with("stage.") ? with_link(text, heading_in("reference/stages", name))
+                                      : text;
+  }
   const ProgramBlock* program_block = find_program_block(name);
-  return program_block == nullptr ? "" : describe(*program_block);
+  if (program_block == nullptr) return "";
+  return with_link(describe(*program_block), heading_in("reference/blocks", name));
 }
 
 std::string Explainer::explain_statement(const StatementPlace& place) const {
@@ -59,7 +81,7 @@ std::string Explainer::explain_statement(const StatementPlace& place) const {
   if (statement.is_block()) return explain_block(place);
   if (statement.parent == no_statement) {
     const ComponentType* component = meanings_.find_component(statement.name);
-    return component == nullptr ? "" : describe(*component);
+    return component == nullptr ? "" : explain_component(*component);
   }
   const BlockMeaning around = meanings_.meaning_of({place.text, statement.parent});
   if (around.custom) {
@@ -100,7 +122,8 @@ Explanation Explainer::explain_use(const NameUse& use, size_t offset) const {
   if (path.size() > 1) name += fmt::format(".{}", path[1]);
   const StandardName* standard = find_standard_name(name);
   if (standard == nullptr) standard = find_standard_name(path.front());
-  return {standard == nullptr ? "" : describe(*standard), use.extent()};
+  if (standard == nullptr) return {};
+  return {with_link(describe(*standard), "reference/functions"), use.extent()};
 }
 
 }  // namespace

@@ -34,6 +34,12 @@ TEST_CASE("hovering explains components, their parts and what they export") {
   CHECK(hover_at("// test.si|nk\n") == "");
 }
 
+TEST_CASE("hints link to the pages of the manual that the program serves") {
+  CHECK(hover_at("test.si|nk \"a\" {\n}").ends_with("(http://alloy/manual/components/test.sink)"));
+  CHECK(hover_at("import.fi|le \"a\" { }").ends_with("/manual/reference/blocks#importfile)"));
+  CHECK(hover_at("logging {\n\tlevel = sys.e|nv(\"a\")\n}").ends_with("/reference/functions)"));
+}
+
 TEST_CASE("hovering explains the user's own components") {
   const std::string text =
       "declare \"own\" {\n\targument \"name\" {\n\t\tcomment = \"Whom to greet.\"\n"

@@ -63,7 +63,9 @@ JsonValue capabilities(Scratch& scratch, const ClientAbilities& client) {
 Server::Server(ServerOptions options, Send send)
     : options_(std::move(options)),
       send_(std::move(send)),
-      session_{.language = options_.language, .workspace = Workspace(options_.rule)},
+      session_{.language = options_.language,
+               .workspace = Workspace(options_.rule),
+               .manual_url = options_.manual_url},
       diagnosis_(session_, [this](const JsonValue& parameters, Scratch& scratch) {
         send_notice("textDocument/publishDiagnostics", parameters, scratch);
       }) {}

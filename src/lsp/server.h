@@ -21,7 +21,8 @@ namespace alloy::lsp {
 struct ServerOptions {
   runtime::ValidateOptions language;
   ConfigurationRule rule = ConfigurationRule::automatic;
-  std::string version;  // Sent to the client.
+  std::string version;     // Sent to the client.
+  std::string manual_url;  // Hints link to the pages below it. Without one, they have no links.
 };
 
 class Server {

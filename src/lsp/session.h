@@ -52,6 +52,7 @@ struct Cursor {
 struct Session {
   const runtime::ValidateOptions& language;
   Workspace workspace;
+  std::string manual_url;
   ClientAbilities client = {};
 
   // Returns the text that the parameters refer to, or null.

@@ -77,7 +77,8 @@ class TestClient {
                       ConfigurationRule rule = ConfigurationRule::automatic)
       : server({.language = {.components = types, .services = {}, .is_strict = true},
                 .rule = rule,
-                .version = "1"},
+                .version = "1",
+                .manual_url = "http://alloy/manual"},
                [this](std::string_view bytes) { reader_.add(bytes); }) {
     if (capabilities.empty()) return;  // For tests of what comes before.
     initialized = ask("initialize", fmt::format(R"({{"capabilities": {}}})", capabilities));
