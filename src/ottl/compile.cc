@@ -220,11 +220,9 @@ std::unexpected<Error> unknown_path(std::string_view path, Level level,
   }
   return fail(
       fmt::format("segment {} from path \"{}.{}\" is not a valid path nor a valid OTTL keyword for "
-                  "the {} context - review https://github.com/open-telemetry/"
-                  "opentelemetry-collector-contrib/tree/main/pkg/ottl/contexts/ottl{} to see all "
+                  "the {} context - review /manual/reference/ottl in the web UI to see all "
                   "valid paths",
-                  quote(path.substr(begin, end - begin)), name_of(level), path, name_of(level),
-                  name_of(level)));
+                  quote(path.substr(begin, end - begin)), name_of(level), path, name_of(level)));
 }
 
 Result<ExpressionPointer> compile_path(const Node& node, const Environment& environment) {
