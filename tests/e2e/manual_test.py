@@ -74,6 +74,13 @@ class Manual(Story):
                 with self.subTest(name):
                     self.assertEqual(checked.returncode, 0, checked.stderr)
 
+    def test_the_first_example_of_ottl_passes_its_test(self):
+        config, test = re.findall(r"```alloy\n(.*?)```", (TOP / "docs/reference/ottl.md").read_text(), re.S)[:2]
+        (self.folder / "clean.alloy").write_text(completed(config))
+        (self.folder / "clean_test.alloy").write_text(test)
+        ran = subprocess.run([ALLOY, "test", self.folder], capture_output=True, text=True, timeout=300)
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+
     def test_every_example_is_valid(self):
         for example in sorted((TOP / "examples").glob("*.alloy")):
             with self.subTest(example.name):
