@@ -1,6 +1,6 @@
 // Writes docs/components/: the page of a component consists of its name and stability, the text in
-// its folder (src/components/<family>/[<group>/]<name>/<name>.md), and the tables of its arguments
-// and exports, which come from its schema. Also writes docs/reference/.
+// its folder (src/components/<family>/[<group>/]<name>/<name>.md), the tables of its arguments
+// and exports, which come from its schema, and its labels and metrics. Also writes docs/reference/.
 //
 //   component_reference SOURCE_FOLDER OUT_FOLDER            writes the pages
 //   component_reference --check SOURCE_FOLDER OUT_FOLDER    exits 1 when one is missing or stale
@@ -17,6 +17,7 @@
 
 #include "base/stability.h"
 #include "component/registry.h"
+#include "component_lists.h"
 #include "manual_pages.h"
 #include "schema/reference.h"
 #include "schema/unsupported.h"
@@ -47,7 +48,8 @@ std::string stability_of(const ComponentType& type) {
   return fmt::format("{0}; needs `--stability.level={0}`", level);
 }
 
-std::string page_of(const ComponentType& type, const fs::path& source) {
+std::string page_of(const ComponentType& type, const fs::path& source,
+                    const alloy::ComponentLists& lists) {
   std::string text = read(source / "src/components" / own_page(std::string(type.name)));
   while (!text.empty() && text.back() == '\n') text.pop_back();
   std::string page = fmt::format("# {}\n\n**Stability:** {}\n\n{}", type.name, stability_of(type),
@@ -56,7 +58,7 @@ std::string page_of(const ComponentType& type, const fs::path& source) {
   if (type.exports) {
     page += fmt::format("\n## Exports\n\n{}", alloy::exports_markdown(*type.exports));
   }
-  return page;
+  return page + lists.labels_section(type) + lists.metrics_section(type);
 }
 
 std::string index_of(const std::map<std::string, const ComponentType*>& types) {
@@ -111,7 +113,7 @@ std::string unsupported_page(const ComponentTypes& types) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   const bool check = argc == 4 && std::string_view(argv[1]) == "--check";
   if (argc != 3 && !check) {
     fmt::print(stderr, "usage: {} [--check] SOURCE_FOLDER OUT_FOLDER\n", argv[0]);
@@ -124,8 +126,10 @@ int main(int argc, char** argv) {
   for (const ComponentType* type : alloy::built_in_components()) {
     types.emplace(type->name, type);
   }
+  const alloy::ComponentLists lists(source);
   std::map<fs::path, std::string> pages;
-  for (const auto& [name, type] : types) pages[out / (name + ".md")] = page_of(*type, source);
+  for (const auto& [name, type] : types)
+    pages[out / (name + ".md")] = page_of(*type, source, lists);
   pages[out / "README.md"] = index_of(types);
   pages[out / "unsupported.md"] = unsupported_page(types);
   const fs::path reference = out.parent_path() / "reference";
@@ -149,4 +153,7 @@ int main(int argc, char** argv) {
     if (!check) fs::remove(entry.path());
   }
   return check && stale ? 1 : 0;
+} catch (const std::exception& mistake) {
+  fmt::print(stderr, "{}\n", mistake.what());
+  return 1;
 }

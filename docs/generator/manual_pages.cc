@@ -68,6 +68,24 @@ std::string code(std::string_view text) {
   return out + "`";
 }
 
+// Old names are the last part of today's, except for those of the decoders.
+std::string old_names_section() {
+  const std::map<std::string_view, std::string_view> decoders = {
+      {"encoding.from_base64", "base64_decode"},
+      {"encoding.from_json", "json_decode"},
+      {"encoding.from_yaml", "yaml_decode"}};
+  std::string section =
+      "\n## Deprecated names\n\nThese still work, with a warning.\n\n| instead of | write |\n| --- "
+      "| --- |\n";
+  for (const lsp::StandardName& name : lsp::standard_names()) {
+    const std::string_view old = decoders.contains(name.path)
+                                     ? decoders.at(name.path)
+                                     : name.path.substr(name.path.find('.') + 1);
+    if (is_deprecated_standard(old)) section += fmt::format("| `{}` | `{}` |\n", old, name.path);
+  }
+  return section;
+}
+
 std::string functions_page() {
   std::string page =
       "# Functions\n\nExpressions can use these functions and constants. "
@@ -87,7 +105,7 @@ std::string functions_page() {
     page += fmt::format("| {} | {} | {} | {} |\n", code(name.signature), doc, code(example->second),
                         code(spelled(value_of(example->second))));
   }
-  return page;
+  return page + old_names_section();
 }
 
 std::string trimmed(std::string text) {
