@@ -144,6 +144,8 @@ class Pages(Story):
         page.open(self.alloy.url("/manual?q=lines+twice"))
         page.click("Troubleshooting › Lines arrive twice")
         page.wait_text("this is the price of losing nothing")
+        page.open(self.alloy.url("/manual?q=how+do+I+drop+debug+lines%3F"))
+        page.wait_text("Log stages by example › stage.drop")
         self.assertEqual(page.complaints(), [])
 
     def test_the_page_of_a_process_says_which_stage_drops_lines(self):

@@ -41,27 +41,53 @@ function sectionsOf(page: string, text: string): Section[] {
   return [{ href: pathOf(page), title, text: first }, ...later];
 }
 
+const fillers = /^(a|an|can|do|does|for|from|how|i|in|is|it|my|of|on|the|to|what|why|with)$/;
+
+/** Returns an expression for each word that matters, which finds words that begin like it. */
+function patternsOf(query: string): RegExp[] {
+  const words = query.toLowerCase().match(/[^\s?,"'`]+/g) ?? [];
+  const telling = words.filter((word) => !fillers.test(word));
+  return (telling.length > 0 ? telling : words).map((word) => {
+    const singular = word.replace(/(?<=\w{2}[^s])s$/, '');
+    return new RegExp(`(?<![a-z])${singular.replace(/[^\w]/g, '\\$&')}`, 'i');
+  });
+}
+
+/** Guides come before components, and those before pages that mention many things in passing. */
+function weightOf(page: string): number {
+  if (/^docs\/(tutorial|troubleshooting|kubernetes|reference\/)/.test(page)) return 1;
+  return /^([A-Z]+|docs\/(architecture|benchmarks|dependencies|differences))$/.test(page) ? -1 : 0;
+}
+
+/** Returns the part of a line that has the words, without its markup. */
+function excerptOf(line: string, patterns: RegExp[]): string {
+  const plain = line.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replace(/[`|*]/g, '');
+  const last = Math.max(...patterns.map((pattern) => plain.search(pattern)));
+  return last < 200 ? plain.slice(0, 240) : `…${plain.slice(last - 120, last + 120)}`;
+}
+
 /** Finds the best section of each page that has all words. Words in a short title count most. */
 function search(query: string): Section[] {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-  const count = (text: string) => words.filter((word) => text.toLowerCase().includes(word)).length;
-  const rank = ({ title, text }: Section) => {
-    const lines = text.split('\n').filter((line) => count(line) === words.length).length;
+  const patterns = patternsOf(query);
+  const count = (text: string) => patterns.filter((pattern) => pattern.test(text)).length;
+  const rankOf = ({ title, text }: Section) => {
+    const lines = text.split('\n').filter((line) => count(line) === patterns.length).length;
     return count(title) * (1 + 10 / title.length) + lines / (lines + 1);
   };
-  const bestFirst = (a: Section, b: Section) => rank(b) - rank(a);
+  const bestFirst = (a: { rank: number }, b: { rank: number }) => b.rank - a.rank;
   return Object.entries(pages)
     .flatMap(([page, text]) =>
       sectionsOf(page, text)
-        .filter((section) => count(section.title + section.text) === words.length)
+        .filter((section) => count(`${section.title} ${section.text}`) === patterns.length)
+        .map((section) => ({ ...section, rank: rankOf(section) + 1.2 * weightOf(page) }))
         .sort(bestFirst)
         .slice(0, 1),
     )
     .sort(bestFirst)
     .map((section) => {
-      const lines = section.text.split('\n').slice(1);
-      const best = lines.reduce((a, b) => (count(b) > count(a) ? b : a), '');
-      return { ...section, text: best.replace(/[`|*]/g, '').slice(0, 240) };
+      const lines = section.text.split('\n').slice(1).filter(Boolean);
+      const best = lines.reduce((a, b) => (count(b) > count(a) ? b : a), lines[0] ?? '');
+      return { ...section, text: excerptOf(best, patterns) };
     });
 }
 
