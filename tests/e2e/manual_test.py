@@ -12,6 +12,7 @@ TOP = pathlib.Path(__file__).parents[2]
 OUTSIDE = {
     "discovery.http": 'url = "http://localhost/targets"',
     "discovery.relabel": "targets = []",
+    "loki.echo": "",
     "loki.write": 'endpoint {\nurl = "http://localhost:3100/loki/api/v1/push"\n}',
     "otelcol.exporter.loki": "forward_to = []",
     "otelcol.exporter.otlp": 'client {\nendpoint = "localhost:4317"\n}',
