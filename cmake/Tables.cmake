@@ -1,7 +1,6 @@
 # Tables that the program carries, made from Debian's data by the small programs in cmake/tables/.
 # Neither ICU nor the texts have to be there when it runs.
 pkg_check_modules(icu REQUIRED IMPORTED_TARGET icu-i18n icu-uc)
-set(ALLOY_ENGLISH_TEXTS /usr/share/games/fortunes CACHE PATH "Folder with the texts of the package fortunes")
 
 # alloy_table(NAME <argument>...)
 # Builds cmake/tables/NAME.cc and runs it, which writes the C++ file generated/NAME.cc.

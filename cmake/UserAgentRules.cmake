@@ -1,6 +1,5 @@
 # Writes what the project uses of uap-core's rules, those for programs and operating systems, as a
 # text literal of C++: the program carries them, no file has to be there when it runs.
-set(ALLOY_USER_AGENT_RULES /usr/share/uap-core/regexes.yaml CACHE FILEPATH "Rules of uap-core")
 file(READ ${ALLOY_USER_AGENT_RULES} rules)
 string(FIND "${rules}" "\ndevice_parsers:" end)
 string(SUBSTRING "${rules}" 0 ${end} rules)
