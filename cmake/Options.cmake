@@ -29,6 +29,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wthread-safety)
   add_link_options(-fuse-ld=lld)
 endif()
+if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|i.86")
+  # Bytes and sums behave as on the processor that the tests run on: `char` has a sign, and a product is
+  # rounded before it is added.
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 if(ALLOY_SANITIZE)
   add_compile_options(-fsanitize=${ALLOY_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ALLOY_SANITIZE})
