@@ -1,13 +1,27 @@
 #include "base/dynamic_library.h"
 
+#include <exception>
 #include <sys/resource.h>
 
 #include <doctest/doctest.h>
 
 #include "base/is_sanitized.h"
+#include "base/linked_functions.h"
 
 namespace alloy {
+
+const LinkedFunction linked_functions[] = {{"liblinked.so.1", "linked_end", std::terminate}, {}};
+
 namespace {
+
+TEST_CASE("a library that is linked in needs no file, and has only its own functions") {
+  DynamicLibrary library("liblinked.so.1");
+  void (*end)() = nullptr;
+  REQUIRE(library.load([&] { library.bind(end, "linked_end"); }));
+  CHECK(end == linked_functions[0].address);
+  CHECK(library.symbol("malloc") == nullptr);
+  CHECK_FALSE(library.load());
+}
 
 TEST_CASE("functions of a library are found once it is loaded") {
   DynamicLibrary library("libz.so.1");

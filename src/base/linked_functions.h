@@ -1,0 +1,16 @@
+// The functions that the portable program has in it, and other builds load from shared libraries.
+#pragma once
+
+namespace alloy {
+
+struct LinkedFunction {
+  const char* file = nullptr;  // The shared library that it stands in for.
+  const char* name = nullptr;
+  void (*address)() = nullptr;
+};
+
+// packaging/portable/linking.py writes this table, which ends with an empty entry. In other builds
+// it is undefined, and its address is null.
+[[gnu::weak]] extern const LinkedFunction linked_functions[];
+
+}  // namespace alloy
