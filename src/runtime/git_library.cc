@@ -6,8 +6,22 @@
 
 #include <fmt/format.h>
 
+#include "base/file_in_memory.h"
+#include "net/tls/authorities.h"
+
 namespace alloy::runtime {
 namespace {
+
+// libgit2 would look only where the distribution that built it keeps its authorities.
+Result<> trust_system_authorities(const DynamicLibrary& library) {
+  decltype(&git_libgit2_opts) set_option = nullptr;
+  TRY(library.load([&] { library.bind(set_option, "git_libgit2_opts"); }));
+  TRY(const auto file, FileInMemory::create(net::system_authorities()));
+  const char* const no_folder = nullptr;
+  // If it can't read them, it goes on verifying with its own, and repositories without TLS work.
+  set_option(GIT_OPT_SET_SSL_CERT_LOCATIONS, file->path().c_str(), no_folder);
+  return {};
+}
 
 Result<GitLibrary> load() {
   // Unlike libcurl's, the interface changes with the minor version.
@@ -50,6 +64,7 @@ Result<GitLibrary> load() {
   TRY(library.load());            // It may be too old.
   std::signal(SIGPIPE, SIG_IGN);  // A remote that closes while we write is an error, no more.
   if (const int code = git.libgit2_init(); code < 0) return git_failure(git, code);
+  TRY(trust_system_authorities(library));
   return git;
 }
 

@@ -1,10 +1,12 @@
 """Tests import.git with a repository that disappears or refers to files of this machine: the last
 good module stays."""
 import http.server
+import ssl
 import subprocess
 import threading
 import unittest
 
+from certificates import AUTHORITY, NAMES, issue
 from peers import ALLOY, Alloy, Story, eventually
 
 MODULE = 'declare "give" {{\n  export "value" {{\n    value = {}\n  }}\n}}\n'
@@ -52,6 +54,40 @@ class Elsewhere:
     def __exit__(self, *_):
         self.server.shutdown()
         self.server.server_close()
+
+
+class GitOverTls:
+    """Serves a repository with Git's smart protocol over HTTPS."""
+
+    def __init__(self, repository, issued):
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def answer(self, kind, head, *flags, request=b""):
+                body = head + subprocess.run(["git", "upload-pack", "--stateless-rpc", *flags, repository],
+                                             input=request, capture_output=True, check=True).stdout
+                self.send_response(200)
+                self.send_header("Content-Type", f"application/x-git-upload-pack-{kind}")
+                self.send_header("Content-Length", str(len(body)))
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(body)
+
+            def do_GET(self):
+                self.answer("advertisement", b"001e# service=git-upload-pack\n0000", "--advertise-refs")
+
+            def do_POST(self):
+                self.answer("result", b"", request=self.rfile.read(int(self.headers["Content-Length"])))
+
+            def log_message(self, *_):
+                pass
+
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(issued.cert, issued.key)
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"https://localhost:{self.server.server_port}/m.git"
+
+    __enter__ = Elsewhere.__enter__
+    __exit__ = Elsewhere.__exit__
 
 
 class ImportGit(Story):
@@ -123,6 +159,17 @@ class ImportGit(Story):
                 self.assertEqual(self.run_to_the_end().returncode, 1)
                 self.assertTrue(moved.asked)
                 self.assertEqual(bool(stranger.asked), is_asked)
+
+    def test_https_trusts_the_authorities_of_the_system_wherever_they_are(self):
+        authority = issue(self.folder, "authority", AUTHORITY)
+        server = self.enter(GitOverTls(self.repository, issue(self.folder, "server", NAMES, by=authority)))
+        config = CONFIG.format(repository=server.url, path="module.alloy")
+        (self.folder / "c.alloy").write_text(config)
+        refused = self.run_to_the_end()
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("certificate", refused.stderr)
+        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"SSL_CERT_FILE={authority.cert}"]))
+        self.assertEqual(self.value(), 1)
 
     def run_to_the_end(self):
         return subprocess.run(

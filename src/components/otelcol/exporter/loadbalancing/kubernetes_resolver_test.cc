@@ -1,6 +1,6 @@
+#include "base/file_in_memory.h"
 #include "base/testing/test_variable.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
-#include "components/shared/file_in_memory.h"
 #include "components/shared/testing/fake_api_server.h"
 
 namespace alloy {

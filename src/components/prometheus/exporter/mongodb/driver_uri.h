@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "components/shared/file_in_memory.h"
+#include "base/file_in_memory.h"
 
 namespace alloy::prometheus::exporter_mongodb {
 

@@ -1,4 +1,4 @@
-#include "components/shared/file_in_memory.h"
+#include "base/file_in_memory.h"
 
 #include <cerrno>
 #include <sys/mman.h>
