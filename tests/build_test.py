@@ -1,12 +1,17 @@
-"""Tests the choice of components, and that a build knows the commit that it is made from."""
+"""Tests the choice of components, what a build says is missing, what counts as portable, and that a
+build knows the commit that it is made from."""
 import os
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).parents[1]
+sys.path += [str(ROOT / "packaging"), str(ROOT / "packaging/portable")]
+
+import linking
 
 
 def run(*command, cwd=None):
@@ -19,6 +24,40 @@ class WithFolder(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
+
+
+class MissingLibraries(WithFolder):
+
+    def test_all_are_named_at_once_with_their_packages(self):
+        done = run("cmake", "-S", ROOT, "-B", self.folder, "-G", "Ninja",
+                   f"-DCMAKE_CXX_COMPILER={os.environ['CXX']}", "-DCMAKE_DISABLE_FIND_PACKAGE_fmt=ON",
+                   "-DCMAKE_DISABLE_FIND_PACKAGE_simdjson=ON")
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(re.findall(r"\(Debian: (\S+)\)", done.stderr), ["libfmt-dev", "libsimdjson-dev"])
+
+
+class Portability(WithFolder):
+
+    def obstacles(self, source, *flags):
+        (self.folder / "a.c").write_text(source)
+        done = run(os.environ["CXX"], "-shared", "-fPIC", "-Wl,--as-needed", "-xc", self.folder / "a.c",
+                   "-o", self.folder / "a.so", *flags)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return linking.obstacles(self.folder / "a.so")
+
+    def test_glibc_2_28_is_allowed(self):
+        self.assertEqual(self.obstacles("int statx(); void *used = statx;"), [])
+
+    def test_a_newer_function_is_refused(self):
+        self.assertEqual(self.obstacles("int gettid(); void *used = gettid;"),
+                         ["it needs symbols of GLIBC_2.30"])
+
+    def test_another_library_is_refused(self):
+        self.assertEqual(self.obstacles("int zlibVersion(); void *used = zlibVersion;", "-lz"),
+                         ["it needs libz.so.1"])
+
+    def test_a_function_that_would_replace_one_of_the_system_is_refused(self):
+        self.assertEqual(self.obstacles("void SSL_new(void) {}"), ["it exports SSL_new"])
 
 
 class ChosenComponents(WithFolder):

@@ -20,7 +20,7 @@ class Hardening(unittest.TestCase):
         self.assertRegex(self.read("--program-headers"), r"GNU_STACK .* RW ")
 
     def test_it_checks_stacks_and_sizes(self):
-        symbols = self.read("--dyn-syms")
+        symbols = self.read("--syms")
         self.assertIn("__stack_chk_fail", symbols)
         self.assertRegex(symbols, r"__(memcpy|read|snprintf)_chk")
         self.assertIn("__glibcxx_assert_fail", symbols)
