@@ -1,5 +1,6 @@
 """Runs a Kafka cluster of one broker, and a proxy in front of it for TLS and SASL. It is a mock broker
 unless kafka_broker.py is told where a real one is."""
+import os
 import pathlib
 import shutil
 import socket
@@ -12,7 +13,7 @@ import threading
 import kafka_broker
 from peers import ALLOY, free_port
 
-PROGRAM = pathlib.Path(ALLOY).parent / "kafka_mock_cluster"
+PROGRAM = os.environ.get("KAFKA_MOCK_CLUSTER", pathlib.Path(ALLOY).parent / "kafka_mock_cluster")
 API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 18, 17, 36
 UNSUPPORTED_VERSION, SASL_FAILED = 35, 58
 

@@ -9,6 +9,7 @@ import urllib.request
 
 from kafka_broker import KafkaBroker
 from kafka_peers import KafkaCluster
+from kerberos_realm import KerberosRealm
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
 from proxies import Relay
@@ -17,7 +18,10 @@ LISTENERS = """
 listeners=PLAINTEXT://127.0.0.1:{{port}},CONTROLLER://127.0.0.1:{{controller}},{others},RELAYED://127.0.0.1:{behind}
 advertised.listeners=PLAINTEXT://127.0.0.1:{{port}},{others},RELAYED://{relay}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,RELAYED:PLAINTEXT,SSL:SSL,SASL:SASL_PLAINTEXT
-sasl.enabled.mechanisms=SCRAM-SHA-512
+sasl.enabled.mechanisms=SCRAM-SHA-512,GSSAPI
+sasl.kerberos.service.name=kafka
+listener.name.sasl.gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required \
+useKeyTab=true storeKey=true keyTab="{folder}/keytab" principal="kafka/127.0.0.1@TEST";
 listener.name.sasl.scram-sha-512.sasl.jaas.config=\
 org.apache.kafka.common.security.scram.ScramLoginModule required;
 ssl.client.auth=required
@@ -82,6 +86,7 @@ class RealKafka(Story):
         for name in ("broker", "client"):
             issue(cls.keys, name, "middle", "subjectAltName=IP:127.0.0.1")
         (cls.keys / "broker.pem").write_text(cls.text_of("broker.key", "broker.crt", "middle.crt"))
+        cls.enterClassContext(KerberosRealm(cls.keys, ["kafka/127.0.0.1", "alloy"]))
         cls.tls, cls.sasl, behind = free_port(), free_port(), free_port()
         cls.relay = cls.enterClassContext(Relay(behind))
         properties = LISTENERS.format(others=f"SSL://127.0.0.1:{cls.tls},SASL://127.0.0.1:{cls.sasl}",
@@ -146,18 +151,33 @@ class RealKafka(Story):
         self.send(["secret"])
         eventually(lambda: "certificate verify failed" in alloy.log(), 60, "the refusal")
 
-    def test_scram_works_or_the_library_is_named(self):
+    def log_in(self, settings):
+        """Returns the program, and whether its exporter has reached the broker."""
         alloy = self.enter(Alloy(self.folder, f"""
             prometheus.exporter.kafka "it" {{
-              kafka_uris     = ["127.0.0.1:{self.sasl}"]
-              use_sasl       = true
-              sasl_mechanism = "scram-sha512"
-              sasl_username  = "alloy"
-              sasl_password  = "right"
+              kafka_uris    = ["127.0.0.1:{self.sasl}"]
+              use_sasl      = true
+              sasl_username = "alloy"
+              {settings}
             }}"""))
         metrics = http(alloy.url("/api/v0/component/prometheus.exporter.kafka.it/metrics"), timeout=120,
                        headers={"X-Prometheus-Scrape-Timeout-Seconds": "15"})[1]
-        self.assertTrue("kafka_brokers 1" in metrics or "2.6.1 or later" in alloy.log(), alloy.log())
+        return alloy, "kafka_brokers 1" in metrics
+
+    def test_scram_works_unless_the_library_of_the_system_is_too_old(self):
+        alloy, is_in = self.log_in('sasl_mechanism = "scram-sha512"\nsasl_password = "right"')
+        is_of_system = "librdkafka" in pathlib.Path(f"/proc/{alloy.child.pid}/maps").read_text()
+        self.assertTrue(is_in or (is_of_system and "2.6.1 or later" in alloy.log()), alloy.log())
+
+    def test_kerberos_works_with_a_keytab(self):
+        alloy, is_in = self.log_in(f"""
+            sasl_mechanism            = "gssapi"
+            gssapi_kerberos_auth_type = "keytabAuth"
+            gssapi_service_name       = "kafka"
+            gssapi_realm              = "TEST"
+            gssapi_key_tab_path       = "{self.keys}/keytab"
+            """)
+        self.assertTrue(is_in, alloy.log())
 
     def test_receiver_and_exporter_give_up_silent_connections(self):
         exporter = EXPORTER.format(port=self.port, brokers=self.relay.address, topic=self.topic, more="")
