@@ -101,7 +101,7 @@ struct QuerySampleArguments {
   bool auto_enable_setup_consumers = false;
   Duration setup_consumers_check_interval = 1h;
   Duration sample_min_duration = 0s;
-  Duration wait_event_min_duration = 0s;
+  Duration wait_event_min_duration = 1us;
   bool enable_pre_classified_wait_events = false;
 
   static constexpr auto schema() {

@@ -20,7 +20,7 @@ struct IntervalArguments {
 
 struct QueryMetricArguments {
   Duration collect_interval = 1min;
-  int64_t statements_limit = 250;
+  int64_t statements_limit = 50;
   Duration statements_lookback = 1h;
 
   static constexpr auto schema() {
