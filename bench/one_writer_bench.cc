@@ -145,7 +145,7 @@ struct Samples {
   static constexpr int targets_of_thread = 50;
   static constexpr int series_of_target = 2000;
 
-  Samples(wire::RemoteWriteProtocol protocol, size_t lanes)
+  explicit Samples(wire::RemoteWriteProtocol protocol)
       : outbox({.log = folder.log(), .store = store, .clock = real_clock(), .logger = {}},
                {.protocol = protocol, .batch_deadline = 1h}) {
     for (int target = 0; target < threads_max * targets_of_thread; ++target) {
@@ -167,12 +167,9 @@ struct Samples {
         samples.push_back({series.back().get(), 1'795'500'000'000, i * 7919.0});
       }
     }
-    // Lanes come when the series are known, as they do when an endpoint falls behind. After three
-    // more scrapes, nothing is new.
-    for (int round = 0; round < 4; ++round) {
+    // After three scrapes, nothing is new.
+    for (int round = 0; round < 4; ++round)
       for (auto& batch : targets) send(batch);
-      outbox.set_lanes(lanes);
-    }
   }
 
   void send(std::vector<Sample>& batch) {
@@ -191,19 +188,17 @@ struct Samples {
   std::vector<std::vector<Sample>> targets;
 };
 
-void samples(benchmark::State& state, Writers writers, wire::RemoteWriteProtocol protocol,
-             size_t lanes) {
-  const Case<Samples> data(state, writers, protocol, lanes);
+void samples(benchmark::State& state, Writers writers, wire::RemoteWriteProtocol protocol) {
+  const Case<Samples> data(state, writers, protocol);
   const auto first = static_cast<size_t>(state.thread_index()) * Samples::targets_of_thread;
   size_t next = 0;
   for (auto _ : state) data->send(data->targets[first + next++ % Samples::targets_of_thread]);
   state.SetItemsProcessed(state.iterations() * Samples::series_of_target);
 }
 using enum wire::RemoteWriteProtocol;
-BENCHMARK_CAPTURE(samples, v1_one, Writers::one, v1, 1)->Apply(with_threads);
-BENCHMARK_CAPTURE(samples, v1_one_each, Writers::one_each, v1, 1)->Apply(with_threads);
-BENCHMARK_CAPTURE(samples, v1_lanes_one, Writers::one, v1, 4)->Apply(with_threads);
-BENCHMARK_CAPTURE(samples, v2_one, Writers::one, v2, 1)->Apply(with_threads);
-BENCHMARK_CAPTURE(samples, v2_one_each, Writers::one_each, v2, 1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v1_one, Writers::one, v1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v1_one_each, Writers::one_each, v1)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v2_one, Writers::one, v2)->Apply(with_threads);
+BENCHMARK_CAPTURE(samples, v2_one_each, Writers::one_each, v2)->Apply(with_threads);
 
 }  // namespace

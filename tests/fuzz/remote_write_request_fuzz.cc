@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/series_hashes.h"
 
 namespace rw = alloy::prometheus::remote_write;
 
@@ -27,6 +28,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto left = rw::count_items(filtered->compressed, rw::protocol_of(info));
     ASSERT(left.has_value() && *left + filtered->dropped == *count);
   }
+  std::string scratch;
+  (void)rw::series_hashes(request, rw::protocol_of(info), scratch);
   if (const auto rewritten = rw::rewrite_as_v1(request, info)) {
     ASSERT(rw::count_items(rewritten->compressed, rw::Protocol::v1).has_value());
   }

@@ -8,9 +8,14 @@
 namespace alloy::loki::write {
 
 Result<> QueueArguments::validate() const {
-  if (min_shards < 0) return fail("min_shards must not be negative", ErrorKind::invalid);
+  if (min_shards.value_or(1) < 0)
+    return fail("min_shards must not be negative", ErrorKind::invalid);
   if (capacity.bytes < 0) return fail("capacity must not be negative", ErrorKind::invalid);
   return {};
+}
+
+bool QueueArguments::has_defaults() const {
+  return *this == QueueArguments() || *this == QueueArguments{.min_shards = 1};
 }
 
 Result<> EndpointArguments::validate() {

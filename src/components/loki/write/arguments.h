@@ -15,7 +15,7 @@ namespace alloy::loki::write {
 
 struct QueueArguments {
   ByteSize capacity = ByteSize::mib(10);
-  int64_t min_shards = 1;
+  std::optional<int64_t> min_shards;
   Duration drain_timeout = 15s;
   bool block_on_overflow = true;
 
@@ -24,7 +24,9 @@ struct QueueArguments {
     return fields(
         optional<&T::capacity>("capacity",
                                "Maximum size of the unsent data for this endpoint, compressed."),
-        optional<&T::min_shards>("min_shards", "Maximum number of parallel requests."),
+        optional<&T::min_shards>("min_shards",
+                                 "Maximum number of parallel requests. By default, there are as "
+                                 "many as a backlog needs, up to 32."),
         optional<&T::drain_timeout>("drain_timeout",
                                     "How long to keep sending when the program stops."),
         optional<&T::block_on_overflow>("block_on_overflow",
@@ -32,10 +34,14 @@ struct QueueArguments {
                                         "capacity. Otherwise, new entries are dropped."));
   }
   Result<> validate() const;
+  // Tells whether all values are the defaults of Grafana Alloy.
+  bool has_defaults() const;
   bool operator==(const QueueArguments&) const = default;
 };
 
 struct EndpointArguments {
+  static constexpr Duration max_backoff_period_default = 5min;
+
   std::string name;
   std::string url;
   Duration batch_wait = 1s;
@@ -43,7 +49,7 @@ struct EndpointArguments {
   Duration remote_timeout = 10s;
   std::map<std::string, std::string> headers;
   Duration min_backoff_period = 500ms;
-  Duration max_backoff_period = 5min;
+  Duration max_backoff_period = max_backoff_period_default;
   std::optional<int64_t> max_backoff_retries;
   std::string tenant_id;
   bool retry_on_http_429 = true;

@@ -1,5 +1,7 @@
 #include "components/loki/write/encoding_settings.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "queue/record.h"
@@ -19,8 +21,9 @@ uint64_t EncodingSettings::hash() const {
   add("tenant");
   add(tenant_id);
   add(drops_for);
-  text += fmt::format("{} {} {} {} {}", batch_bytes, batch_wait.count(), streams_max, lanes,
-                      capacity_bytes);
+  text += fmt::format("{} {} {} {} {}", batch_bytes, batch_wait.count(), streams_max,
+                      std::max<size_t>(lanes, 1), capacity_bytes);
+  if (lanes == 1) text += " fixed";
   return queue::checksum(text);
 }
 

@@ -16,7 +16,7 @@ struct EncodingSettings {
   size_t batch_bytes = 1 << 20;  // A request takes no more bytes of lines and metadata.
   Duration batch_wait = 1s;      // A request that is not full is sent after this time.
   size_t streams_max = 0;        // In a request; 0: no limit.
-  size_t lanes = 1;              // Requests that are independent of each other.
+  size_t lanes = 0;              // Requests that are independent of each other; 0: see LaneChoice.
   // The maximum size of the compressed data in the queue; 0 means as much as the disk allows.
   uint64_t capacity_bytes = 0;
   // If this isn't empty, a full queue drops new entries instead of holding up their source. Such an

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "components/loki/write/lane_choice.h"
 #include "components/loki/write/request.h"
 #include "components/shared/tenant_name.h"
 #include "net/url.h"
@@ -37,7 +38,8 @@ EncodingSettings settings_of(const EndpointArguments& endpoint, const Arguments&
       static_cast<size_t>(std::clamp<int64_t>(endpoint.batch_size.bytes, 1, 64 << 20));
   settings.streams_max = static_cast<size_t>(std::max<int64_t>(arguments.max_streams, 0));
   if (endpoint.queue) {
-    settings.lanes = static_cast<size_t>(std::clamp<int64_t>(endpoint.queue->min_shards, 1, 256));
+    if (const auto shards = endpoint.queue->min_shards)
+      settings.lanes = static_cast<size_t>(std::clamp<int64_t>(*shards, 1, 256));
     settings.capacity_bytes = static_cast<uint64_t>(endpoint.queue->capacity.bytes);
     if (!endpoint.queue->block_on_overflow)
       settings.drops_for = fmt::format("{}\n{}", endpoint.name, endpoint.url);
@@ -71,7 +73,13 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& endpoint, const Argu
   destination->retry_on_429 = endpoint.retry_on_http_429;
   destination->items_name = "entries";
   destination->announces_retries = false;
-  destination->lanes_max = plan.settings.lanes;
+  const size_t lanes = plan.settings.lanes;
+  destination->concurrency = {.usual = std::max<size_t>(lanes, 1),
+                              .max = lanes > 0 ? lanes : LaneChoice::lanes_max};
+  // Pauses that double could last as long as the outage before them.
+  if (destination->attempts_max == 0 &&
+      endpoint.max_backoff_period == EndpointArguments::max_backoff_period_default)
+    destination->backoff_slows_at = 2s;
   plan.destination = std::move(destination);
   return plan;
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "components/shared/outgoing/sender.h"
+
 namespace alloy::loki::write {
 namespace {
 
@@ -21,7 +23,7 @@ Outbox::Outbox(Options options, EncodingSettings settings)
                         .files = options.files,
                         .capacity = capacity_for(settings.batch_bytes),
                         .wait_max = settings.batch_wait,
-                        .lanes = settings.lanes}),
+                        .lanes = std::max<size_t>(settings.lanes, 1)}),
       settings_(std::move(settings)),
       streams_(options.store, settings_) {}
 
@@ -52,6 +54,7 @@ bool Outbox::is_full() const {
 void Outbox::receive(const LogBatch& batch) {
   const bool drops = !settings_.drops_for.empty() && is_full();
   take(batch.delivery, [&] {
+    if (settings_.lanes == 0) set_lanes(lane_choice_.lanes(clock().steady()));
     if (drops) {
       drop(batch, "queue_is_full");
       // These have streams too, and a queue may be full for days.
@@ -70,6 +73,17 @@ void Outbox::receive(const LogBatch& batch) {
     }
     if (streams_.is_crowded()) sweep();
   });
+}
+
+// That of the endpoint which is furthest behind.
+LaneChoice::Backlog Outbox::backlog() const {
+  LaneChoice::Backlog longest;
+  for (const Member& member : members_) {
+    const uint64_t requests = log()->reader_stats(member.key).records_pending;
+    if (requests <= longest.requests) continue;
+    longest = {requests, member.sender ? member.sender->answer_time() : std::nullopt};
+  }
+  return longest;
 }
 
 // Makes a list of the entries of each stream.
@@ -120,6 +134,8 @@ void Outbox::write(const LogBatch& batch, Stream& stream, int64_t read_at_us) {
         count_dropped(stream, "stream_limited", entry);
         continue;
       case PushRequest::Room::request_is_full:
+        if (has_room_for_lanes())
+          lane_choice_.note_full_request(request.streams(), backlog(), clock().steady());
         seal(request);
         break;
       case PushRequest::Room::enough:

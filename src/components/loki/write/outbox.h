@@ -5,8 +5,13 @@
 #include <vector>
 
 #include "components/loki/write/endpoint_metrics.h"
+#include "components/loki/write/lane_choice.h"
 #include "components/loki/write/request.h"
 #include "components/shared/outgoing/outbox.h"
+
+namespace alloy::outgoing {
+class Sender;
+}
 
 namespace alloy::loki::write {
 
@@ -33,6 +38,7 @@ class Outbox final : public outgoing::Outbox {
   struct Member {
     std::string key;
     std::shared_ptr<EndpointMetrics> metrics;
+    std::shared_ptr<const outgoing::Sender> sender = nullptr;
   };
   void set_members(std::vector<Member> members);
 
@@ -47,6 +53,7 @@ class Outbox final : public outgoing::Outbox {
   std::unique_ptr<outgoing::OpenRequest> make_request(queue::OpenBatch::Options options) override;
   void sweep() override;
   PushRequest& request_of(const Stream& stream);
+  LaneChoice::Backlog backlog() const;
   void group(const LogBatch& batch);
   void write(const LogBatch& batch, Stream& stream, int64_t read_at_us);
   bool write(PushRequest& request, Stream& stream, const LogEntry& entry, int64_t read_at_us);
@@ -57,6 +64,7 @@ class Outbox final : public outgoing::Outbox {
   const EncodingSettings settings_;
   std::vector<Member> members_;  // Guarded by the mutex, as the following.
   Streams streams_;
+  LaneChoice lane_choice_;
   // Scratch of a batch: its streams, and the next entry of the same stream.
   uint64_t batch_number_ = 0;
   std::vector<Stream*> streams_of_batch_;

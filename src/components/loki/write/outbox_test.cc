@@ -247,6 +247,29 @@ TEST_CASE_FIXTURE(Fixture, "with lanes, a stream stays in one of them") {
   for (int i = 0; i < 10; ++i) CHECK(together.contains(fmt::format("{{s=\"{}\"}} x x x", i)));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a backlog is spread over lanes, and everyday load is not") {
+  settings.batch_bytes = 10;
+  std::vector<std::string> names;
+  for (int i = 0; i < 200; ++i) names.push_back(std::to_string(i));
+  std::vector<Line> lines;
+  for (const std::string& name : names) lines.push_back({{{"s", name}}, "x"});
+  for (int i = 0; i < 10; ++i) receive(lines);
+  const auto lanes_of_last = [&] {
+    outbox->seal();
+    const auto reader = log->reader("e");
+    size_t lanes = 0;
+    while (const auto record = reader->next().value_or(std::nullopt)) {
+      lanes = record->header.info.lanes;
+      reader->acknowledge(record->header.sequence);
+    }
+    return lanes;
+  };
+  CHECK(lanes_of_last() == LaneChoice::lanes_max);
+  clock.advance(1min);
+  receive({lines.front()});
+  CHECK(lanes_of_last() == 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "streams that come side by side are whole and in order") {
   constexpr int threads = 4;
   constexpr int lines = 3000;

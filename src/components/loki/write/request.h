@@ -44,6 +44,8 @@ class PushRequest final : public outgoing::OpenRequest {
   enum class Room : unsigned char { enough, request_is_full, too_many_streams };
   Room room_for(const Stream& stream, size_t bytes, const EncodingSettings& settings) const;
 
+  size_t streams() const { return streams_; }
+
   // Adds an entry. False (and nothing is changed): the file has no room for it.
   bool add(Stream& stream, const LogEntry& entry, int64_t read_at_us);
   // Returns the required size of the file for this entry.

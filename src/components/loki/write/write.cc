@@ -114,7 +114,7 @@ Result<std::vector<EndpointPlan>> Write::plan(const Arguments& arguments) const 
   const Identity* identity = options().services.find<Identity>();
   std::vector<EndpointPlan> plans;
   for (const EndpointArguments& endpoint : arguments.endpoints) {
-    if (endpoint.queue && *endpoint.queue != QueueArguments() &&
+    if (endpoint.queue && !endpoint.queue->has_defaults() &&
         options().stability_min != Stability::experimental) {
       return fail("changing queue_config requires stability.level flag to be experimental");
     }
@@ -145,7 +145,7 @@ Result<std::vector<EndpointPlan>> Write::plan(const Arguments& arguments) const 
 // Grafana Alloy sends these with all requests, but shows them only beside other headers.
 void Write::fill_in(Arguments& arguments) const {
   for (EndpointArguments& endpoint : arguments.endpoints)
-    if (endpoint.queue == QueueArguments()) endpoint.queue.reset();
+    if (endpoint.queue && endpoint.queue->has_defaults()) endpoint.queue.reset();
   for (EndpointArguments& endpoint : arguments.endpoints) endpoint.url = shown_url(endpoint.url);
   const auto* identity = options().services.find<Identity>();
   if (identity == nullptr || identity->uid.empty()) return;
@@ -190,7 +190,7 @@ std::shared_ptr<Outbox> Write::make_outbox(const EndpointPlan& plan,
 void Write::share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) {
   std::vector<Outbox::Member> members;
   for (const Endpoint* endpoint : endpoints)
-    members.push_back({endpoint->plan.identity.key(), endpoint->metrics});
+    members.push_back({endpoint->plan.identity.key(), endpoint->metrics, endpoint->sender});
   outbox.set_members(std::move(members));
 }
 

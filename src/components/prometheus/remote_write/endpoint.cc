@@ -121,7 +121,10 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
   destination->backoff_max = std::max(plan.queue.max_backoff, destination->backoff_min);
   destination->items_name = "samples";
   destination->retry_on_429 = plan.queue.retry_on_http_429;
-  destination->lanes_max = static_cast<size_t>(std::max<int64_t>(plan.queue.max_shards, 1));
+  const auto most = static_cast<size_t>(std::max<int64_t>(plan.queue.max_shards, 1));
+  const auto least =
+      std::min(most, static_cast<size_t>(std::max<int64_t>(plan.queue.min_shards, 1)));
+  destination->concurrency = {.min = least, .usual = least, .max = most};
   TRY(destination->preparations, make_preparations(a, executor, clock, identity.user_agent));
   plan.destination = std::move(destination);
   return plan;
@@ -164,11 +167,6 @@ double EndpointView::newest_timestamp_seconds() const {
   return outbox_ ? static_cast<double>(outbox_->newest_timestamp_ms()) / 1000 : 0;
 }
 
-size_t EndpointView::lanes() const {
-  const std::lock_guard lock(mutex_);
-  return outbox_ ? outbox_->lanes() : 1;
-}
-
 QueueArguments EndpointView::queue() const {
   const std::lock_guard lock(mutex_);
   return queue_;
@@ -182,8 +180,8 @@ EndpointReadings readings_of(std::shared_ptr<EndpointView> view) {
       .custom_bucket_histograms =
           [view] { return static_cast<double>(view->dropped().custom_bucket_histograms); },
       .newest_timestamp_seconds = [view] { return view->newest_timestamp_seconds(); },
-      .shards = [view] { return static_cast<double>(view->lanes()); },
-      .shards_desired = [view] { return static_cast<double>(view->lanes()); },
+      .shards = [view] { return static_cast<double>(view->shards()); },
+      .shards_desired = [view] { return static_cast<double>(view->shards()); },
       .shards_max = [view] { return static_cast<double>(view->queue().max_shards); },
       .shards_min = [view] { return static_cast<double>(view->queue().min_shards); },
       .shard_capacity = [view] { return static_cast<double>(view->queue().capacity); },

@@ -1,6 +1,7 @@
 // One endpoint at work: its sender, its metrics, and where it stands among the queues.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -45,10 +46,13 @@ class EndpointView {
   // Returns the total for all outboxes since the endpoint began.
   Outbox::Dropped dropped() const;
   double newest_timestamp_seconds() const;
-  size_t lanes() const;
+  // The number of requests that may be under way.
+  size_t shards() const { return shards_; }
+  void set_shards(size_t shards) { shards_ = shards; }
   QueueArguments queue() const;
 
  private:
+  std::atomic<size_t> shards_ = 1;
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<Outbox> outbox_;
   Outbox::Dropped before_;      // From earlier outboxes.

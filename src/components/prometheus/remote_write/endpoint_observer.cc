@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/series_hashes.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -50,6 +51,12 @@ std::string_view EndpointObserver::prepare(const queue::Record& record,
 
 std::string_view EndpointObserver::tenant(const queue::Record& record) const {
   return open_envelope(record.payload, record.header.info).tenant;
+}
+
+std::vector<uint64_t> EndpointObserver::order_keys(const queue::Record& record,
+                                                   std::string& scratch) const {
+  const queue::RecordInfo& info = record.header.info;
+  return series_hashes(open_envelope(record.payload, info).request, protocol_of(info), scratch);
 }
 
 bool EndpointObserver::rewrite_as_v1(queue::Record& record) {

@@ -19,6 +19,8 @@ class EndpointObserver final : public outgoing::HttpObserver {
 
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
   std::string_view tenant(const queue::Record& record) const override;
+  std::vector<uint64_t> order_keys(const queue::Record& record,
+                                   std::string& scratch) const override;
   bool drop_outdated(queue::Record& record) override;
   outgoing::Review review(queue::Record& record, const net::Response& response) override;
   std::vector<queue::Record> halve(const queue::Record& record,

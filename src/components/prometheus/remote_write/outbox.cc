@@ -1,7 +1,6 @@
 #include "components/prometheus/remote_write/outbox.h"
 
 #include <algorithm>
-#include <random>
 
 #include "components/prometheus/remote_write/snappy_writer.h"
 
@@ -84,14 +83,13 @@ Outbox::Outbox(Options options, EncodingSettings settings)
                         .logger = std::move(options.logger),
                         .files = options.files,
                         .capacity = capacity_for(settings.samples_max),
-                        .wait_max = settings.batch_deadline,
-                        .generation = std::random_device()()}),
+                        .wait_max = settings.batch_deadline}),
       store_(options.store),
       settings_(std::move(settings)),
       transforms_(!settings_.external_labels.empty() ||
                   (settings_.relabel_rules && !settings_.relabel_rules->empty())),
       encoded_runs_(encoded_runs_kept, options.clock),
-      layout_(std::make_shared<LaneLayout>(1, run_size(settings_))),
+      series_runs_(run_size(settings_)),
       cache_(options.store) {
   std::vector<Label> extra;
   for (const auto& [name, value] : settings_.external_labels) extra.push_back({name, value});
@@ -124,26 +122,16 @@ const Series* Outbox::transform(const Series& series, size_t kind,
   return found->series;
 }
 
-Outbox::Lane& Outbox::lane_of(const Series& received, const outgoing::TenantPointer& tenant) {
-  return static_cast<Lane&>(find(tenant, layout_->hash_of(received)));
-}
-
-std::shared_ptr<LaneLayout> Outbox::layout() const {
-  const std::lock_guard lock(layout_mutex_);
-  return layout_;
-}
-
-void Outbox::adapt_to_lanes() {
-  auto next = std::make_shared<LaneLayout>(lane_count(), run_size(settings_));
-  const std::lock_guard lock(layout_mutex_);
-  std::swap(layout_, next);
+// One lane is enough, because the sender finds out which requests have a common series.
+Outbox::Lane& Outbox::lane_of(const outgoing::TenantPointer& tenant) {
+  return static_cast<Lane&>(find(tenant, 0));
 }
 
 // Adds one item; a request that is full (or can't take it any more) is finished first.
 template <class Item>
 bool Outbox::write(size_t kind, const Item& item, const Series& series,
                    const outgoing::TenantPointer& tenant, const Extras& extras) {
-  Lane& lane = lane_of(*item.series, tenant);
+  Lane& lane = lane_of(tenant);
   if (!lane.writer->add(item, series, extras)) {
     seal(lane);
     if (!lane.writer->add(item, series, extras)) {
@@ -167,19 +155,12 @@ void Outbox::count(Lane& lane, const queue::Counts& written, int64_t timestamp_m
   if (lane.items() >= settings_.samples_max) seal(lane);
 }
 
-// The samples of a source, divided into lanes and runs, and the encoded form of the known runs.
+// The runs of a source's samples, and the encoded form of the known ones.
 struct Outbox::Encoded {
-  struct Share {
-    std::span<const Sample> samples;
-    std::shared_ptr<SourceRuns> source;
-    std::unique_lock<std::mutex> lock;  // On the source.
-  };
-
-  std::shared_ptr<LaneLayout> layout;
-  scrape::BufferPool<EncodedRuns>::Lease runs;  // Those of all shares, one after the other.
-  std::vector<Share> shares = {};
-  std::vector<Sample> divided = {};  // The samples of the shares, if there are several lanes.
-  std::vector<Sample> sent = {};     // The relabelled samples of a run.
+  std::shared_ptr<SourceRuns> source;
+  std::unique_lock<std::mutex> lock;  // On the source.
+  scrape::BufferPool<EncodedRuns>::Lease runs;
+  std::vector<Sample> sent = {};  // The relabelled samples of a run.
 };
 
 // Tells whether the source probably sends the same series again, and nothing else with them.
@@ -192,17 +173,14 @@ bool Outbox::has_runs(const MetricBatch& batch) const {
 }
 
 Outbox::Encoded Outbox::encode(const MetricBatch& batch) {
-  Encoded encoded{layout(), encoded_runs_.borrow()};
+  const auto source = series_runs_.find(batch.source);
+  Encoded encoded{source, std::unique_lock(source->mutex()), encoded_runs_.borrow()};
   encoded.runs->clear();
-  for (auto [lane, samples] : encoded.layout->divide(batch.samples, encoded.divided)) {
-    const auto source = encoded.layout->runs_of(lane).find(batch.source);
-    encoded.shares.push_back({samples, source, std::unique_lock(source->mutex())});
-    source->begin();
-    while (!samples.empty()) {
-      SeriesRun& run = source->next(samples);
-      if (!encode_run(run, samples.first(run.size()), encoded)) encoded.runs->add_unencoded();
-      samples = samples.subspan(run.size());
-    }
+  source->begin();
+  for (std::span<const Sample> samples = batch.samples; !samples.empty();) {
+    SeriesRun& run = source->next(samples);
+    if (!encode_run(run, samples.first(run.size()), encoded)) encoded.runs->add_unencoded();
+    samples = samples.subspan(run.size());
   }
   return encoded;
 }
@@ -235,9 +213,8 @@ void Outbox::receive(const MetricBatch& batch) {
                     settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                              : BatchExtras::Exemplars::ignored);
     }
-    if (lane_count() != layout_->lanes()) adapt_to_lanes();
-    if (encoded && encoded->layout == layout_) {
-      write_runs(*encoded);
+    if (encoded) {
+      write_runs(batch.samples, *encoded);
     } else {
       add_samples(batch);
     }
@@ -269,15 +246,11 @@ void Outbox::add_samples(const MetricBatch& batch) {
   }
 }
 
-void Outbox::write_runs(Encoded& encoded) {
-  size_t index = 0;
-  for (const Encoded::Share& share : encoded.shares) {
-    std::span<const Sample> samples = share.samples;
-    for (size_t i = 0; i < share.source->count(); ++i) {
-      SeriesRun& run = share.source->at(i);
-      write_run(run, samples.first(run.size()), encoded.runs->at(index++));
-      samples = samples.subspan(run.size());
-    }
+void Outbox::write_runs(std::span<const Sample> samples, Encoded& encoded) {
+  for (size_t i = 0; i < encoded.source->count(); ++i) {
+    SeriesRun& run = encoded.source->at(i);
+    write_run(run, samples.first(run.size()), encoded.runs->at(i));
+    samples = samples.subspan(run.size());
   }
 }
 
@@ -287,7 +260,7 @@ void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const En
   if (!metadata_.empty()) {
     for (const Sample& sample : samples) run_metadata_.push_back(metadata_.find(*sample.series));
   }
-  Lane& lane = lane_of(*samples.front().series, nobody_);
+  Lane& lane = lane_of(nobody_);
   if (!run.describe(run_metadata_) || !join(lane, run, encoded)) write_each(run, samples);
   if (!transforms_) return;
   for (const Sample& sample : samples) {
@@ -356,7 +329,7 @@ void Outbox::add_exemplars(const MetricBatch& batch) {
 }
 
 void Outbox::sweep() {
-  layout_->sweep();
+  series_runs_.sweep();
   encoded_runs_.tidy();
   if (transforms_) cache_.sweep(true);
   if (tenants_) tenants_->sweep(true);

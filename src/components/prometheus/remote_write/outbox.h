@@ -9,8 +9,8 @@
 
 #include "components/prometheus/remote_write/batch_extras.h"
 #include "components/prometheus/remote_write/encoding_settings.h"
-#include "components/prometheus/remote_write/lane_layout.h"
 #include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/series_runs.h"
 #include "components/prometheus/remote_write/tenant_table.h"
 #include "components/prometheus/scrape/buffer_pool.h"
 #include "components/shared/outgoing/outbox.h"
@@ -52,9 +52,7 @@ class Outbox final : public outgoing::Outbox {
   void sweep() override;
   const Series* transform(const Series& series, size_t kind,
                           const outgoing::TenantPointer*& tenant);
-  Lane& lane_of(const Series& received, const outgoing::TenantPointer& tenant);
-  std::shared_ptr<LaneLayout> layout() const;
-  void adapt_to_lanes();
+  Lane& lane_of(const outgoing::TenantPointer& tenant);
   template <class Item>
   bool write(size_t kind, const Item& item, const Series& series,
              const outgoing::TenantPointer& tenant, const Extras& extras);
@@ -64,7 +62,7 @@ class Outbox final : public outgoing::Outbox {
   Encoded encode(const MetricBatch& batch);
   bool encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded& encoded);
   void add_samples(const MetricBatch& batch);
-  void write_runs(Encoded& encoded);
+  void write_runs(std::span<const Sample> samples, Encoded& encoded);
   void write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded);
   bool join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded);
   void write_each(SeriesRun& run, std::span<const Sample> samples);
@@ -76,9 +74,7 @@ class Outbox final : public outgoing::Outbox {
   const bool transforms_;
   const outgoing::TenantPointer nobody_ = std::make_shared<outgoing::Tenant>();
   scrape::BufferPool<EncodedRuns> encoded_runs_;
-  // The layout is replaced under both mutexes, so either is enough to read it.
-  mutable std::mutex layout_mutex_;
-  std::shared_ptr<LaneLayout> layout_;
+  SeriesRuns series_runs_;
   // Guarded by the mutex, as the following.
   RelabelCache cache_;
   MetadataTable metadata_;  // Only of protocol 2.0, as the following.

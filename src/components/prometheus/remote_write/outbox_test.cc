@@ -230,9 +230,10 @@ TEST_CASE("samples that grew too old are taken out before sending") {
   CHECK(f.metric("prometheus_remote_storage_samples_dropped_total", "too_old") == 2);
 }
 
-// Sends 30 scrapes of 20 series, over four lanes and then over one.
+// Sends 30 scrapes of 20 series, over four requests at a time.
 void check_order(Fixture& f, const void* source) {
-  f.outbox->set_lanes(4);
+  f.destination->concurrency = {.min = 4, .usual = 4};
+  f.configure();
   f.start();
   std::vector<SeriesRef> series;
   for (int i = 0; i < 20; ++i) {
@@ -245,7 +246,6 @@ void check_order(Fixture& f, const void* source) {
     const int64_t time = 1'700'000'000'000 + round;
     for (const SeriesRef& one : series) samples.push_back({one.get(), time, 1.0 * round});
     f.outbox->receive({.samples = samples, .source = source});
-    if (round == 15) f.outbox->set_lanes(1);
   }
   f.outbox->seal();
   CHECK(f.drained());
@@ -265,21 +265,61 @@ void check_order(Fixture& f, const void* source) {
   }
 }
 
-TEST_CASE("with several lanes every series stays in order and requests overlap") {
+TEST_CASE("with several requests at a time every series stays in order") {
   Fixture f;
   check_order(f, nullptr);
 }
 
-TEST_CASE("the series of a large source stay in order when they are spread over lanes") {
+TEST_CASE("stopping does not wait for an endpoint that fails") {
+  Fixture f;
+  f.endpoint.set_status(503);
+  f.start();
+  f.receive("last_metric");
+  f.outbox->seal();
+  f.executor.run(outgoing::Sender::drain(f.sender, 24h));
+  CHECK(f.sender->records_pending() == 1);
+}
+
+TEST_CASE("a series has one key, however it was written, and no other series has that") {
+  Fixture f;
+  f.die();
+  f.settings.samples_max = 200;
+  SUBCASE("in protocol 1.0") {}
+  SUBCASE("in protocol 2.0") { f.settings.protocol = Protocol::v2; }
+  f.open();
+  std::vector<SeriesRef> series;
+  for (int i = 0; i < 330; ++i) {
+    const std::string name = fmt::format("series_{}", i % 30);
+    const std::string job(static_cast<size_t>(1 + i / 30 * 20), 'j');
+    series.push_back(f.store.intern(std::vector<Label>{{"__name__", name}, {"job", job}}));
+  }
+  // The first scrapes are written sample by sample, and the later ones as runs.
+  for (int round = 0; round < 5; ++round) {
+    std::vector<Sample> samples;
+    for (const SeriesRef& one : series) samples.push_back({one.get(), 1000 + round, 1.0 * round});
+    f.outbox->receive({.samples = samples, .source = &f});
+  }
+  f.outbox->seal();
+  std::map<uint64_t, int> samples_of;
+  std::string scratch;
+  const auto reader = f.log->reader("e");
+  while (const auto record = reader->next().value_or(std::nullopt))
+    for (const uint64_t key : f.destination->observer->order_keys(*record, scratch))
+      ++samples_of[key];
+  CHECK(samples_of.size() == series.size());
+  CHECK(std::ranges::all_of(samples_of, [](const auto& each) { return each.second == 5; }));
+}
+
+TEST_CASE("a backlog leaves over several requests at once, and each series stays in order") {
   constexpr int count = 1024;
   constexpr int rounds = 12;
   Fixture f;
   f.die();
   f.settings.samples_max = 200;
+  f.destination->concurrency = {.min = 4, .usual = 4, .max = 8};
   SUBCASE("as they are") {}
   SUBCASE("with external labels") { f.settings.external_labels = {{"Area", "north"}}; }
   f.open();
-  f.start();
   std::vector<SeriesRef> series;
   for (int i = 0; i < count; ++i) {
     const std::string name = fmt::format("series_{:04}_", i);
@@ -290,10 +330,15 @@ TEST_CASE("the series of a large source stay in order when they are spread over 
     const int64_t time = 1'700'000'000'000 + round;
     for (const SeriesRef& one : series) samples.push_back({one.get(), time, 1.0 * round});
     f.outbox->receive({.samples = samples, .source = &f});
-    // The third batch in a layout is the first one whose runs are known.
-    if (round % 4 == 3) f.outbox->set_lanes(round == 3 ? 4 : 3);
   }
-  f.outbox->seal();
+  f.die();
+  f.open();
+  f.endpoint.set_status(503);
+  f.start();
+  CHECK(f.endpoint.wait_until([&] { return f.sender->requests_under_way() == 4; }));
+  f.endpoint.set_answer([answers = 0](const net::ServerRequest&) mutable {
+    return net::ServerResponse{.status = ++answers % 3 == 0 ? 503 : 204};
+  });
   CHECK(f.drained());
   constexpr size_t name_size = 12;
   std::map<std::string, std::vector<double>> values;

@@ -12,7 +12,6 @@
 #include "components/prometheus/remote_write/intake.h"
 #include "components/prometheus/remote_write/queue_metrics.h"
 #include "components/prometheus/remote_write/request_reader.h"
-#include "components/prometheus/remote_write/shards.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/outgoing/fleet.h"
 #include "components/shared/outgoing/sending_threads.h"
@@ -42,6 +41,7 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   std::shared_ptr<Outbox> make_outbox(const EndpointPlan& plan,
                                       std::shared_ptr<queue::Log> log) override;
   void observe(Endpoint& endpoint) override;
+  void housekeep() override;
   void count_abandoned(const queue::Counts& counts) override {
     options()
         .metrics
@@ -51,8 +51,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
         .add(static_cast<double>(counts[samples_count] + counts[histograms_count]));
   }
 
-  Task<> adjust_shards(StopToken stop);
-  size_t next_shards(const std::shared_ptr<Outbox>& outbox);
   Task<> sweep_series(StopToken stop);
   Result<> open_store(const WalArguments& wal);
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
@@ -62,7 +60,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   QueueMetrics queue_metrics_;
   Executor& sending_;
   outgoing::Fleet<Endpoint> fleet_;
-  std::map<std::shared_ptr<Outbox>, Shards> shards_;
   WalArguments wal_;
   std::shared_ptr<void> relief_;  // Gives memory back when it is tight.
 };
@@ -97,7 +94,6 @@ RemoteWrite::RemoteWrite(Options options)
 Task<> RemoteWrite::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(sweep_series(stop));
-  tasks.spawn(adjust_shards(stop));
   co_await fleet_.run(stop);
   co_await tasks.join();
 }
@@ -120,6 +116,7 @@ Result<> RemoteWrite::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
   TRY(open_store(arguments.wal));
   TRY(fleet_.update(std::move(plans)));
+  housekeep();
   set_exports({.receiver = intake_});
   return {};
 }
@@ -201,28 +198,9 @@ void RemoteWrite::fill_in(Arguments& arguments) const {
   }
 }
 
-// Sees to it that requests go side by side where one after the other is too slow.
-Task<> RemoteWrite::adjust_shards(StopToken stop) {
-  while (co_await clock().sleep(Shards::interval, stop) == Wake::elapsed) {
-    const auto outboxes = intake_->outboxes().all();
-    std::erase_if(shards_, [&](const auto& entry) {
-      return std::ranges::find(outboxes, entry.first) == outboxes.end();
-    });
-    for (const auto& outbox : outboxes) outbox->set_lanes(next_shards(outbox));
-  }
-}
-
-size_t RemoteWrite::next_shards(const std::shared_ptr<Outbox>& outbox) {
-  ShardLoad load{.written = outbox->log()->next_sequence()};
-  for (const auto& endpoint : fleet_.members()) {
-    if (endpoint->outbox != outbox) continue;
-    // Requests that wait because of a tenant's limit wouldn't be faster in parallel.
-    const outgoing::Sender& sender = *endpoint->sender;
-    const uint64_t aside = sender.records_set_aside();
-    load.add(endpoint->plan.queue, std::max(sender.records_pending(), aside) - aside,
-             sender.is_failing());
-  }
-  return shards_[outbox].next(load);
+void RemoteWrite::housekeep() {
+  for (const auto& endpoint : fleet_.members())
+    endpoint->view->set_shards(endpoint->sender->requests_allowed());
 }
 
 }  // namespace

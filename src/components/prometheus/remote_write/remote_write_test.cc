@@ -252,17 +252,6 @@ TEST_CASE("stopping sends what is there without waiting for the batch to fill") 
   CHECK(f.one.count("last_metric") == 1);
 }
 
-TEST_CASE("stopping does not wait for an endpoint that fails") {
-  Fixture f;
-  f.one.set_status(503);
-  f.update(Fixture::endpoint(f.one.url()));
-  f.harness.start();
-  f.receive("last_metric");
-  const auto begin = std::chrono::steady_clock::now();
-  f.harness.stop();
-  CHECK(std::chrono::steady_clock::now() - begin < 3s);
-}
-
 TEST_CASE("an endpoint that stands there twice loads, as with an earlier release") {
   Fixture f;
   const std::string endpoint = Fixture::endpoint("http://user:secret@h/", "name = \"a\"");

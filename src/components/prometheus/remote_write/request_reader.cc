@@ -117,16 +117,18 @@ std::optional<Items> read_items(std::string_view series, Protocol protocol) {
 }  // namespace
 
 std::optional<std::string> unpack(std::string_view compressed) {
+  std::string request;
+  if (!unpack_into(compressed, request)) return std::nullopt;
+  return request;
+}
+
+bool unpack_into(std::string_view compressed, std::string& request) {
   // Packed, 64 bytes take three at least: who claims more is damaged, and may claim gigabytes.
   constexpr size_t ratio_max = 22;
   size_t size = 0;
-  if (!snappy::GetUncompressedLength(compressed.data(), compressed.size(), &size) ||
-      size / ratio_max > compressed.size()) {
-    return std::nullopt;
-  }
-  std::string request;
-  if (!snappy::Uncompress(compressed.data(), compressed.size(), &request)) return std::nullopt;
-  return request;
+  return snappy::GetUncompressedLength(compressed.data(), compressed.size(), &size) &&
+         size / ratio_max <= compressed.size() &&
+         snappy::Uncompress(compressed.data(), compressed.size(), &request);
 }
 
 std::optional<queue::Counts> count_items(std::string_view compressed, Protocol protocol) {

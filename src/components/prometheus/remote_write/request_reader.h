@@ -33,6 +33,8 @@ void replace_request(queue::Record& record, std::string_view request);
 
 // A compressed request as the message that it is; empty if it is damaged.
 std::optional<std::string> unpack(std::string_view compressed);
+// The same into memory that is used again; false if it is damaged.
+bool unpack_into(std::string_view compressed, std::string& request);
 
 // Counts the items in a compressed request. Returns nothing if it is damaged.
 std::optional<queue::Counts> count_items(std::string_view compressed, Protocol protocol);

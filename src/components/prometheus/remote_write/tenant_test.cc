@@ -174,18 +174,4 @@ TEST_CASE("thousands of tenants at once have few requests open, and lose nothing
   CHECK(std::ranges::all_of(tenants, [](const auto& tenant) { return tenant.second == 2; }));
 }
 
-TEST_CASE("several lanes of one tenant lose nothing") {
-  Fixture f;
-  f.open();
-  f.receive("a", "one");
-  f.outbox->set_lanes(4);
-  for (int i = 0; i < 40; ++i) f.receive(fmt::format("m_{}", i), "one");
-  f.outbox->seal();
-  const auto sent = f.sent();
-  CHECK(sent.size() > 1);
-  size_t series = 0;
-  for (const Sent& one : sent) series += one.series.size();
-  CHECK(series == 41);
-}
-
 }  // namespace alloy::prometheus::remote_write

@@ -45,7 +45,7 @@ Outbox::Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
       external_labels_(std::move(external_labels)),
       executor_(std::move(executor)),
       direct_(std::make_shared<outgoing::Direct>(log_, clock)) {
-  direct_->set_limit(requests_max);
+  direct_->set_limit(requests_usual);
 }
 
 // Unique also beside what an earlier process left: the time, and later than the last one.

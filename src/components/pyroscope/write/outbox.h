@@ -22,7 +22,7 @@ namespace alloy::pyroscope::write {
 
 class Outbox {
  public:
-  static constexpr size_t requests_max = 16;  // Those to one endpoint at a time.
+  static constexpr size_t requests_usual = 16;  // To one endpoint at a time, without a backlog.
 
   Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
          std::map<std::string, std::string> external_labels, AnyExecutor executor);

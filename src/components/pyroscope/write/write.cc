@@ -232,7 +232,7 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   transport.names_trace_context = arguments.tracing.trace_context_propagator;
   transport.backoff_min = std::max<Duration>(endpoint.min_backoff_period, 1ms);
   transport.backoff_max = std::max(endpoint.max_backoff_period, transport.backoff_min);
-  transport.lanes_max = Outbox::requests_max;
+  transport.concurrency = {.usual = Outbox::requests_usual, .max = 4 * Outbox::requests_usual};
   if (endpoint.max_backoff_retries == EndpointArguments::retries_default) {
     transport.trial_max = trial_max;
     transport.spares_outages = true;

@@ -38,8 +38,12 @@ Task<bool> Courier::run(StopToken stop) {
       if (take_next_part()) continue;
       co_return true;
     }
+    const Concurrency::Attempt begun = options_.traffic.begin_attempt(request_);
     Answer answer = co_await attempt(&transport, stop);
     if (answer.verdict == stopped) co_return false;
+    // A tenant that stays at its limit must not slow the others down again and again.
+    if (limits_ == 0 || !answer.is_limited || request_.tenant.empty())
+      options_.traffic.end_attempt(begun, answer);
     if (answer.verdict == again_at_once) continue;
     // After a rate limit, even the first half has to wait.
     if (halve(answer, transport) && answer.is_too_large) continue;
@@ -47,7 +51,10 @@ Task<bool> Courier::run(StopToken stop) {
       transport.listener().on_retry(request_.record);
       if (const auto wait = retries_.next(answer, transport, options_.clock.steady(),
                                           options_.link.delivered_at())) {
-        if (!co_await pause(note_failure(answer, transport), *wait, way.changed, stop)) break;
+        // The end of an outage ends a pause, unless the endpoint wants it or attempts are scarce.
+        const bool is_binding = answer.wait > 0s || answer.is_limited || transport.attempts_max > 0;
+        const EitherStop over(way.changed, is_binding ? StopToken() : options_.link.recovery());
+        if (!co_await pause(note_failure(answer, transport), *wait, over.token(), stop)) break;
         continue;
       }
       answer.verdict = refused;
@@ -148,6 +155,11 @@ Task<bool> Courier::pause(Pause kind, Duration wait, StopToken changed, StopToke
     options_.slots.leave();
   }
   co_await options_.clock.sleep_until(until, woken.token());
+  // Not all that were under way when the endpoint failed return to it at once.
+  if (request_.has_slot() && request_.source && options_.slots.is_crowded()) {
+    request_.become(Request::State::set_aside);
+    options_.slots.leave();
+  }
   if (!request_.has_slot() && !co_await options_.slots.come_back(stop)) co_return false;
   request_.become(Request::State::sending);
   co_return true;

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "components/shared/outgoing/concurrency.h"
 #include "components/shared/outgoing/link.h"
 #include "components/shared/outgoing/places.h"
 #include "components/shared/outgoing/request.h"
@@ -15,6 +16,8 @@ namespace alloy::outgoing {
 class Traffic {
  public:
   virtual ~Traffic() = default;
+  virtual Concurrency::Attempt begin_attempt(const Request& request) = 0;
+  virtual void end_attempt(const Concurrency::Attempt& attempt, const Answer& answer) = 0;
   // The requests behind this one may go, although it has no answer yet.
   virtual void let_pass(Request& request) = 0;
   // It has failed after that. No new ones go until it is settled.

@@ -10,6 +10,8 @@ namespace {
 constexpr Duration health_interval = 5s;
 // An endpoint that is only busy fails and recovers many times a second.
 constexpr Duration warning_interval = 10s;
+// Fewer failures in a row may well be about a single request.
+constexpr size_t outage_failures_min = 3;
 
 // Tells whether a final refusal is about the data, so that other data may well be taken.
 bool is_about_data(const Answer& answer) { return answer.status == 400 || answer.is_too_large; }
@@ -25,6 +27,11 @@ Link::Link(Clock& clock, Logger logger, std::shared_ptr<Outages> outages)
 Link::Way Link::way() const {
   const MutexLock lock(mutex_);
   return {transport_, changed_.get_token()};
+}
+
+StopToken Link::recovery() const {
+  const MutexLock lock(mutex_);
+  return recovered_.get_token();
 }
 
 void Link::set_transport(std::shared_ptr<const Transport> transport) {
@@ -54,6 +61,10 @@ void Link::note(const Answer& answer, const Transport& transport) {
   // A late failure says nothing about the transport that has replaced this one.
   if (&transport != transport_.get()) return;
   failure_ = has_failed ? std::optional(answer.error) : std::nullopt;
+  if (has_failed) ++failures_;
+  StopSource recovered(std::nostopstate);
+  if (is_delivered && std::exchange(failures_, 0) >= outage_failures_min)
+    recovered = std::exchange(recovered_, StopSource());
   const bool warns = has_failed && !has_warned_ && now >= quiet_until_;
   if (warns) quiet_until_ = now + warning_interval;
   const bool has_recovered = is_delivered && has_warned_;
@@ -62,6 +73,7 @@ void Link::note(const Answer& answer, const Transport& transport) {
   has_given_up_ |= gives_up;
   lock.unlock();
   if (gives_up) end_pauses();
+  recovered.request_stop();
   if (is_delivered || (!has_failed && is_about_data(answer))) {
     outages_->ended(this);
   } else {

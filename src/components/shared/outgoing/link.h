@@ -25,6 +25,8 @@ class Link {
     StopToken changed;  // Ends the pauses that began with this way.
   };
   Way way() const;
+  // Is stopped when the endpoint takes data after an outage.
+  StopToken recovery() const;
   void set_transport(std::shared_ptr<const Transport> transport);
 
   // Takes the result of an attempt; `try_again` means that there will be another.
@@ -54,7 +56,9 @@ class Link {
   std::shared_ptr<const Transport> transport_ GUARDED_BY(mutex_);
   StopSource changed_ GUARDED_BY(mutex_);
   std::optional<std::string> failure_ GUARDED_BY(mutex_);  // That of the last attempt.
-  bool has_warned_ GUARDED_BY(mutex_) = false;             // About the present failures.
+  StopSource recovered_ GUARDED_BY(mutex_);
+  size_t failures_ GUARDED_BY(mutex_) = 0;      // Since the last delivery.
+  bool has_warned_ GUARDED_BY(mutex_) = false;  // About the present failures.
   SteadyTime quiet_until_ GUARDED_BY(mutex_) = SteadyTime::min();
   SteadyTime delivered_at_ GUARDED_BY(mutex_) = SteadyTime::min();
   std::optional<SteadyTime> patient_until_ GUARDED_BY(mutex_);

@@ -21,7 +21,6 @@ Outbox::Outbox(Options options)
     : options_(std::move(options)),
       full_(options_.log),
       lane_count_(options_.lanes),
-      generation_(options_.generation),
       swept_at_(options_.clock.steady()) {}
 
 Outbox::~Outbox() = default;
@@ -170,21 +169,14 @@ void Outbox::close(OpenRequest& request) {
 }
 
 void Outbox::set_lanes(size_t lanes) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (lanes == lane_count_) return;
-    for (const auto& request : open_) close(*request);
-    open_.clear();
-    lane_count_ = lanes;
-    ++generation_;
-  }
-  full_.work();
+  if (lanes == lane_count_) return;
+  for (const auto& request : open_) close(*request);
+  open_.clear();
+  lane_count_ = lanes;
+  ++generation_;
 }
 
-size_t Outbox::lanes() const {
-  const std::lock_guard lock(mutex_);
-  return lane_count_;
-}
+bool Outbox::has_room_for_lanes() const { return 2 * open_.size() <= open_requests_max; }
 
 // Tenants come and go: requests that stay empty give back their file.
 void Outbox::sweep_all() {

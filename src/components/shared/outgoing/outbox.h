@@ -19,9 +19,6 @@
 
 namespace alloy::outgoing {
 
-// Returns the lane for items with this hash. Numbers that follow each other take the lanes in turn.
-inline size_t lane_for(uint64_t hash, size_t lanes) { return lanes == 1 ? 0 : hash % lanes; }
-
 class Outbox {
  public:
   virtual ~Outbox();
@@ -35,9 +32,6 @@ class Outbox {
   // Finishes open requests when their time has come, until asked to stop.
   static Task<> run(std::shared_ptr<Outbox> self, StopToken stop);
 
-  // Distributes new data over this many requests per tenant.
-  void set_lanes(size_t lanes);
-  size_t lanes() const;
   const std::shared_ptr<queue::Log>& log() const { return options_.log; }
 
  protected:
@@ -49,8 +43,6 @@ class Outbox {
     size_t capacity = 1 << 20;  // The initial size of a request's file, which grows when necessary.
     Duration wait_max = 1s;     // A request that is not full is finished after this time.
     size_t lanes = 1;
-    // Lanes of different generations are not in step with each other.
-    uint32_t generation = 0;
   };
   explicit Outbox(Options options);
 
@@ -73,7 +65,7 @@ class Outbox {
 
   // The open request for items of this hash. Valid until the next call.
   OpenRequest& find(const TenantPointer& tenant, uint64_t hash) {
-    const size_t lane = lane_for(hash, lane_count_);
+    const size_t lane = lane_count_ == 1 ? 0 : hash % lane_count_;
     if (lane < tenant->lanes.size() && tenant->lanes[lane] != nullptr) [[likely]]
       return *tenant->lanes[lane];
     return open(tenant, lane);
@@ -87,7 +79,10 @@ class Outbox {
   // Called if the request is empty and its file is too small for an item: enlarges the file.
   void enlarge(OpenRequest& request, size_t bytes);
   const std::vector<std::unique_ptr<OpenRequest>>& open_requests() const { return open_; }
-  size_t lane_count() const { return lane_count_; }
+  // Distributes new data over this many requests per tenant.
+  void set_lanes(size_t lanes);
+  // Tells whether the tenants could have twice as many open requests.
+  bool has_room_for_lanes() const;
 
   std::mutex& mutex() const { return mutex_; }
   Clock& clock() const { return options_.clock; }
@@ -123,7 +118,7 @@ class Outbox {
   mutable std::mutex mutex_;  // Guards everything below, and what derived classes have.
   const DeliveryPointer* delivery_ = nullptr;  // The delivery of the current batch.
   size_t lane_count_;
-  uint32_t generation_;
+  uint32_t generation_ = 0;  // Lanes of different generations are not in step with each other.
   std::vector<std::unique_ptr<OpenRequest>> open_;
   size_t next_file_ = 0;
   uint64_t begun_ = 0;  // So many requests, as their files say.

@@ -20,6 +20,11 @@ size_t Places::taken() const {
   return taken_;
 }
 
+bool Places::is_crowded() const {
+  const MutexLock lock(mutex_);
+  return taken_ > limit_;
+}
+
 bool Places::enter() {
   const MutexLock lock(mutex_);
   is_new_one_waiting_ = taken_ >= limit_ || (!returning_.empty() && !is_new_ones_turn_);

@@ -20,6 +20,8 @@ class Places {
 
   void set_limit(size_t limit);
   size_t taken() const;
+  // Tells whether the limit has fallen below the number of places that are taken.
+  bool is_crowded() const;
 
   // Takes a place for a new request. If there is none, the request gets its turn before a second
   // one of those that come back.

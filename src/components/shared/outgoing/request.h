@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "queue/reader.h"
@@ -51,11 +52,15 @@ class Request {
   bool is_loaded = true;
   std::string tenant;
   bool is_ordered = false;
-  bool is_in_line = false;         // Later requests of its lane wait for it.
-  bool is_repeated = false;        // It has failed after later ones were let through.
-  std::shared_ptr<void> progress;  // See Transport::Attempt.
+  std::vector<uint64_t> order_keys;  // See SendObserver::order_keys().
+  bool is_in_line = false;           // Later requests may have to wait for it.
+  bool is_repeated = false;          // It has failed after later ones were let through.
+  std::shared_ptr<void> progress;    // See Transport::Attempt.
 
  private:
+  friend class Turns;
+  size_t awaited_ = 0;               // The number of things that it waits for in its line.
+  std::vector<Request*> followers_;  // Those that wait for it; their line owns them.
   State state_ = State::waiting;
 };
 using RequestPointer = std::shared_ptr<Request>;

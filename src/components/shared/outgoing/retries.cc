@@ -10,7 +10,9 @@ std::optional<Duration> Retries::next(const Answer& answer, const RetryPolicy& p
                                       SteadyTime now, SteadyTime delivered_at) {
   ++failures_;
   if (policy.attempts_max != 0 && failures_ >= policy.attempts_max) return std::nullopt;
-  backoff_ = grown_pause(backoff_, policy.backoff_min, policy.backoff_max, policy.backoff_growth);
+  constexpr double slow_growth = 1.0625;
+  const double growth = backoff_ < policy.backoff_slows_at ? policy.backoff_growth : slow_growth;
+  backoff_ = grown_pause(backoff_, policy.backoff_min, policy.backoff_max, growth);
   const Duration own = jittered(backoff_, policy.backoff_jitter);
   Duration wait = answer.wait > 0s ? std::min(answer.wait, asked_pause_max) : own;
   if (policy.keeps_backoff) wait = std::max(wait, own);

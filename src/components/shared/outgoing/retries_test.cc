@@ -25,4 +25,16 @@ TEST_CASE("a record is given up only after the endpoint took others for long eno
   CHECK_FALSE(fail_for(1min));
 }
 
+TEST_CASE("pauses that grow slowly stay short beside the outage") {
+  const RetryPolicy policy{.backoff_min = 500ms, .backoff_max = 5min, .backoff_slows_at = 2s};
+  const SteadyTime begin = SteadyTime() + 1h;
+  Retries retries(begin);
+  Duration pause = 0s;
+  for (Duration outage = 0s; outage < 2h; outage += pause) {
+    pause = retries.next({}, policy, begin + outage, SteadyTime()).value_or(2h);
+    CHECK(pause <= std::max<Duration>(outage / 6, 4s));
+  }
+  CHECK(pause == 5min);
+}
+
 }  // namespace alloy::outgoing

@@ -24,7 +24,11 @@ Sender::Sender(Options options, std::string key)
       key_(std::move(key)) {}
 
 void Sender::set_destination(std::shared_ptr<const Transport> destination) {
-  slots_.set_limit(destination->lanes_max);
+  {
+    const MutexLock lock(mutex_);
+    concurrency_.set_range(destination->concurrency);
+    slots_.set_limit(concurrency_.limit());
+  }
   link_.set_transport(std::move(destination));
 }
 
@@ -76,6 +80,16 @@ uint64_t Sender::records_set_aside() const {
   return turns_.limited_requests();
 }
 
+size_t Sender::requests_allowed() const {
+  const MutexLock lock(mutex_);
+  return concurrency_.limit();
+}
+
+std::optional<Duration> Sender::answer_time() const {
+  const MutexLock lock(mutex_);
+  return concurrency_.answer_time();
+}
+
 Task<> Sender::run(std::shared_ptr<Sender> self, StopToken stop) {
   const auto waiting = [sender = self.get()]() -> std::optional<uint64_t> {
     const queue::ReaderStats open = sender->stats();
@@ -105,6 +119,7 @@ Task<> Sender::dispatch(StopToken stop) {
     const Wake wake = co_await changed_->wait(stop, timeout);
     timeout = wake == Wake::elapsed ? Duration::max() : idle_time;
     if (wake != Wake::elapsed) continue;
+    std::string().swap(scratch_);
     const MutexLock lock(mutex_);
     for (const QueuePointer& source : queues_)
       if (source->reader) source->reader->release_buffers();
@@ -128,9 +143,10 @@ void Sender::start_ready(const StopToken& stop) {
 
 // Returns false if there is nothing to read for now.
 Result<bool> Sender::read_next() {
+  if (place_parked()) return true;
   for (size_t i = 0;; ++i) {
     MutexLock lock(mutex_);
-    if (i >= queues_.size() || !turns_.wants_more()) return false;
+    if (i >= queues_.size() || !turns_.wants_more(concurrency_.limit())) return false;
     const QueuePointer source = queues_[i];
     const bool is_last = i + 1 == queues_.size();
     if (!source->reader) {
@@ -161,9 +177,35 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   request->record = *std::move(record);
   request->tenant = transport->listener().tenant(request->record);
   request->is_ordered = transport->keeps_order && request->record.header.info.lanes > 0;
-  const MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
   ++source->requests;
+  if (turns_.park_if_limited(request)) return true;
+  const bool may_overlap = request->is_ordered && concurrency_.limit() > 1;
+  lock.unlock();
+  // Looking into a record costs CPU time, which is in vain if the record is alone.
+  if (may_overlap && records_pending() > 1)
+    request->order_keys = transport->listener().order_keys(request->record, scratch_);
+  const MutexLock again(mutex_);
   turns_.add(std::move(request));
+  return true;
+}
+
+// Returns false if no request of a limited tenant is due.
+bool Sender::place_parked() {
+  MutexLock lock(mutex_);
+  const size_t at_once = concurrency_.limit();
+  const RequestPointer request = turns_.next_parked(at_once);
+  lock.unlock();
+  if (!request) return false;
+  // If it can't be read, its lane decides, and its courier will find out why.
+  if (at_once > 1) {
+    const auto found =
+        request->reader->again(request->record.header.sequence, request->record.offset);
+    if (found && *found)
+      request->order_keys = link_.way().transport->listener().order_keys(**found, scratch_);
+  }
+  const MutexLock again(mutex_);
+  turns_.place_parked(request->tenant);
   return true;
 }
 
@@ -242,6 +284,27 @@ void Sender::abandon_unqueued(Request& request) {
   for (const queue::Record& part : request.later_parts)
     transport->listener().on_refused(part, answer);
   transport->listener().on_settled(request.record.header.sequence);
+}
+
+Concurrency::Attempt Sender::begin_attempt(const Request& request) {
+  const size_t bytes = request.record.payload.size() + request.record.shared.size();
+  const SteadyTime now = options_.clock.steady();
+  const MutexLock lock(mutex_);
+  return concurrency_.begin(now, slots_.taken(), bytes);
+}
+
+void Sender::end_attempt(const Concurrency::Attempt& attempt, const Answer& answer) {
+  const SteadyTime now = options_.clock.steady();
+  const uint64_t pending = records_pending();
+  const MutexLock lock(mutex_);
+  const size_t before = concurrency_.limit();
+  if (answer.verdict == Answer::Verdict::delivered) {
+    concurrency_.delivered(attempt, now, pending - std::min<uint64_t>(pending, slots_.taken()));
+  } else if (answer.verdict == Answer::Verdict::try_again) {
+    using enum Concurrency::Failure;
+    concurrency_.failed(attempt, answer.is_limited ? rate_limit : other);
+  }
+  if (concurrency_.limit() != before) slots_.set_limit(concurrency_.limit());
 }
 
 void Sender::let_pass(Request& request) {

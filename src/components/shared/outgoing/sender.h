@@ -1,8 +1,9 @@
 // The durable sender of all signals: sends the records in an endpoint's queues, and only lets go of
 // one when the endpoint has answered.
 //
-// It reads the queues and starts requests. Turns decides which may be under way together, Places
-// how many, and a Courier makes the attempts for each. The Link knows whether the endpoint works.
+// It reads the queues and starts requests. Turns decides which may be under way together, and
+// Concurrency how many; each has one of the Places, and a Courier makes its attempts. The Link
+// knows whether the endpoint works.
 #pragma once
 
 #include <memory>
@@ -49,27 +50,32 @@ class Sender final : private Traffic {
   // is left, or throughout the grace period. Logs what stays behind.
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
 
-  bool is_failing() const { return link_.is_failing(); }
+  size_t requests_allowed() const;
+  // See Concurrency::answer_time().
+  std::optional<Duration> answer_time() const;
   size_t requests_under_way() const { return slots_.taken(); }
   // Waiting or on their way.
   queue::Counts pending() const { return stats().pending; }
   uint64_t records_pending() const { return stats().records_pending; }
-  // The part that belongs to tenants which the endpoint currently limits.
-  uint64_t records_set_aside() const;
 
  private:
   using QueuePointer = std::shared_ptr<SentQueue>;
 
+  Concurrency::Attempt begin_attempt(const Request& request) override;
+  void end_attempt(const Concurrency::Attempt& attempt, const Answer& answer) override;
   void let_pass(Request& request) override;
   void hold_back_for(Request& request) override;
   bool limit_tenant(const Request& request, Duration wait) override;
 
   queue::ReaderStats stats() const;
+  // The records that wait for tenants which the endpoint currently limits.
+  uint64_t records_set_aside() const;
   bool is_drained(bool waits_for_tenants) const;
   Task<> dispatch(StopToken stop);
   void start_ready(const StopToken& stop);
   Result<bool> read_next();
   Result<bool> read_from(const QueuePointer& source);
+  bool place_parked();
   void count_drops();
   void finish_if_sent(const QueuePointer& source);
   Task<> deliver(RequestPointer request, StopToken stop);
@@ -83,11 +89,13 @@ class Sender final : private Traffic {
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();  // There may be work.
   Event request_ended_;
   Places slots_{*changed_};
+  std::string scratch_;  // Only the task that reads uses it.
   mutable Mutex mutex_;
   std::string key_ GUARDED_BY(mutex_);
   std::shared_ptr<QueueStore> store_ GUARDED_BY(mutex_);
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
   Turns turns_ GUARDED_BY(mutex_);
+  Concurrency concurrency_ GUARDED_BY(mutex_);
   std::vector<RequestPointer> unqueued_ GUARDED_BY(mutex_);  // Those that haven't begun.
   queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);     // Those that aren't settled.
   size_t repeated_ GUARDED_BY(mutex_) = 0;                   // See Request::is_repeated.

@@ -42,6 +42,11 @@ class SendObserver {
   // The tenant of the record, if the endpoint limits each tenant separately. Other tenants' records
   // are then sent meanwhile. Empty if there is none.
   virtual std::string_view tenant(const queue::Record&) const { return {}; }
+  // The hashes of the series in the record, so that records without a common one can be under way
+  // together. If there are none, the record's lane decides. `scratch` is memory to work in.
+  virtual std::vector<uint64_t> order_keys(const queue::Record&, std::string& /*scratch*/) const {
+    return {};
+  }
   // Before each attempt: takes out (and counts) what has become too old, and changes what the
   // endpoint would not take. True: nothing is left.
   virtual bool drop_outdated(queue::Record&) { return false; }
@@ -72,12 +77,23 @@ struct RetryPolicy {
   Duration backoff_max = 5s;
   double backoff_growth = 2;
   double backoff_jitter = 0;
+  // From this length on, pauses grow slowly, so that they stay short beside the outage so far.
+  Duration backoff_slows_at = Duration::max();
   uint64_t attempts_max = 0;  // A record that failed so often is given up; 0: never.
   Duration trial_max = 0s;    // The maximum time for retries; 0 means no limit.
   // Applies the limit only if the endpoint has accepted other records meanwhile, so that an outage
   // loses nothing.
   bool spares_outages = false;
   bool keeps_backoff = false;  // The endpoint can ask for a longer pause, but not a shorter one.
+};
+
+// The number of requests that may be under way at a time; see Concurrency.
+struct ConcurrencyRange {
+  size_t min = 1;    // Only a rate limit lowers it below the usual number.
+  size_t usual = 1;  // At the start, and without a backlog.
+  size_t max = 50;
+
+  bool operator==(const ConcurrencyRange&) const = default;
 };
 
 // Reaches one endpoint; from any thread, several records at a time.
@@ -98,8 +114,8 @@ class Transport : public RetryPolicy {
   virtual Task<Answer> send(Attempt attempt, StopToken stop) const = 0;
   virtual SendObserver& listener() const = 0;
 
-  std::string shown_url;    // Without a password.
-  size_t lanes_max = 50;    // Requests on their way at once.
+  std::string shown_url;  // Without a password.
+  ConcurrencyRange concurrency;
   bool keeps_order = true;  // Otherwise, the lanes of records are ignored.
   // A failed record that isn't in a lane lets others have its slot, but only after this time.
   Duration keeps_slot_for = 0s;

@@ -1,40 +1,61 @@
 #include "components/shared/outgoing/turns.h"
 
-#include <algorithm>
-#include <ranges>
+#include <utility>
 
 namespace alloy::outgoing {
+namespace {
+
+// Some requests wait for their turn, so more have to be at hand than may be under way.
+size_t look_ahead(size_t at_once) { return 2 * at_once - 1; }
+
+}  // namespace
 
 void Turns::add(RequestPointer request) {
   if (!request->is_ordered) return ready_.push_back(std::move(request));
-  const queue::RecordInfo& info = request->record.header.info;
-  lanes_ = std::max<size_t>(info.lanes, 1);
-  decltype(Formation::name) name = {nullptr, 0, 1};  // A single lane follows any other such lane.
-  if (info.lanes > 1) name = {request->source.get(), info.kind, info.lanes};
+  // The limit may have begun while the sender looked into the request.
+  if (park_if_limited(request)) return;
   Line& line = lines_[request->tenant];
-  if (line.formations.empty() || line.formations.back().name != name)
-    line.formations.push_back({.name = name, .lanes = {}});
-  auto& lane = line.formations.back().lanes[info.lane];
-  lane.push_back(request);
-  request->is_in_line = true;
-  ++line.requests;
-  if (line.is_limited) {
-    ++limited_requests_;
-    request->unload();
+  place(line, std::move(request));
+}
+
+void Turns::place(Line& line, RequestPointer request) {
+  const queue::RecordInfo& info = request->record.header.info;
+  decltype(Formation::name) name = {nullptr, info.format, 0};
+  if (request->order_keys.empty()) {
+    request->order_keys = {info.lane};
+    name = {nullptr, 0, 1};  // A single lane follows any other such lane.
+    if (info.lanes > 1) name = {request->source.get(), info.kind, info.lanes};
   }
+  if (line.formations.empty() || line.formations.back().name != name)
+    line.formations.emplace_back().name = name;
+  Formation& formation = line.formations.back();
+  for (const uint64_t key : request->order_keys) {
+    Request* const before = std::exchange(formation.last_with_key[key], request.get());
+    if (before == nullptr || before == request.get()) continue;
+    if (!before->followers_.empty() && before->followers_.back() == request.get()) continue;
+    before->followers_.push_back(request.get());
+    ++request->awaited_;
+  }
+  request->is_in_line = true;
+  ++line.placed;
   if (request->is_loaded) ++loaded_behind_;
-  if (line.formations.size() == 1 && lane.size() == 1) give_turn(request);
+  formation.members.emplace(request.get(), request);
+  if (request->awaited_ > 0) return;
+  if (line.formations.size() == 1) return give_turn(formation, *request);
+  formation.first_ones.push_back(request.get());
+  request->awaited_ = 1;
 }
 
-void Turns::give_turn(const RequestPointer& request) {
-  ASSERT(request->state() == Request::State::waiting);
-  ASSERT(!request->is_loaded || loaded_behind_ > 0);
-  if (request->is_loaded) --loaded_behind_;
-  ready_.push_back(request);
+void Turns::give_turn(const Formation& formation, const Request& request) {
+  ASSERT(request.state() == Request::State::waiting);
+  ASSERT(!request.is_loaded || loaded_behind_ > 0);
+  if (request.is_loaded) --loaded_behind_;
+  ready_.push_back(formation.members.at(&request));
 }
 
-bool Turns::wants_more() const {
-  return ready_.empty() && loaded_behind_ < lanes_ && limited_requests_ < limited_requests_max;
+bool Turns::wants_more(size_t at_once) const {
+  return ready_.empty() && loaded_behind_ < look_ahead(at_once) &&
+         limited_requests_ < limited_requests_max;
 }
 
 RequestPointer Turns::take_ready() {
@@ -46,46 +67,72 @@ RequestPointer Turns::take_ready() {
 void Turns::let_pass(Request& request) {
   if (!std::exchange(request.is_in_line, false)) return;
   const auto found = lines_.find(request.tenant);
-  ASSERT(found != lines_.end());
+  ASSERT(found != lines_.end() && request.awaited_ == 0);
   Line& line = found->second;
-  auto& lanes = line.formations.front().lanes;
-  const auto lane = lanes.find(request.record.header.info.lane);
-  ASSERT(lane != lanes.end() && lane->second.front().get() == &request);
-  lane->second.pop_front();
-  --line.requests;
-  if (line.is_limited) --limited_requests_;
-  if (!lane->second.empty()) return give_turn(lane->second.front());
-  lanes.erase(lane);
-  if (!lanes.empty()) return;
-  line.formations.pop_front();
-  if (line.formations.empty()) {
-    ASSERT(line.requests == 0);
-    if (line.is_limited) --limited_tenants_;
-    lines_.erase(found);
-    return;
+  Formation& formation = line.formations.front();
+  for (const uint64_t key : std::exchange(request.order_keys, {})) {
+    const auto last = formation.last_with_key.find(key);
+    if (last != formation.last_with_key.end() && last->second == &request)
+      formation.last_with_key.erase(last);
   }
-  for (const auto& [number, next] : line.formations.front().lanes) give_turn(next.front());
+  std::vector<Request*> followers = std::exchange(request.followers_, {});
+  const auto member = formation.members.extract(&request);
+  ASSERT(!member.empty());
+  if (formation.members.empty()) {
+    line.formations.pop_front();
+    if (!line.formations.empty()) followers = std::move(line.formations.front().first_ones);
+  }
+  for (Request* follower : followers)
+    if (--follower->awaited_ == 0) give_turn(line.formations.front(), *follower);
+  --line.placed;
+  line.is_moving = true;
+  if (line.is_limited) --limited_requests_;
+  if (line.placed > 0 || !line.parked.empty()) return;
+  limited_tenants_.erase(request.tenant);
+  lines_.erase(found);
 }
 
 Turns::Limit Turns::limit(const std::string& tenant) {
   const auto found = lines_.find(tenant);
   if (found == lines_.end()) return Limit::no_room;
   Line& line = found->second;
+  line.is_moving = false;
   if (line.is_limited) return Limit::goes_on;
-  if (limited_tenants_ == limited_tenants_max) return Limit::no_room;
+  if (limited_tenants_.size() == limited_tenants_max) return Limit::no_room;
   line.is_limited = true;
-  ++limited_tenants_;
-  limited_requests_ += line.requests;
+  limited_tenants_.insert(tenant);
+  limited_requests_ += line.placed;
   for (const Formation& formation : line.formations) {
-    const int with_turn = &formation == &line.formations.front() ? 1 : 0;
-    for (const auto& [number, lane] : formation.lanes) {
-      for (const RequestPointer& request : lane | std::views::drop(with_turn)) {
-        request->unload();
-        --loaded_behind_;
-      }
+    for (const auto& [address, request] : formation.members) {
+      if (request->awaited_ == 0) continue;
+      request->unload();
+      --loaded_behind_;
     }
   }
   return Limit::begins;
+}
+
+bool Turns::park_if_limited(const RequestPointer& request) {
+  if (!request->is_ordered || !limited_tenants_.contains(request->tenant)) return false;
+  request->unload();
+  lines_.at(request->tenant).parked.push_back(request);
+  ++limited_requests_;
+  return true;
+}
+
+RequestPointer Turns::next_parked(size_t at_once) const {
+  for (const std::string& tenant : limited_tenants_) {
+    const Line& line = lines_.at(tenant);
+    if (!line.parked.empty() && line.placed < (line.is_moving ? look_ahead(at_once) : 1))
+      return line.parked.front();
+  }
+  return nullptr;
+}
+
+void Turns::place_parked(const std::string& tenant) {
+  Line& line = lines_.at(tenant);
+  place(line, std::move(line.parked.front()));
+  line.parked.pop_front();
 }
 
 }  // namespace alloy::outgoing

@@ -1,15 +1,17 @@
 // Decides which requests may be under way together, so that each series and stream stays in order.
 //
-// Each tenant has a line, because no series belongs to two. In a line, the records that were
-// written with the same lanes make a formation. The lanes of the first formation go side by side,
-// each with one request at a time; the next formation waits for all of them. A backlog therefore
-// leaves over as many requests at once as it has tenants and lanes.
+// Each tenant has a line, because no series belongs to two. A request waits for the earlier ones in
+// its line that have one of its keys. These are the hashes of its series if the sender has looked
+// into it, and otherwise the number of its lane. Keys of different kinds can't be compared, so
+// neighbours with the same kind make a formation, and the next formation waits for all of them.
 #pragma once
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
+#include <unordered_map>
 
 #include "components/shared/outgoing/request.h"
 
@@ -24,8 +26,9 @@ class Turns {
 
   // Takes requests in the order of their queue.
   void add(RequestPointer request);
-  // Tells whether reading further may find a request that can go, within bounded memory.
-  bool wants_more() const;
+  // Tells whether reading further may find one of `at_once` requests that can go, within bounded
+  // memory.
+  bool wants_more(size_t at_once) const;
   bool has_ready() const { return !ready_.empty(); }
   RequestPointer take_ready();
   // The requests behind this one needn't wait for it any longer.
@@ -36,25 +39,34 @@ class Turns {
   enum class Limit : unsigned char { begins, goes_on, no_room };
   Limit limit(const std::string& tenant);
   size_t limited_requests() const { return limited_requests_; }
+  // Takes a request in place of add() if its tenant is limited. Keys take memory too, so the
+  // request only needs them when next_parked() returns it.
+  bool park_if_limited(const RequestPointer& request);
+  // Returns the request that place_parked() is due for, or null.
+  RequestPointer next_parked(size_t at_once) const;
+  void place_parked(const std::string& tenant);
 
  private:
   struct Formation {
     std::tuple<const SentQueue*, uint32_t, uint16_t> name;  // The queue, kind and lanes.
-    // The first request of each lane has its turn if this is the first formation.
-    std::map<uint16_t, std::deque<RequestPointer>> lanes;
+    std::map<const Request*, RequestPointer> members;
+    std::vector<Request*> first_ones;  // These only wait for the formation before.
+    std::unordered_map<uint64_t, Request*> last_with_key;
   };
   struct Line {
     std::deque<Formation> formations;
-    size_t requests = 0;
+    size_t placed = 0;  // The members of all formations.
+    std::deque<RequestPointer> parked;
     bool is_limited = false;
+    bool is_moving = true;  // The last answer wasn't a limit.
   };
-  void give_turn(const RequestPointer& request);
+  void place(Line& line, RequestPointer request);
+  void give_turn(const Formation& formation, const Request& request);
 
   std::map<std::string, Line> lines_;
+  std::set<std::string> limited_tenants_;
   std::deque<RequestPointer> ready_;  // They have their turn, and wait for a slot.
   size_t loaded_behind_ = 0;          // Requests that wait for their turn with their payload.
-  size_t lanes_ = 1;                  // Those of the last request.
-  size_t limited_tenants_ = 0;
   size_t limited_requests_ = 0;
 };
 

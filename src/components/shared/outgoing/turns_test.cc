@@ -7,16 +7,20 @@ namespace {
 
 // Requests are named by their payload.
 struct TurnsFixture {
-  void add(const std::string& name, queue::RecordInfo info, std::string tenant = {}) {
+  void add(const std::string& name, queue::RecordInfo info, std::string tenant = {},
+           std::vector<uint64_t> keys = {}) {
     const auto request = requests[name] = std::make_shared<Request>();
     request->source = source;
     request->record = {.header = {.info = info}, .payload = name};
     request->tenant = std::move(tenant);
     request->is_ordered = info.lanes > 0;
+    request->order_keys = std::move(keys);
     turns.add(request);
   }
   // Returns the names of the requests that may go now.
   std::string ready() {
+    while (const RequestPointer parked = turns.next_parked(at_once))
+      turns.place_parked(parked->tenant);
     std::string names;
     while (turns.has_ready()) {
       const RequestPointer next = turns.take_ready();
@@ -32,6 +36,7 @@ struct TurnsFixture {
 
   std::shared_ptr<SentQueue> source = std::make_shared<SentQueue>();
   std::map<std::string, RequestPointer> requests;
+  size_t at_once = 1;
   Turns turns;
 };
 
@@ -62,10 +67,10 @@ TEST_CASE_FIXTURE(TurnsFixture, "reading goes past a limited tenant, but not pas
   add("a", {}, "noisy");
   add("b", {}, "noisy");
   CHECK(ready() == "a");
-  CHECK_FALSE(turns.wants_more());
+  CHECK_FALSE(turns.wants_more(1));
   CHECK(turns.limit("noisy") == Turns::Limit::begins);
   add("c", {}, "noisy");
-  CHECK(turns.wants_more());
+  CHECK(turns.wants_more(1));
   CHECK(turns.limited_requests() == 3);
   CHECK(requests["b"]->record.payload.empty());
   CHECK(requests["c"]->record.payload.empty());
@@ -73,6 +78,47 @@ TEST_CASE_FIXTURE(TurnsFixture, "reading goes past a limited tenant, but not pas
   CHECK(after("b") == "c");
   CHECK(after("c") == "");
   CHECK(turns.limited_requests() == 0);
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "a request waits for those that have one of its series") {
+  add("a", {}, "", {1, 2, 1});
+  add("b", {}, "", {3, 4});
+  add("c", {}, "", {2, 3});
+  add("d", {}, "", {5});
+  add("e", {}, "", {2});
+  CHECK(ready() == "abd");
+  CHECK(after("b") == "");
+  CHECK(after("a") == "c");
+  add("f", {}, "", {1, 4});
+  add("g", {}, "", {3});
+  CHECK(ready() == "f");
+  CHECK(after("c") == "eg");
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "a request whose series can't be compared goes alone") {
+  add("a", {}, "", {1});
+  add("b", {}, "", {2});
+  add("c", {});
+  add("d", {}, "", {3});
+  add("e", {.format = 2}, "", {4});
+  CHECK(ready() == "ab");
+  CHECK(after("b") == "");
+  CHECK(after("a") == "c");
+  CHECK(after("c") == "d");
+  CHECK(after("d") == "e");
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "the backlog of a limited tenant goes side by side once it may") {
+  at_once = 2;
+  add("a", {}, "noisy");
+  CHECK(ready() == "a");
+  turns.limit("noisy");
+  add("b", {}, "noisy", {1});
+  add("c", {}, "noisy", {2});
+  add("d", {}, "noisy", {1});
+  CHECK(turns.next_parked(at_once) == nullptr);
+  CHECK(after("a") == "bc");
+  CHECK(after("b") == "d");
 }
 
 }  // namespace alloy::outgoing

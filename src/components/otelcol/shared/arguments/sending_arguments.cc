@@ -26,7 +26,8 @@ Result<> QueueBatchArguments::validate() const {
 
 Result<> SendingQueueArguments::validate() const {
   if (!enabled) return {};
-  if (num_consumers <= 0) return fail("`num_consumers` must be positive", ErrorKind::invalid);
+  if (num_consumers.value_or(1) <= 0)
+    return fail("`num_consumers` must be positive", ErrorKind::invalid);
   if (queue_size <= 0) return fail("queue_size must be greater than zero", ErrorKind::invalid);
   if (!sizer_by_name(sizer)) return fail("invalid sizer: " + sizer, ErrorKind::invalid);
   // Otherwise no batch would ever be full.
@@ -34,6 +35,12 @@ Result<> SendingQueueArguments::validate() const {
     return fail("`min_size` must be less than or equal to `queue_size`", ErrorKind::invalid);
   }
   return {};
+}
+
+outgoing::ConcurrencyRange SendingQueueArguments::concurrency() const {
+  if (!num_consumers) return {.usual = 10, .max = 64};
+  const auto number = static_cast<size_t>(std::max<int64_t>(*num_consumers, 1));
+  return {.usual = number, .max = number};
 }
 
 Result<> RetryArguments::validate() const {

@@ -36,7 +36,7 @@ struct QueueBatchArguments {
 
 struct SendingQueueArguments {
   bool enabled = true;
-  int64_t num_consumers = 10;
+  std::optional<int64_t> num_consumers = std::nullopt;
   int64_t queue_size = 1000;
   bool block_on_overflow = false;
   std::string sizer = "requests";
@@ -51,7 +51,8 @@ struct SendingQueueArguments {
                               "Whether to use a queue on disk. Without it, the sender waits for "
                               "the backend's response."),
         optional<&T::num_consumers>("num_consumers",
-                                    "Number of requests that are sent in parallel."),
+                                    "Maximum number of parallel requests. By default 10, and up to "
+                                    "64 while that lets a backlog leave faster."),
         optional<&T::queue_size>("queue_size", "Capacity of the queue."),
         optional<&T::block_on_overflow>(
             "block_on_overflow",
@@ -66,6 +67,8 @@ struct SendingQueueArguments {
   }
   Result<> validate() const;
   bool operator==(const SendingQueueArguments&) const = default;
+
+  outgoing::ConcurrencyRange concurrency() const;
 };
 
 struct RetryArguments {

@@ -25,15 +25,20 @@ constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
 Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
 
-void set_policy(outgoing::Transport& transport, const SignalQueue::Settings& settings) {
+void set_policy(outgoing::Transport& transport, const SignalQueue::Settings& settings,
+                otlp::Signal signal) {
   static_cast<outgoing::RetryPolicy&>(transport) = settings.retry.policy();
-  transport.lanes_max = static_cast<size_t>(std::max<int64_t>(settings.queue.num_consumers, 1));
+  transport.concurrency = settings.queue.concurrency();
+  // Backends mind if data points overtake each other, which more requests would make likelier.
+  if (signal == otlp::Signal::metrics) transport.concurrency.max = transport.concurrency.usual;
   transport.keeps_order = settings.sender == nullptr;
+  // In the middle of a pipeline, requests that have failed keep their slots and so their order.
+  if (transport.keeps_order) transport.concurrency.min = transport.concurrency.usual;
   if (!settings.queue.enabled || settings.queue.wait_for_result) {
     // A sender that waits for the backend's response must not wait for the end of an outage.
     transport.spares_outages = false;
     transport.keeps_slot_for = Duration::max();
-  } else if (transport.lanes_max == 1) {
+  } else if (transport.concurrency.max == 1) {
     // Who sends one request at a time wants them in order. Only the attempt with a later one can
     // show that the backend refuses this one alone.
     transport.keeps_slot_for = transport.trial_max > 0s ? transport.trial_max : Duration::max();
@@ -119,7 +124,7 @@ void SignalQueue::set_outlets() {
     }
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, output.sender, options_.observer, *this, options_.logger});
-    set_policy(*transport, settings_);
+    set_policy(*transport, settings_, options_.signal);
     transport->shown_url = settings_.sender ? settings_.endpoint : output.name;
     outlets_.back().sender->set_destination(std::move(transport));
   }
@@ -196,7 +201,7 @@ void SignalQueue::apply_rules() {
   const SendingQueueArguments& queue = settings_.queue;
   is_synced_ = (queue.storage && queue.storage->is_synced()) ||
                (options_.sync_demand != nullptr && options_.sync_demand->exists());
-  const auto at_once = static_cast<size_t>(std::max<int64_t>(queue.num_consumers, 1));
+  const size_t at_once = queue.concurrency().usual;
   log_->set_synced(is_synced_);
   direct_->set_limit(at_once);
   using enum BatchFile::Safety;

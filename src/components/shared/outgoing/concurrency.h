@@ -1,0 +1,80 @@
+// Finds the number of requests that an endpoint gets at a time.
+//
+// The rate is the number of requests under way divided by the time of an answer. While a backlog
+// waits, twice and half the number are tried in turn, and the larger one stays only if it is
+// clearly faster. A failure halves the number, and so does a lack of work.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/clock.h"
+#include "components/shared/outgoing/transport.h"
+
+namespace alloy::outgoing {
+
+// Not thread-safe, and without I/O.
+class Concurrency {
+ public:
+  // More requests than usual together have no more than about this size.
+  static constexpr size_t bytes_max = size_t{16} << 20;
+
+  // The situation in which an attempt begins.
+  struct Attempt {
+    SteadyTime begun_at;
+    size_t under_way = 1;  // This one included.
+    size_t bytes = 0;
+    uint64_t period = 0;
+  };
+
+  void set_range(ConcurrencyRange range);
+  size_t limit() const { return limit_; }
+  // The recent average; nothing before the first delivery.
+  std::optional<Duration> answer_time() const { return answer_time_; }
+
+  Attempt begin(SteadyTime now, size_t under_way, size_t bytes) const {
+    return {now, under_way, bytes, period_};
+  }
+  // `waiting` is the number of requests that haven't begun.
+  void delivered(const Attempt& attempt, SteadyTime now, uint64_t waiting);
+  // The endpoint has asked for less (429), or has failed in another way that may pass.
+  enum class Failure : unsigned char { rate_limit, other };
+  void failed(const Attempt& attempt, Failure failure);
+
+ private:
+  // The sums over some deliveries with the same limit.
+  struct Round {
+    SteadyTime begun_at;
+    size_t answers = 0;
+    size_t under_way = 0;
+    size_t bytes = 0;
+    Duration time = 0s;
+
+    double rate() const;
+    Duration answer_time() const { return time / static_cast<int64_t>(answers); }
+  };
+  // What was before the limit that is being tried.
+  struct Trial {
+    size_t limit = 0;
+    double rate = 0;
+  };
+
+  void end_round(const Round& round, SteadyTime now, uint64_t waiting);
+  void judge(const Round& round);
+  void try_next(const Round& round);
+  void rest();
+  void change_to(size_t limit);
+
+  std::optional<ConcurrencyRange> range_;
+  size_t limit_ = 1;
+  uint64_t period_ = 0;  // Counts the changes. Earlier attempts say nothing about this limit.
+  size_t warm_up_ = 0;   // So many answers after a change may have waited for a new connection.
+  Round round_;
+  std::optional<Trial> trial_;
+  bool tries_more_ = true;  // The direction of the next trial.
+  int rest_ = 0;            // The rounds until then.
+  int last_rest_ = 0;
+  std::optional<Duration> answer_time_;
+};
+
+}  // namespace alloy::outgoing
