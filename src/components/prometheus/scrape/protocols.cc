@@ -38,77 +38,53 @@ const Protocol* find_protocol(std::string_view name) {
   return found == std::end(protocols_known) ? nullptr : found;
 }
 
-struct MediaType {
-  std::string type;
-  std::vector<std::pair<std::string, std::string>> parameters;
-
-  std::string_view get(std::string_view name) const {
-    for (const auto& [key, value] : parameters) {
-      if (key == name) return value;
-    }
-    return {};
-  }
-};
-
 bool is_token(std::string_view text) {
-  constexpr std::string_view separators = "()<>@,;:\\\"/[]?= \t";
+  constexpr std::string_view marks = "!#$%&'*+-.^_`{|}~";
   return !text.empty() && std::ranges::all_of(text, [&](char c) {
-    return c > ' ' && c < '\x7f' && !separators.contains(c);
+    return ascii::is_letter_or_digit(c) || marks.contains(c);
   });
 }
 
-std::optional<std::string> read_quoted(std::string_view& rest) {
-  std::string value;
-  for (size_t i = 1; i < rest.size(); ++i) {
-    if (rest[i] == '"') {
-      rest.remove_prefix(i + 1);
-      return value;
-    }
-    if (rest[i] == '\\' && i + 1 < rest.size()) ++i;
-    value += rest[i];
+// Takes the value of a parameter off the text. False: it is broken.
+bool skip_parameter_value(std::string_view& rest) {
+  if (!rest.starts_with('"')) {
+    const std::string_view token = rest.substr(0, rest.find_first_of("; \t"));
+    rest.remove_prefix(token.size());
+    return is_token(token);
   }
-  return std::nullopt;
+  for (size_t i = 1; i < rest.size(); i += rest[i] == '\\' ? 2 : 1) {
+    if (rest[i] != '"') continue;
+    rest.remove_prefix(i + 1);
+    return true;
+  }
+  return false;
 }
 
-// RFC 2045, section 5.1. Nothing where it is broken.
-std::optional<MediaType> parse_media_type(std::string_view text) {
-  MediaType media;
+// Returns the type without its parameters (RFC 2045, section 5.1). Nothing where it is broken.
+std::optional<std::string_view> parse_media_type(std::string_view text) {
   std::string_view rest = text.substr(std::min(text.find(';'), text.size()));
-  media.type = ascii::lower(trim(text.substr(0, text.size() - rest.size())));
-  const size_t slash = media.type.find('/');
-  if (slash == std::string::npos ? !is_token(media.type)
-                                 : !is_token(std::string_view(media.type).substr(0, slash)) ||
-                                       !is_token(std::string_view(media.type).substr(slash + 1))) {
-    return std::nullopt;
-  }
+  const std::string_view type = trim(text.substr(0, text.size() - rest.size()));
+  const size_t slash = type.find('/');
+  if (!is_token(type.substr(0, slash))) return std::nullopt;
+  if (slash != std::string_view::npos && !is_token(type.substr(slash + 1))) return std::nullopt;
   while (!(rest = trim(rest)).empty()) {
     if (rest.front() != ';') return std::nullopt;
     rest = trim(rest.substr(1));
     if (rest.empty()) break;
     const size_t equal = rest.find('=');
     if (equal == std::string_view::npos || !is_token(rest.substr(0, equal))) return std::nullopt;
-    std::string name = ascii::lower(rest.substr(0, equal));
     rest.remove_prefix(equal + 1);
-    std::optional<std::string> value;
-    if (rest.starts_with('"')) {
-      value = read_quoted(rest);
-    } else {
-      const std::string_view token = rest.substr(0, rest.find_first_of("; \t"));
-      if (is_token(token)) value = token;
-      rest.remove_prefix(token.size());
-    }
-    if (!value) return std::nullopt;
-    media.parameters.emplace_back(std::move(name), *std::move(value));
+    if (!skip_parameter_value(rest)) return std::nullopt;
   }
-  return media;
+  return type;
 }
 
-std::optional<BodyFormat> format_of(const MediaType& media) {
-  if (media.type == "text/plain") return BodyFormat{};
-  if (media.type == "application/openmetrics-text") {
+std::optional<BodyFormat> format_of(std::string_view media_type) {
+  if (ascii::equals_ignoring_case(media_type, "text/plain")) return BodyFormat{};
+  if (ascii::equals_ignoring_case(media_type, "application/openmetrics-text")) {
     return BodyFormat{.text = wire::TextFormat::open_metrics, .warning = {}};
   }
-  if (media.type == "application/vnd.google.protobuf") {
+  if (ascii::equals_ignoring_case(media_type, "application/vnd.google.protobuf")) {
     return BodyFormat{.is_protobuf = true, .warning = {}};
   }
   return std::nullopt;
@@ -143,7 +119,7 @@ std::string accept_header(const std::vector<std::string>& protocols, std::string
 }
 
 Result<BodyFormat> body_format(std::string_view content_type, std::string_view fallback) {
-  std::optional<MediaType> media;
+  std::optional<std::string_view> media;
   if (!content_type.empty()) media = parse_media_type(content_type);
   if (media) {
     if (auto format = format_of(*media)) return *std::move(format);
