@@ -50,16 +50,24 @@ void ScrapeGate::take(const Turn& turn, double intervals_waited) {
   waited_ += (intervals_waited - waited_) * average_weight;
 }
 
+bool ScrapeGate::admit_at_once(Turn& turn) {
+  if (!waiting_[turn.needs_memory].empty() || !has_room(turn.needs_memory)) return false;
+  turn.place.reset();
+  take(turn, 0);
+  return true;
+}
+
+bool ScrapeGate::try_to_enter(Turn& turn) {
+  const std::lock_guard lock(mutex_);
+  return admit_at_once(turn);
+}
+
 Task<ScrapeGate::Verdict> ScrapeGate::enter(Turn* turn, SteadyTime until, StopToken stop) {
   const auto waiter = std::make_shared<Waiter>();
   {
     const std::lock_guard lock(mutex_);
     waiter->since = clock_.steady();
-    if (waiting_[turn->needs_memory].empty() && has_room(turn->needs_memory)) {
-      turn->place.reset();
-      take(*turn, 0);
-      co_return Verdict::admitted;
-    }
+    if (admit_at_once(*turn)) co_return Verdict::admitted;
     // The scrape that has waited longest, relative to its interval, comes first.
     if (!turn->place) {
       const double allowed = waited_ * static_cast<double>(turn->interval.count());

@@ -44,6 +44,8 @@ class ScrapeGate {
   // `threads`: how many do the work. The clock and the budget outlive it.
   ScrapeGate(Clock& clock, MemoryBudget& memory, unsigned threads);
 
+  // Tells whether the scrape may begin at once; then it is admitted.
+  bool try_to_enter(Turn& turn);
   // Waits for the permission to begin. From any strand.
   Task<Verdict> enter(Turn* turn, SteadyTime until, StopToken stop);
   // A scrape that was admitted is over.
@@ -62,6 +64,7 @@ class ScrapeGate {
   using Queue = std::multimap<int64_t, std::shared_ptr<Waiter>>;
 
   bool has_room(bool needs_memory);
+  bool admit_at_once(Turn& turn);
   void take(const Turn& turn, double intervals_waited);
   void admit_waiting();
   Duration probe(Duration late);

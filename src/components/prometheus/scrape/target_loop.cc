@@ -222,23 +222,22 @@ Task<TargetLoop::Turn> TargetLoop::scrape_if_admitted() {
   }
   turn_.interval = interval_;
   turn_.needs_memory = ingest_.cache().size() == 0;
-  const SteadyTime now = environment_.clock.steady();
-  const SteadyTime until = next_ + ((now - next_) / interval_ + 1) * interval_;
-  switch (co_await gate->enter(&turn_, until, begin_waiting())) {
-    case ScrapeGate::Verdict::interrupted:
-      co_return Turn::interrupted;
-    case ScrapeGate::Verdict::overloaded:
-      shed(ShedReason::overload);
-      co_return Turn::left_out;
-    case ScrapeGate::Verdict::no_memory:
-      shed(ShedReason::memory);
-      co_return Turn::left_out;
-    case ScrapeGate::Verdict::admitted:
-      break;
+  if (!gate->try_to_enter(turn_)) {
+    if (const Turn turn = co_await wait_at_gate(); turn != Turn::taken) co_return turn;
   }
   if (!is_missed() && !is_stopped()) co_await scrape();
   gate->leave(turn_);
   co_return Turn::taken;
+}
+
+Task<TargetLoop::Turn> TargetLoop::wait_at_gate() {
+  const SteadyTime now = environment_.clock.steady();
+  const SteadyTime until = next_ + ((now - next_) / interval_ + 1) * interval_;
+  const auto verdict = co_await environment_.gate->enter(&turn_, until, begin_waiting());
+  if (verdict == ScrapeGate::Verdict::admitted) co_return Turn::taken;
+  if (verdict == ScrapeGate::Verdict::interrupted) co_return Turn::interrupted;
+  shed(verdict == ScrapeGate::Verdict::no_memory ? ShedReason::memory : ShedReason::overload);
+  co_return Turn::left_out;
 }
 
 // Any change of the target ends the wait.

@@ -120,6 +120,7 @@ class TargetLoop {
   int64_t next_timestamp(Duration interval);
   enum class Turn : unsigned char { taken, left_out, interrupted };
   Task<Turn> scrape_if_admitted();
+  Task<Turn> wait_at_gate();
   StopToken begin_waiting();
   Task<> scrape();
   void shed(ShedReason reason);

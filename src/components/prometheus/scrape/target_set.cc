@@ -153,8 +153,9 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
 }
 
 void TargetSet::schedule(TargetLoop& loop) {
+  // A target that has just been scraped is mostly the last one to be due.
   if (const auto when = loop.next_turn())
-    due_.emplace(*when, &loop);
+    due_.emplace_hint(due_.end(), *when, &loop);
   else
     ending_.erase(&loop);
 }
