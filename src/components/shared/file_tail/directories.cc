@@ -11,8 +11,8 @@ namespace {
 
 using Directory = std::unique_ptr<DIR, decltype([](DIR* directory) { ::closedir(directory); })>;
 
-// A small one is listed as fast as it is looked up.
-constexpr size_t entries_worth_keeping = 256;
+// A smaller one is listed nearly as fast as it is looked up, and would only crowd the others out.
+constexpr size_t entries_worth_keeping = 32;
 constexpr size_t kept_max = 16;
 
 }  // namespace
