@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
-#include <map>
+#include <unordered_map>
 #include <vector>
 
+#include <boost/asio/this_coro.hpp>
+
+#include "net/address.h"
 #include "net/http/client/http1_answer.h"
-#include "net/http/client/kept_connection.h"
+#include "net/http/client/plain_connection.h"
 #include "net/http/client/proxy.h"
+#include "net/http/client/tls_connection.h"
 
 namespace alloy::net {
 namespace asio = boost::asio;
@@ -49,42 +53,68 @@ struct Buffer {
   }
 };
 
+struct ServerHash {
+  size_t operator()(const Http1Server& server) const {
+    return server.tls ? std::hash<std::string>()(server.name)
+                      : std::hash<tcp::endpoint>()(server.address);
+  }
+};
+
 class Client final : public Http1Client {
  public:
-  Client(AnyExecutor strand, Duration idle_timeout)
-      : strand_(std::move(strand)), idle_timeout_(idle_timeout) {}
+  Client(AnyExecutor executor, Duration idle_timeout)
+      : executor_(std::move(executor)), idle_timeout_(idle_timeout) {}
 
-  Task<Result<>> perform(std::shared_ptr<Exchange> exchange, Http1Request* request,
-                         StopToken stop) override;
+  Task<Http1Outcome> perform(const Http1Request* request, Receiver* receiver, Duration timeout,
+                             StopToken stop) override;
 
  private:
-  std::shared_ptr<KeptConnection> take_idle(const tcp::endpoint& peer);
-  void keep(std::shared_ptr<KeptConnection> connection);
+  using Connections = std::vector<std::shared_ptr<KeptConnection>>;
+
+  std::shared_ptr<KeptConnection> make_connection(const Http1Request& request) const;
+  std::shared_ptr<KeptConnection> take_idle(const Http1Server& server);
+  std::shared_ptr<KeptConnection> take_usable(const Http1Server& server);
+  void keep(const Http1Server& server, std::shared_ptr<KeptConnection> connection);
+  void close_idle(const Http1Server& server);
   Buffer take_buffer();
   void give_back(Buffer buffer);
 
-  const AnyExecutor strand_;
+  const AnyExecutor executor_;
   const Duration idle_timeout_;
-  const std::shared_ptr<RequestDeadlines> deadlines_ = std::make_shared<RequestDeadlines>(strand_);
-  std::map<tcp::endpoint, std::vector<std::shared_ptr<KeptConnection>>> idle_;
-  TimePoint last_cleaning_ = steady_now();
-  std::vector<Buffer> buffers_;
+  const std::shared_ptr<RequestDeadlines> deadlines_ =
+      std::make_shared<RequestDeadlines>(executor_);
+  Mutex mutex_;
+  std::unordered_map<Http1Server, Connections, ServerHash> idle_ GUARDED_BY(mutex_);
+  TimePoint last_cleaning_ GUARDED_BY(mutex_) = steady_now();
+  std::vector<Buffer> buffers_ GUARDED_BY(mutex_);
 };
 
-std::shared_ptr<KeptConnection> Client::take_idle(const tcp::endpoint& peer) {
-  const auto found = idle_.find(peer);
-  if (found == idle_.end()) return nullptr;
-  while (!found->second.empty()) {
-    auto connection = std::move(found->second.back());
-    found->second.pop_back();
+std::shared_ptr<KeptConnection> Client::make_connection(const Http1Request& request) const {
+  if (request.server.tls)
+    return std::make_shared<TlsConnection>(*request.exchange, *request.url, deadlines_);
+  return std::make_shared<PlainConnection>(executor_, request.server.address, deadlines_);
+}
+
+std::shared_ptr<KeptConnection> Client::take_idle(const Http1Server& server) {
+  const MutexLock lock(mutex_);
+  const auto found = idle_.find(server);
+  if (found == idle_.end() || found->second.empty()) return nullptr;
+  auto connection = std::move(found->second.back());
+  found->second.pop_back();
+  return connection;
+}
+
+std::shared_ptr<KeptConnection> Client::take_usable(const Http1Server& server) {
+  while (auto connection = take_idle(server)) {
     if (connection->is_usable(idle_timeout_)) return connection;
   }
   return nullptr;
 }
 
-void Client::keep(std::shared_ptr<KeptConnection> connection) {
+void Client::keep(const Http1Server& server, std::shared_ptr<KeptConnection> connection) {
+  const MutexLock lock(mutex_);
   const TimePoint time = connection->idle_since;
-  auto& idle = idle_[connection->peer()];
+  auto& idle = idle_[server];
   if (idle.size() < idle_connections_max) idle.push_back(std::move(connection));
   if (time - last_cleaning_ < idle_timeout_) return;
   last_cleaning_ = time;
@@ -96,7 +126,13 @@ void Client::keep(std::shared_ptr<KeptConnection> connection) {
   }
 }
 
+void Client::close_idle(const Http1Server& server) {
+  const MutexLock lock(mutex_);
+  idle_.erase(server);
+}
+
 Buffer Client::take_buffer() {
+  const MutexLock lock(mutex_);
   Buffer buffer;
   if (buffers_.empty()) {
     buffer.grow(buffer_size_usual, 0);
@@ -108,6 +144,7 @@ Buffer Client::take_buffer() {
 }
 
 void Client::give_back(Buffer buffer) {
+  const MutexLock lock(mutex_);
   if (buffers_.size() < idle_buffers_max) buffers_.push_back(std::move(buffer));
 }
 
@@ -152,75 +189,55 @@ Task<Result<>> talk(KeptConnection* connection, std::string_view head, std::stri
   }
 }
 
-Task<Result<>> Client::perform(std::shared_ptr<Exchange> exchange, Http1Request* request,
-                               StopToken stop) {
-  const TimePoint deadline =
-      exchange->timeout > Duration::zero() ? steady_now() + exchange->timeout : TimePoint::max();
-  auto connection = take_idle(request->server);
+Task<Http1Outcome> Client::perform(const Http1Request* request, Receiver* receiver,
+                                   Duration timeout, StopToken stop) {
+  const TimePoint deadline = timeout > Duration::zero() ? steady_now() + timeout : TimePoint::max();
+  auto connection = take_usable(request->server);
   while (true) {
     const bool is_new = connection == nullptr;
-    if (is_new) connection = std::make_shared<KeptConnection>(strand_, request->server, deadlines_);
-    connection->begin(deadline);
-    Http1Answer answer(*exchange->receiver);
+    if (is_new) connection = make_connection(*request);
+    connection->begin(co_await asio::this_coro::executor, deadline);
+    Http1Answer answer(*receiver);
     Result<> result;
+    bool is_sent = false;
     {
-      const std::stop_callback on_stop(stop, connection->stopper());
+      const std::stop_callback on_stop(
+          stop, [&connection] { connection->interrupt(KeptConnection::Interruption::stop); });
       if (is_new)
-        result = co_await connection->open(request->is_by_name ? connect_timeout_by_name
-                                                               : connect_timeout);
+        result = co_await connection->open(
+            request->is_by_name ? connect_timeout_by_name : connect_timeout, stop);
       if (result) {
-        request->is_sent = true;
+        is_sent = true;
         Buffer buffer = take_buffer();
         result =
-            co_await talk(connection.get(), request->head, exchange->body, &answer, &buffer, stop);
+            co_await talk(connection.get(), request->head, request->body, &answer, &buffer, stop);
         give_back(std::move(buffer));
       }
     }
     connection->end();
-    if (result && answer.keeps_connection()) keep(std::move(connection));
+    if (result && answer.keeps_connection()) keep(request->server, std::move(connection));
     // The other idle connections may be just as dead, and each would cost another timeout.
     if (!result && result.error().kind() == ErrorKind::timeout && !answer.has_begun())
-      idle_.erase(request->server);
+      close_idle(request->server);
     // The server may close an idle connection at the moment when the request is sent.
     const bool was_closed = !result && result.error().kind() == ErrorKind::failed;
-    if (is_new || !was_closed || answer.has_begun()) co_return result;
+    if (is_new || !was_closed || answer.has_begun())
+      co_return Http1Outcome{std::move(result), is_sent};
     connection = nullptr;
-    request->is_sent = false;
   }
 }
 
-}  // namespace
-
-bool is_plain(const Exchange& exchange, const Url& url) {
-  const bool is_known =
-      exchange.method == "POST" || (exchange.method == "GET" && exchange.body.empty());
+// Tells whether the exchange needs nothing that only libcurl can do.
+bool is_simple(const Exchange& exchange) {
   // Whoever sets these means another way to send the body.
   const bool is_framed =
       exchange.headers.contains("Content-Length") || exchange.headers.contains("Transfer-Encoding");
-  return url.scheme == "http" && is_known && !is_framed && !exchange.proxy &&
-         exchange.unix_socket.empty() && !exchange.throttle && exchange.trace == nullptr;
+  return !is_framed && !exchange.proxy && exchange.unix_socket.empty() && !exchange.throttle &&
+         exchange.trace == nullptr;
 }
 
-std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& url,
-                                          const KnownServers& servers) {
-  Http1Request request;
-  error_code error;
-  const auto address =
-      asio::ip::make_address(exchange.address.empty() ? url.host_name() : exchange.address, error);
-  if (error) {
-    const auto known = servers.find(url.host);
-    if (!known) return std::nullopt;
-    request.server = *known;
-    request.is_by_name = true;
-  } else {
-    const std::string port = port_or_default(url);
-    const char* const end = port.data() + port.size();
-    uint16_t number = 0;
-    const auto [stop, code] = std::from_chars(port.data(), end, number);
-    if (stop != end || code != std::errc()) return std::nullopt;
-    request.server = {address, number};
-  }
-  std::string& head = request.head;
+std::string request_head(const Exchange& exchange, const Url& url) {
+  std::string head;
   head.reserve(head_size_usual);
   head.append(exchange.method).append(" ").append(exchange.target).append(" HTTP/1.1\r\n");
   const auto add = [&head](std::string_view name, std::string_view value) {
@@ -232,11 +249,54 @@ std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& u
   for (const Header& field : exchange.headers) add(field.name, field.value);
   if (exchange.method == "POST") add("Content-Length", std::to_string(exchange.body.size()));
   head += "\r\n";
+  return head;
+}
+
+}  // namespace
+
+bool is_plain(const Exchange& exchange, const Url& url) {
+  const bool is_known =
+      exchange.method == "POST" || (exchange.method == "GET" && exchange.body.empty());
+  return url.scheme == "http" && is_known && is_simple(exchange);
+}
+
+std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& url,
+                                          const KnownServers& servers) {
+  Http1Request request;
+  error_code error;
+  const auto address =
+      asio::ip::make_address(exchange.address.empty() ? url.host_name() : exchange.address, error);
+  if (error) {
+    const auto known = servers.find(url.host);
+    if (!known) return std::nullopt;
+    request.server.address = *known;
+    request.is_by_name = true;
+  } else {
+    const std::string port = port_or_default(url);
+    const char* const end = port.data() + port.size();
+    uint16_t number = 0;
+    const auto [stop, code] = std::from_chars(port.data(), end, number);
+    if (stop != end || code != std::errc()) return std::nullopt;
+    request.server.address = {address, number};
+  }
+  request.body = exchange.body;
+  request.head = request_head(exchange, url);
   return request;
 }
 
-std::unique_ptr<Http1Client> Http1Client::create(AnyExecutor strand, Duration idle_timeout) {
-  return std::make_unique<Client>(std::move(strand), idle_timeout);
+std::optional<Http1Request> https1_request(const Exchange& exchange, const Url& url) {
+  if (url.scheme != "https" || exchange.method != "POST" || exchange.body.empty())
+    return std::nullopt;
+  if (!is_simple(exchange) || is_international(url.host)) return std::nullopt;
+  return Http1Request{.server = {.name = url.host + ' ' + exchange.address, .tls = exchange.tls},
+                      .exchange = &exchange,
+                      .url = &url,
+                      .head = request_head(exchange, url),
+                      .body = exchange.body};
+}
+
+std::unique_ptr<Http1Client> Http1Client::create(AnyExecutor executor, Duration idle_timeout) {
+  return std::make_unique<Client>(std::move(executor), idle_timeout);
 }
 
 }  // namespace alloy::net

@@ -1,6 +1,6 @@
-// Sends plain GET and POST requests to known addresses, which is what most scrapes and deliveries
-// within a cluster are. libcurl could do that too, but it takes several times as much processor
-// time for small ones, and copies the bodies of large ones.
+// Sends plain GET and POST requests to known addresses, and POST requests through TLS, which is
+// what most scrapes and deliveries are. libcurl could do that too, but it takes several times as
+// much processor time for small ones, and copies the bodies of large ones.
 #pragma once
 
 #include <memory>
@@ -16,14 +16,29 @@
 
 namespace alloy::net {
 
-// The body is that of the exchange.
-struct Http1Request {
-  boost::asio::ip::tcp::endpoint server;
-  std::string head;
-  bool is_by_name = false;  // The URL's host had this address a while ago.
+// Requests to equal servers share connections.
+struct Http1Server {
+  boost::asio::ip::tcp::endpoint address;  // Only without TLS; the others only with it.
+  std::string name;
+  std::shared_ptr<const TlsClientContext> tls;
 
-  // The result: whether the server may have got something.
-  bool is_sent = false;
+  bool operator==(const Http1Server&) const = default;
+};
+
+// What is sent, and where. It can be sent any number of times.
+struct Http1Request {
+  Http1Server server;
+  // With TLS, these say how to reach the server. They belong to the caller.
+  const Exchange* exchange = nullptr;
+  const Url* url = nullptr;
+  std::string head;
+  std::string_view body;    // That of the exchange.
+  bool is_by_name = false;  // The URL's host had this address a while ago.
+};
+
+struct Http1Outcome {
+  Result<> result;
+  bool is_sent = false;  // The server may have got something.
 };
 
 // Tells whether a request is one of those, as soon as the server's address is known.
@@ -32,17 +47,20 @@ bool is_plain(const Exchange& exchange, const Url& url);
 std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& url,
                                           const KnownServers& servers);
 
-// Keeps connections alive for later requests.
+// Returns a request with a body that goes straight to a server with TLS. None for any other.
+std::optional<Http1Request> https1_request(const Exchange& exchange, const Url& url);
+
+// Keeps connections alive for later requests. From any strand.
 class Http1Client {
  public:
-  // Everything happens on `strand`; call perform() from a coroutine that runs there.
-  static std::unique_ptr<Http1Client> create(AnyExecutor strand, Duration idle_timeout);
+  static std::unique_ptr<Http1Client> create(AnyExecutor executor, Duration idle_timeout);
   virtual ~Http1Client() = default;
 
-  // Sends the request, which must outlive the task, and gives the answer to the exchange's
-  // receiver. Succeeds, too, if the receiver refuses the rest or the answer ends within its head.
-  virtual Task<Result<>> perform(std::shared_ptr<Exchange> exchange, Http1Request* request,
-                                 StopToken stop) = 0;
+  // Sends the request and gives the answer to the receiver; both must outlive the task. Succeeds,
+  // too, if the receiver refuses the rest or the answer ends within its head. A timeout of 0 is
+  // none.
+  virtual Task<Http1Outcome> perform(const Http1Request* request, Receiver* receiver,
+                                     Duration timeout, StopToken stop) = 0;
 };
 
 }  // namespace alloy::net

@@ -255,8 +255,8 @@ Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& 
   return exchange;
 }
 
-// By itself if the server speaks HTTP/2, or if the request is plain and the server's address known;
-// otherwise through libcurl.
+// By itself if the server speaks HTTP/2, or if the request is one for the HTTP/1 client; otherwise
+// through libcurl.
 Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Exchange> exchange,
                                           StopToken stop) {
   const std::string& host = chain->url.host;
@@ -268,16 +268,20 @@ Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Ex
     if (done == Http2Client::Done::answered) co_return Result<>();
     exchange->timeout = chain->time_left();
   }
+  if (auto request = https1_request(*exchange, chain->url))
+    co_return (co_await http1->perform(&*request, exchange->receiver, exchange->timeout, stop))
+        .result;
   exchange->wants_peer_address = is_plain(*exchange, chain->url);
   if (exchange->wants_peer_address) {
     if (auto request = http1_request(*exchange, chain->url, servers)) {
-      auto done = co_await http1->perform(exchange, &*request, stop);
-      if (done) co_return done;
+      const Http1Outcome done =
+          co_await http1->perform(&*request, exchange->receiver, exchange->timeout, stop);
+      if (done.result) co_return done.result;
       servers.forget(host);
       // The name may belong to another address by now.
       const bool may_have_moved =
-          request->is_by_name && !request->is_sent && done.error().kind() != ErrorKind::stopped;
-      if (!may_have_moved) co_return done;
+          request->is_by_name && !done.is_sent && done.result.error().kind() != ErrorKind::stopped;
+      if (!may_have_moved) co_return done.result;
       exchange->timeout = chain->time_left();
     }
   }
@@ -382,7 +386,7 @@ Result<std::unique_ptr<HttpClient>> HttpClient::create(AnyExecutor executor,
   state->executor = executor;
   state->strand = strand_on(executor);
   state->multi = CurlMulti::create(state->strand);
-  state->http1 = Http1Client::create(state->strand, options.keep_alive.idle_timeout);
+  state->http1 = Http1Client::create(executor, options.keep_alive.idle_timeout);
   if (options.oauth2) {
     TRY(parse_url(options.oauth2->token_url));
     state->tokens =

@@ -1,33 +1,22 @@
 #include "net/http/client/kept_connection.h"
 
 #include <algorithm>
-#include <array>
-#include <netinet/tcp.h>
 
-#include <boost/asio/redirect_error.hpp>
-#include <fmt/format.h>
-
-#include "net/socket/listen.h"
-#include "net/socket/system_error.h"
+#include <boost/asio/post.hpp>
 
 namespace alloy::net {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-namespace {
-
-// The system makes room for this much during a pause.
-constexpr int collected_bytes_max = 1 << 20;
-
-std::string peer_text(const KeptConnection::Endpoint& endpoint) {
-  return endpoint_text(endpoint.address(), endpoint.port());
+void RequestDeadlines::add(TimePoint deadline, KeptConnection* connection) {
+  const MutexLock lock(mutex_);
+  if (deadline < timer_expiry_) start_timer(deadline);
+  entries_.emplace(deadline, connection);
 }
 
-}  // namespace
-
-RequestDeadlines::Entry RequestDeadlines::add(TimePoint deadline, KeptConnection* connection) {
-  if (deadline < timer_expiry_) start_timer(deadline);
-  return entries_.emplace(deadline, connection);
+void RequestDeadlines::remove(TimePoint deadline, KeptConnection* connection) {
+  const MutexLock lock(mutex_);
+  entries_.erase({deadline, connection});
 }
 
 void RequestDeadlines::start_timer(TimePoint expiry) {
@@ -39,34 +28,44 @@ void RequestDeadlines::start_timer(TimePoint expiry) {
 }
 
 void RequestDeadlines::expire_due() {
+  const MutexLock lock(mutex_);
   timer_expiry_ = TimePoint::max();
   const TimePoint now = TimePoint::clock::now();
-  // A connection that expires removes its entry.
-  while (!entries_.empty() && entries_.begin()->first <= now) entries_.begin()->second->expire();
+  // The request of an entry can't end meanwhile, because it needs the lock for that.
+  for (; !entries_.empty() && entries_.begin()->first <= now; entries_.erase(entries_.begin()))
+    entries_.begin()->second->interrupt(KeptConnection::Interruption::deadline);
   if (!entries_.empty()) start_timer(entries_.begin()->first);
 }
 
+void KeptConnection::begin(AnyExecutor strand, TimePoint deadline) {
+  strand_ = std::move(strand);
+  set_deadline(deadline);
+}
+
 void KeptConnection::end() {
-  ++number_;
   set_deadline(TimePoint::max());
+  ++number_;
+  strand_ = {};
   idle_since = TimePoint::clock::now();
 }
 
 void KeptConnection::set_deadline(TimePoint deadline) {
-  if (deadline_) deadlines_->remove(*deadline_);
-  deadline_.reset();
-  if (deadline != TimePoint::max()) deadline_ = deadlines_->add(deadline, this);
+  if (deadline_ != TimePoint::max()) deadlines_->remove(deadline_, this);
+  deadline_ = deadline;
+  if (deadline_ != TimePoint::max()) deadlines_->add(deadline_, this);
 }
 
-void KeptConnection::expire() {
-  set_deadline(TimePoint::max());
-  is_expired_ = true;
+void KeptConnection::interrupt(Interruption why) {
+  asio::post(strand_, [weak = weak_from_this(), number = number_.load(), why] {
+    if (const auto self = weak.lock(); self && self->number_ == number) self->take(why);
+  });
+}
+
+void KeptConnection::take(Interruption why) {
+  // The time for connecting may have run out just before the connection was made.
+  if (why == Interruption::deadline && TimePoint::clock::now() < deadline_) return;
+  (why == Interruption::stop ? is_stopped_ : is_expired_) = true;
   cancel();
-}
-
-void KeptConnection::cancel() {
-  error_code ignored;
-  socket_.cancel(ignored);
 }
 
 Result<> KeptConnection::check() const {
@@ -75,113 +74,14 @@ Result<> KeptConnection::check() const {
   return {};
 }
 
-std::unexpected<Error> KeptConnection::problem(std::string_view operation,
-                                               const error_code& error) const {
-  if (auto checked = check(); !checked) return std::unexpected(std::move(checked).error());
-  error_code ignored;
-  return fail(fmt::format("{} tcp {}->{}: {}: {}", operation,
-                          peer_text(socket_.local_endpoint(ignored)), peer_text(peer_), operation,
-                          errno_text(error.value())));
-}
-
-Result<> KeptConnection::adopt(int native) {
-  error_code error;
-  socket_.assign(peer_.protocol(), native, error);
-  if (error) {
-    ::close(native);
-    return fail(fmt::format("dial tcp {}: {}", peer_text(peer_), error.message()));
-  }
-  socket_.non_blocking(true, error);
-  return {};
-}
-
-Result<> KeptConnection::open_socket() {
-  const int opened = ::socket(peer_.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (opened < 0)
-    return fail(fmt::format("dial tcp {}: socket: {}", peer_text(peer_), errno_text(errno)));
-  const int on = 1;
-  // The end of a large body doesn't wait until the server has confirmed the rest.
-  ::setsockopt(opened, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  keep_alive(opened);
-  return adopt(opened);
-}
-
-Task<Result<>> KeptConnection::open(std::chrono::seconds timeout) {
-  CO_TRY(open_socket());
-  const TimePoint deadline = deadline_ ? (*deadline_)->first : TimePoint::max();
-  const bool is_limited = TimePoint::clock::now() + timeout < deadline;
-  if (is_limited) set_deadline(TimePoint::clock::now() + timeout);
-  error_code error;
-  co_await socket_.async_connect(peer_, asio::redirect_error(asio::use_awaitable, error));
-  if (is_expired_ && is_limited)
-    co_return fail(fmt::format("dial tcp {}: i/o timeout", peer_text(peer_)), ErrorKind::timeout);
-  CO_TRY(check());
-  if (error) {
-    co_return fail(
-        fmt::format("dial tcp {}: connect: {}", peer_text(peer_), errno_text(error.value())));
-  }
-  set_deadline(deadline);
-  // Asio keeps asking whether a socket that has connected can be written to, which would wake the
-  // thread once more after each request. It doesn't for one that it gets connected.
-  const int connected = socket_.release(error);
-  if (error) co_return fail(fmt::format("dial tcp {}: {}", peer_text(peer_), error.message()));
-  co_return adopt(connected);
-}
-
-Task<Result<>> KeptConnection::write(std::string_view head, std::string_view body) {
-  const auto parts = [&] { return std::array{asio::buffer(head), asio::buffer(body)}; };
-  const auto remove_sent = [&](size_t sent) {
-    const size_t of_head = std::min(sent, head.size());
-    head.remove_prefix(of_head);
-    body.remove_prefix(sent - of_head);
-  };
-  error_code error;
-  // A small request nearly always fits into the socket's buffer.
-  remove_sent(socket_.write_some(parts(), error));
-  if (error == asio::error::would_block) error.clear();
-  while (!error && (!head.empty() || !body.empty())) {
-    // A deadline that passes between two steps finds nothing to cancel.
-    CO_TRY(check());
-    remove_sent(co_await socket_.async_write_some(
-        parts(), asio::redirect_error(asio::use_awaitable, error)));
-  }
-  if (error) co_return problem("write", error);
-  co_return Result<>();
-}
-
-Task<Result<size_t>> KeptConnection::read(char* data, size_t size) {
-  CO_TRY(check());
-  error_code error(read_errno_, boost::system::system_category());
-  if (error) co_return problem("read", error);
-  const size_t got = co_await socket_.async_read_some(
-      asio::buffer(data, size), asio::redirect_error(asio::use_awaitable, error));
-  if (error == asio::error::eof) co_return size_t{0};
-  if (error) co_return problem("read", error);
-  co_return got;
-}
-
-size_t KeptConnection::read_now(char* data, size_t size) {
-  const ssize_t got = ::recv(socket_.native_handle(), data, size, MSG_DONTWAIT);
-  if (got >= 0) return static_cast<size_t>(got);
-  if (errno != EAGAIN && errno != EINTR) read_errno_ = errno;
-  return 0;
-}
-
-Task<> KeptConnection::pause(Duration duration, StopToken stop) {
-  error_code ignored;
-  socket_.set_option(asio::socket_base::receive_low_watermark(collected_bytes_max), ignored);
-  co_await sleep_for(duration, std::move(stop));
-  socket_.set_option(asio::socket_base::receive_low_watermark(1), ignored);
-  // Linux before 4.18 doesn't report what came meanwhile unless it is asked.
-  if (!check()) co_return;
-  co_await socket_.async_wait(asio::socket_base::wait_read,
-                              asio::redirect_error(asio::use_awaitable, ignored));
-}
-
 bool KeptConnection::is_usable(Duration idle_max) {
-  char byte = 0;
-  if (!check() || TimePoint::clock::now() - idle_since > idle_max) return false;
-  return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+  return check() && TimePoint::clock::now() - idle_since <= idle_max && is_open_and_silent();
+}
+
+void KeptConnection::remove_sent(size_t sent, std::string_view& head, std::string_view& body) {
+  const size_t of_head = std::min(sent, head.size());
+  head.remove_prefix(of_head);
+  body.remove_prefix(sent - of_head);
 }
 
 }  // namespace alloy::net
