@@ -21,6 +21,7 @@
 #include "net/http/client/in_memory.h"
 #include "net/http/client/oauth2.h"
 #include "net/http/client/proxy.h"
+#include "net/http/client/repeated_requests.h"
 #include "net/tls/tls_client_context.h"
 #include "net/tls/tls_material.h"
 #include "net/url.h"
@@ -94,6 +95,23 @@ std::string shown(Url url, bool is_redirected) {
   return url.redacted("***");
 }
 
+// Go names the URL as long as it waits for the head.
+std::unexpected<Error> hop_error(std::string_view method, std::string_view url,
+                                 const AnswerReceiver& receiver, Error error) {
+  if (receiver.has_head()) return std::unexpected(std::move(error));
+  return url_error(method, url, std::move(error));
+}
+
+// How a hop has ended, given what the client that made it says.
+Result<> finish_hop(Result<> done, AnswerReceiver& receiver) {
+  if (receiver.error()) return std::unexpected(*receiver.error());
+  TRY(std::move(done));
+  // No client complains about a head that breaks off.
+  if (!receiver.has_head())
+    return fail("net/http: HTTP/1.x transport connection broken: unexpected EOF");
+  return receiver.finish();
+}
+
 // The state of a request between two redirects.
 struct Chain {
   Request request;
@@ -136,22 +154,28 @@ Result<> follow(Chain& chain, const Response& response) {
 
 struct HttpClient::State {
   AnyExecutor executor;
-  AnyExecutor strand;  // Everything below is used on it.
   HttpClientOptions options;
+  std::unique_ptr<Http1Client> http1;
+  RepeatedRequests repeated;
+  AnyExecutor strand;  // Everything below is used on it.
   // These three are replaced together when a certificate changes. Requests in progress keep theirs.
   std::shared_ptr<const TlsClientContext> tls;
   std::shared_ptr<CurlMulti> multi;
   std::shared_ptr<Http2Client> http2;
-  std::unique_ptr<Http1Client> http1;
   KnownServers servers;
   FileCache files;
   std::unique_ptr<OAuth2TokenSource> tokens;
 
-  // A whole request, redirects and all. `self` keeps the state alive.
+  // These three make a whole request, redirects and all. `self` keeps the state alive.
+  static Task<Result<Response>> repeat(std::shared_ptr<State> self, Request request,
+                                       std::shared_ptr<const Http1Request> sent, StopToken stop);
+  static Task<Result<Response>> run_on_strand(std::shared_ptr<State> self, Request request,
+                                              StopToken stop);
   static Task<Result<Response>> run(std::shared_ptr<State> self, Request request, StopToken stop);
   // One request to one place.
   Task<Result<>> hop(Chain* chain, AnswerReceiver* receiver, StopToken stop);
   bool has_credentials(const Chain& chain) const;
+  void remember(const Chain& chain, Http1Request sent);
   Task<Result<std::string>> authorization(const Chain* chain, StopToken stop);
   Result<std::shared_ptr<Exchange>> make_exchange(const Chain& chain, std::string authorization);
   void add_headers(Exchange& exchange, const Chain& chain) const;
@@ -176,6 +200,17 @@ void HttpClient::State::add_headers(Exchange& exchange, const Chain& chain) cons
 
 bool HttpClient::State::has_credentials(const Chain& chain) const {
   return chain.url.has_user || options.basic_auth || options.authorization || tokens;
+}
+
+// Nothing is remembered that may be different next time: redirects, the address of a name, tokens,
+// and credentials from files.
+void HttpClient::State::remember(const Chain& chain, Http1Request sent) {
+  if (!RepeatedRequests::may_be_repeated(chain.request) || chain.first_url || sent.is_by_name)
+    return;
+  const auto& basic = options.basic_auth;
+  if (basic && (!basic->username_file.empty() || !basic->password_file.empty())) return;
+  if (tokens || (options.authorization && !options.authorization->credentials_file.empty())) return;
+  repeated.add(chain.request, std::move(sent), real_clock().steady());
 }
 
 Task<Result<std::string>> HttpClient::State::authorization(const Chain* chain, StopToken stop) {
@@ -276,7 +311,10 @@ Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Ex
     if (auto request = http1_request(*exchange, chain->url, servers)) {
       const Http1Outcome done =
           co_await http1->perform(&*request, exchange->receiver, exchange->timeout, stop);
-      if (done.result) co_return done.result;
+      if (done.result) {
+        remember(*chain, *std::move(request));
+        co_return done.result;
+      }
       servers.forget(host);
       // The name may belong to another address by now.
       const bool may_have_moved =
@@ -311,17 +349,10 @@ Task<Result<>> HttpClient::State::hop(Chain* chain, AnswerReceiver* receiver, St
     co_return receiver->finish();
   }
   exchange->receiver = receiver;
-  const Result<> done = co_await perform(chain, exchange, std::move(stop));
-  if (receiver->error()) co_return std::unexpected(*receiver->error());
-  CO_TRY(done);
-  if (exchange->stopped || (exchange->curl_code != 0 && !receiver->has_enough())) {
-    co_return std::unexpected(exchange_error(*exchange, chain->url));
-  }
-  // Neither of the two complains about a head that breaks off.
-  if (!receiver->has_head()) {
-    co_return fail("net/http: HTTP/1.x transport connection broken: unexpected EOF");
-  }
-  co_return receiver->finish();
+  Result<> done = co_await perform(chain, exchange, std::move(stop));
+  if (done && (exchange->stopped || (exchange->curl_code != 0 && !receiver->has_enough())))
+    done = std::unexpected(exchange_error(*exchange, chain->url));
+  co_return finish_hop(std::move(done), *receiver);
 }
 
 Task<Result<Response>> HttpClient::State::run(std::shared_ptr<State> self, Request request,
@@ -349,13 +380,11 @@ Task<Result<Response>> HttpClient::State::run(std::shared_ptr<State> self, Reque
     Response response;
     AnswerReceiver receiver(chain.request, self->options.follow_redirects, response);
     auto result = co_await self->hop(&chain, &receiver, stop);
-    if (!result) {
-      // Go names the URL as long as it waits for the head.
-      if (receiver.has_head()) co_return std::unexpected(std::move(result).error());
-      co_return url_error(chain.request.method, shown_url(), std::move(result).error());
-    }
+    if (!result)
+      co_return hop_error(chain.request.method, shown_url(), receiver, std::move(result).error());
     response.body_lost_at = chain.body_lost_at;
     if (!receiver.is_redirect()) co_return response;
+    self->repeated.forget(chain.request);
     if (redirects == redirects_max) {
       const auto next = parse_url(response.headers.get("Location"));
       co_return url_error(chain.request.method, next ? shown(*next, true) : shown_url(),
@@ -365,6 +394,40 @@ Task<Result<Response>> HttpClient::State::run(std::shared_ptr<State> self, Reque
       co_return url_error(chain.request.method, shown_url(), std::move(followed).error());
     }
   }
+}
+
+Task<Result<Response>> HttpClient::State::run_on_strand(std::shared_ptr<State> self,
+                                                        Request request, StopToken stop) {
+  if (stop.stop_requested()) co_return fail("context canceled", ErrorKind::stopped);
+  if (co_await asio::this_coro::executor == self->strand)
+    co_return co_await run(self, std::move(request), std::move(stop));
+  auto response = co_await asio::co_spawn(
+      self->strand, run(self, std::move(request), std::move(stop)), asio::use_awaitable);
+  // The caller goes on within the client's strand, where its work would hold up all other requests.
+  co_await asio::post(asio::use_awaitable);
+  co_return response;
+}
+
+// Sends the same bytes as last time. That needs nothing of the client's strand, so it stays on the
+// caller's.
+Task<Result<Response>> HttpClient::State::repeat(std::shared_ptr<State> self, Request request,
+                                                 std::shared_ptr<const Http1Request> sent,
+                                                 StopToken stop) {
+  if (stop.stop_requested()) co_return fail("context canceled", ErrorKind::stopped);
+  const SteadyTime begin = real_clock().steady();
+  Response response;
+  AnswerReceiver receiver(request, self->options.follow_redirects, response);
+  Http1Outcome outcome =
+      co_await self->http1->perform(sent.get(), &receiver, request.timeout, stop);
+  if (Result<> done = finish_hop(std::move(outcome.result), receiver); !done) {
+    CO_TRY(const Url url, parse_url(request.url));
+    co_return hop_error(request.method, shown(url, false), receiver, std::move(done).error());
+  }
+  if (!receiver.is_redirect()) co_return response;
+  // The server has begun to redirect. It is asked once more, in the way that can follow it.
+  if (request.timeout > Duration::zero())
+    request.timeout = std::max<Duration>(request.timeout - (real_clock().steady() - begin), 1ns);
+  co_return co_await run_on_strand(self, std::move(request), std::move(stop));
 }
 
 HttpClient::HttpClient(std::shared_ptr<State> state) : state_(std::move(state)) {}
@@ -397,15 +460,11 @@ Result<std::unique_ptr<HttpClient>> HttpClient::create(AnyExecutor executor,
 }
 
 Task<Result<Response>> HttpClient::fetch(Request request, StopToken stop) {
-  const auto state = state_;
-  if (stop.stop_requested()) co_return fail("context canceled", ErrorKind::stopped);
-  if (co_await asio::this_coro::executor == state->strand)
-    co_return co_await State::run(state, std::move(request), std::move(stop));
-  auto response = co_await asio::co_spawn(
-      state->strand, State::run(state, std::move(request), std::move(stop)), asio::use_awaitable);
-  // The caller goes on within the client's strand, where its work would hold up all other requests.
-  co_await asio::post(asio::use_awaitable);
-  co_return response;
+  if (RepeatedRequests::may_be_repeated(request)) {
+    if (auto sent = state_->repeated.find(request, real_clock().steady()))
+      return State::repeat(state_, std::move(request), std::move(sent), std::move(stop));
+  }
+  return State::run_on_strand(state_, std::move(request), std::move(stop));
 }
 
 }  // namespace alloy::net
