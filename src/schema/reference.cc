@@ -1,5 +1,7 @@
 #include "schema/reference.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/text.h"
@@ -21,6 +23,24 @@ std::string cell(std::string_view text) {
   return out;
 }
 
+// Markdown would take "<name>" for a tag and "__path__" for bold text, unless they are in code.
+std::string prose(std::string_view text) {
+  std::string out;
+  bool is_code = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '`') is_code = !is_code;
+    if (!is_code && text.substr(i).starts_with("__")) {
+      const size_t end = std::min(text.find_first_of(" ,.;)", i), text.size());
+      out += fmt::format("`{}`", text.substr(i, end - i));
+      i = end - 1;
+      continue;
+    }
+    if (!is_code && text[i] == '<') out += '\\';
+    out += text[i];
+  }
+  return out;
+}
+
 // A block of the schema, with the name that leads to it from the top.
 struct Section {
   std::string path;
@@ -38,7 +58,7 @@ class ReferenceWriter {
     for (size_t i = 0; i < pending_.size(); ++i) {
       Section section = pending_[i];
       out_ += fmt::format("\n{} `{}`\n\n{}\n\n", heading_, section.path,
-                          full_description(*section.field));
+                          prose(full_description(*section.field)));
       const Schema& inner = section.type->schema();
       write_tables(inner, section.path);
     }
@@ -91,8 +111,9 @@ void ReferenceWriter::write_attributes(const Schema& schema, const void* default
     bool is_required = field.presence == Presence::required;
     std::string text = default_text(field, defaults);
     if (!text.empty()) text = fmt::format("`{}`", text);
-    out_ += fmt::format("| `{}` | `{}` | {} | {} | {} |\n", field.name, type_text(*field.type),
-                        cell(full_description(field)), cell(text), is_required ? "yes" : "no");
+    out_ +=
+        fmt::format("| `{}` | `{}` | {} | {} | {} |\n", field.name, type_text(*field.type),
+                    cell(prose(full_description(field))), cell(text), is_required ? "yes" : "no");
   }
 }
 
@@ -130,7 +151,7 @@ void ReferenceWriter::write_block(const Field& field, std::string name, const Me
     out_ += "| Block | Description | How many |\n| --- | --- | --- |\n";
   }
   std::string full = path.empty() ? name : fmt::format("{} > {}", path, name);
-  out_ += fmt::format("| `{}` | {} | {} |\n", name, cell(full_description(field)), count);
+  out_ += fmt::format("| `{}` | {} | {} |\n", name, cell(prose(full_description(field))), count);
   if (type.kind == MemberKind::map) return;
   // A block inside itself is described once, where it is first met.
   for (const Section& section : pending_) {
@@ -144,8 +165,8 @@ std::string export_rows(const Schema& schema) {
   for (const Field& field : schema.fields) {
     if (field.kind == FieldKind::inlined) rows += export_rows(field.type->schema());
     if (field.kind != FieldKind::attribute) continue;
-    rows +=
-        fmt::format("| `{}` | `{}` | {} |\n", field.name, type_text(*field.type), cell(field.doc));
+    rows += fmt::format("| `{}` | `{}` | {} |\n", field.name, type_text(*field.type),
+                        cell(prose(field.doc)));
   }
   return rows;
 }

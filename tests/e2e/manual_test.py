@@ -55,6 +55,12 @@ class Manual(Story):
                     self.assertTrue(target.exists())
                     self.assertTrue(not place or place in places_in(target))
 
+    def test_no_page_has_text_that_markdown_would_swallow(self):
+        for page in (TOP / "docs").rglob("*.md"):
+            prose = re.sub(r"^    .*|``.*?``|`[^`]*`|<https?://[^>]*>|<!--.*?-->", "", text_of(page), flags=re.M)
+            with self.subTest(page.name):
+                self.assertEqual(re.findall(r"(?<!\\)<[a-z/][^<>\n]*>|(?<!\w)__\w+__", prose), [])
+
     def validate(self, path, *flags):
         command = [ALLOY, "validate", "--stability.level=experimental",
                    "--feature.community-components.enabled", *flags, path]
