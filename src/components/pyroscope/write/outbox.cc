@@ -54,6 +54,13 @@ int64_t Outbox::next_id() {
   return last_id_;
 }
 
+// The caller holds the lock.
+bool Outbox::has_backlog() const {
+  return std::ranges::any_of(endpoints_, [&](const std::string& key) {
+    return log_->reader_stats(key).records_pending > requests_usual;
+  });
+}
+
 Result<> Outbox::receive(const ProfileBatch& batch) {
   EncodedProfile record = encode_record(batch, external_labels_);
   const std::vector<std::string_view> parts = record.parts();
@@ -64,8 +71,10 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
   {
     const std::lock_guard lock(mutex_);
     record.info.time_min = record.info.time_max = next_id();
+    // Senders that all wait through an outage can't pass on their next profiles, and drop them.
+    was_wait_in_vain_ = was_wait_in_vain_ && has_backlog();
     // Before the record is there: it may be sent at once.
-    if (batch.delivery && !endpoints_.empty()) {
+    if (batch.delivery && !endpoints_.empty() && !was_wait_in_vain_) {
       waiting_.emplace(record.info.time_min,
                        Waiting{.delivery = batch.delivery,
                                .refusal_status = batch.refusal_status,
@@ -134,6 +143,7 @@ bool Outbox::release_overdue() {
   while (!waiting_.empty() && waiting_.begin()->second.until <= now) {
     overdue.push_back(std::move(waiting_.begin()->second));
     waiting_.erase(waiting_.begin());
+    was_wait_in_vain_ = true;
   }
   return !waiting_.empty();
 }

@@ -56,6 +56,7 @@ class Outbox {
   };
 
   int64_t next_id();
+  bool has_backlog() const;
   static Task<> serve(std::shared_ptr<Outbox> self, Task<> direct, StopToken stop);
   bool release_overdue();
 
@@ -68,6 +69,7 @@ class Outbox {
   mutable std::mutex mutex_;  // Guards everything below.
   std::vector<std::string> endpoints_;
   int64_t last_id_ = 0;
+  bool was_wait_in_vain_ = false;       // That of a sender, since there was last no backlog.
   std::map<int64_t, Waiting> waiting_;  // The key is the id in the record.
 };
 

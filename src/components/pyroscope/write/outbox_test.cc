@@ -200,4 +200,22 @@ TEST_CASE_FIXTURE(OutboxFixture, "what is on its way when the program stops is i
   CHECK(is_written(2));
 }
 
+TEST_CASE_FIXTURE(OutboxFixture, "senders don't wait behind a backlog that others waited for") {
+  transports[0]->is_open = false;
+  for (int i = 0; i < 20; ++i) send();
+  REQUIRE(eventually([&] {
+    clock.advance(1s);
+    return delivered == 20;
+  }));
+  // The queue may keep the profile in memory for a moment, but then nothing holds its sender.
+  send();
+  log->write_lent();
+  CHECK(eventually([&] { return delivered == 21; }));
+  transports[0]->is_open = true;
+  REQUIRE(eventually([&] { return log->is_drained(); }));
+  transports[0]->verdict = Verdict::refused;
+  send();
+  CHECK(eventually([&] { return failed == 1; }));
+}
+
 }  // namespace alloy::pyroscope::write

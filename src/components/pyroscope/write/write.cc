@@ -236,6 +236,8 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   if (endpoint.max_backoff_retries == EndpointArguments::retries_default) {
     transport.trial_max = trial_max;
     transport.spares_outages = true;
+    if (endpoint.max_backoff_period == EndpointArguments().max_backoff_period)
+      transport.backoff_slows_at = 2s;
   } else {
     transport.attempts_max =
         static_cast<uint64_t>(std::max<int64_t>(endpoint.max_backoff_retries, 0));
