@@ -20,7 +20,8 @@ struct Packages {
 
 // Returns the name of the package on this system; empty if there is none.
 std::string package_of(std::string_view file) {
-  constexpr Packages known[] = {{"libbson-1.0", "libbson-1.0-0", "libbson"},
+  // MongoDB's client brings libbson with it.
+  constexpr Packages known[] = {{"libbson-1.0", "libmongoc-1.0-0", "mongo-c-driver-libs"},
                                 {"libcurl", "libcurl4", "libcurl"},
                                 {"libmariadb", "libmariadb3", "mariadb-connector-c"},
                                 {"libmongoc-1.0", "libmongoc-1.0-0", "mongo-c-driver-libs"},

@@ -286,6 +286,7 @@ own:
 class ClientLibraries(Story):
     def test_one_that_is_missing_or_old_only_makes_its_exporter_unhealthy(self):
         (self.folder / "libmariadb.so.3").write_text("no library")
+        (self.folder / "libclntsh.so").write_text("no library")
         # Any other library lacks the functions, as an old one does.
         other = next(line.split()[-1] for line in pathlib.Path("/proc/self/maps").read_text().splitlines()
                      if "/libm." in line or "/libm-" in line)
@@ -298,8 +299,13 @@ prometheus.exporter.mysql "x" {{
 prometheus.exporter.postgres "x" {{
   data_source_names = ["postgresql://monitor@127.0.0.1:{free_port()}/postgres"]
 }}
+
+prometheus.exporter.oracledb "x" {{
+  connection_string = "oracle://monitor:secret@127.0.0.1:{free_port()}/orcl"
+}}
 """, wrap=["env", f"LD_LIBRARY_PATH={self.folder}"]))
         for name, down, remedy in [("mysql", "mysql_up 0", "install the package libmariadb3"),
+                                   ("oracledb", 'oracledb_up{database="default"} 0', "Oracle's Instant Client is needed"),
                                    ("postgres", "pg_up 0", "upgrade the package libpq5")]:
             health = alloy.component(f"prometheus.exporter.{name}.x")["health"]
             self.assertEqual(health["state"], "unhealthy")

@@ -298,9 +298,14 @@ std::string describe(const std::string& address, Duration timeout) {
       seconds, place->host, place->port, service);
 }
 
-Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits) {
+Result<> check_library() {
   if (const auto& loaded = library_file().load(library); !loaded)
     return fail("Oracle's Instant Client is needed: " + std::string(loaded.error().message()));
+  return {};
+}
+
+Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits) {
+  TRY(check_library());
   auto connection = std::make_unique<OracleConnection>(std::move(limits));
   TRY(connection->open(database));
   return connection;

@@ -21,6 +21,9 @@ class Client : public sql::Connection {
   virtual void set_timeout(Duration timeout) = 0;
 };
 
+// Says why the client library can't be used.
+Result<> check_library();
+
 // Connects and logs in: one attempt, within the limits.
 Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits);
 

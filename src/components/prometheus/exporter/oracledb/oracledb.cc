@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "components/prometheus/exporter/oracledb/client.h"
 #include "components/prometheus/exporter/oracledb/questions.h"
+#include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/exporter/side_by_side.h"
@@ -222,6 +223,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
     TRY(Place place, find_place(database));
     places.push_back(std::move(place));
   }
+  report_client_library(check_library(), options);
   const std::string instance = places.size() == 1 ? places.front().instance : options.global_id();
   return Exporter{
       .instance = instance,
