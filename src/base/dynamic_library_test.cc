@@ -18,7 +18,7 @@ TEST_CASE("a library that is linked in needs no file, and has only its own funct
   DynamicLibrary library("liblinked.so.1");
   void (*end)() = nullptr;
   REQUIRE(library.load([&] { library.bind(end, "linked_end"); }));
-  CHECK(end == linked_functions[0].address);
+  CHECK((end == linked_functions[0].address));
   CHECK(library.symbol("malloc") == nullptr);
   CHECK_FALSE(library.load());
 }
