@@ -4,6 +4,10 @@
 #include <git2.h>
 #include <git2/sys/repository.h>
 #include <memory>
+// Version 1.8 has moved git_error_set_str() there.
+#if __has_include(<git2/sys/errors.h>)
+#include <git2/sys/errors.h>
+#endif
 
 #include "base/dynamic_library.h"
 #include "base/error.h"

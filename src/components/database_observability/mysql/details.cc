@@ -140,7 +140,7 @@ Result<> SchemaDetails::tell_table(Round& round, const std::string& schema,
       round.connection.query(fmt::format("SHOW CREATE TABLE {}.{}", name(schema), name(table))));
   TRY(const TableSpec spec,
       read_table(round.connection, fmt::format("table_schema = {} AND table_name = {}",
-                                               quoted(schema), quoted(table))));
+                                               sql_literal(schema), sql_literal(table))));
   round.out.push_back(
       Entry("create_statement")
           .add("schema", schema)
@@ -231,7 +231,7 @@ class SetupActors final : public Collector {
   Result<> collect(Round& round) override {
     TRY(const sql::Rows own,
         round.connection.query("SELECT SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AS user"));
-    const std::string user = quoted(own.empty() ? "" : own.text(0, size_t{0}));
+    const std::string user = sql_literal(own.empty() ? "" : own.text(0, size_t{0}));
     TRY(const sql::Rows known,
         round.connection.query("SELECT enabled AS enabled, history AS history FROM "
                                "performance_schema.setup_actors WHERE user = " +
@@ -257,7 +257,7 @@ class SetupActors final : public Collector {
 
 }  // namespace
 
-std::string quoted(std::string_view text) {
+std::string sql_literal(std::string_view text) {
   std::string result = "'";
   for (const char c : text) {
     if (c == '\'' || c == '\\') result += '\\';
@@ -268,7 +268,7 @@ std::string quoted(std::string_view text) {
 
 std::string excluded_schemas(const Arguments& arguments) {
   std::string list = "'mysql', 'performance_schema', 'sys', 'information_schema'";
-  for (const std::string& schema : arguments.exclude_schemas) list += ", " + quoted(schema);
+  for (const std::string& schema : arguments.exclude_schemas) list += ", " + sql_literal(schema);
   return list;
 }
 

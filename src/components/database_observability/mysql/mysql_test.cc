@@ -12,7 +12,7 @@ namespace {
 
 TEST_CASE("database_observability.mysql writes schemas into statements as texts") {
   using namespace database_observability::mysql;
-  CHECK(quoted("it's \\ here") == "'it\\'s \\\\ here'");
+  CHECK(sql_literal("it's \\ here") == "'it\\'s \\\\ here'");
   Arguments arguments;
   arguments.exclude_schemas = {"a'b"};
   CHECK(excluded_schemas(arguments).ends_with(", 'a\\'b'"));

@@ -114,7 +114,7 @@ class ExplainPlans final : public Collector {
         statements.push_back({.schema = std::string(rows.text(row, "s")),
                               .digest = std::string(rows.text(row, "d")),
                               .text = std::string(rows.text(row, "q"))});
-      if (!rows.empty()) since_ = quoted(rows.text(rows.size() - 1, "seen"));
+      if (!rows.empty()) since_ = sql_literal(rows.text(rows.size() - 1, "seen"));
       plans_.add(std::move(statements));
     }
     SchemaConnection connection;

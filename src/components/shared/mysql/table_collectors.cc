@@ -42,7 +42,7 @@ constexpr auto file_instances = std::to_array<ColumnMetric>({
 });
 
 // A text as it stands in a statement.
-std::string quoted(std::string_view text) {
+std::string sql_literal(std::string_view text) {
   std::string result = "'";
   for (const char c : text) {
     if (c == '\'' || c == '\\') result += '\\';
@@ -158,7 +158,7 @@ Result<> collect_memory_events(sql::Connection& connection, const ExporterArgume
       "sum_number_of_bytes_free AS free_bytes_total, current_number_of_bytes_used AS used_bytes "
       "FROM performance_schema.memory_summary_global_by_event_name "
       "WHERE count_alloc > 0",
-      prefix.size(), quoted(prefix));
+      prefix.size(), sql_literal(prefix));
   return sql::ask(
       connection,
       {"perf_schema.memory_events", query, 1, "mysql_perf_schema_memory_events_", memory}, {}, out);
@@ -173,7 +173,7 @@ Result<> collect_file_instances(sql::Connection& connection, const ExporterArgum
         "file_name END AS file_name, event_name AS event_name, '{2}' AS mode, count_{2} AS total, "
         "sum_number_of_bytes_{2} AS bytes FROM performance_schema.file_summary_by_instance "
         "WHERE file_name REGEXP {3}",
-        prefix.size(), quoted(prefix), mode, quoted(arguments.file_instances.filter));
+        prefix.size(), sql_literal(prefix), mode, sql_literal(arguments.file_instances.filter));
   };
   const std::string both = query("read") + " UNION ALL " + query("write");
   return sql::ask(

@@ -187,7 +187,7 @@ std::string write_proto(const ZipkinSpan& span) {
   return list.bytes();
 }
 
-std::string quoted(std::string_view text) {
+std::string json_literal(std::string_view text) {
   std::string json;
   append_json_string(json, text);
   return json;
@@ -199,12 +199,12 @@ std::string json_endpoint(std::string_view member, const std::optional<Endpoint>
   const auto add = [&](std::string_view name, const std::string& value) {
     json += fmt::format(R"({}"{}":{})", json.empty() ? "" : ",", name, value);
   };
-  if (!endpoint->service.empty()) add("serviceName", quoted(endpoint->service));
+  if (!endpoint->service.empty()) add("serviceName", json_literal(endpoint->service));
   if (!endpoint->address.empty()) {
     const bool is_v4 = endpoint->address.size() == 4;
     std::array<char, INET6_ADDRSTRLEN> text = {};
     inet_ntop(is_v4 ? AF_INET : AF_INET6, endpoint->address.data(), text.data(), text.size());
-    add(is_v4 ? "ipv4" : "ipv6", quoted(text.data()));
+    add(is_v4 ? "ipv4" : "ipv6", json_literal(text.data()));
   }
   if (endpoint->port != 0) add("port", std::to_string(endpoint->port));
   return fmt::format(R"(,"{}":{{{}}})", member, json);
@@ -218,7 +218,7 @@ std::string write_json(const ZipkinSpan& span) {
   if (trace_id.starts_with("0000000000000000")) trace_id.erase(0, 16);
   std::string json = fmt::format(R"({{"traceId":"{}","id":"{}")", trace_id, to_hex(span.id));
   if (!span.parent_id.empty()) json += fmt::format(R"(,"parentId":"{}")", to_hex(span.parent_id));
-  if (!span.name.empty()) json += R"(,"name":)" + quoted(span.name);
+  if (!span.name.empty()) json += R"(,"name":)" + json_literal(span.name);
   if (span.kind != 0) json += fmt::format(R"(,"kind":"{}")", kinds[span.kind]);
   if (span.microseconds != 0) json += fmt::format(R"(,"timestamp":{})", span.microseconds);
   if (span.duration != 0) json += fmt::format(R"(,"duration":{})", span.duration);
@@ -226,12 +226,13 @@ std::string write_json(const ZipkinSpan& span) {
   std::string annotations;
   for (const Annotation& annotation : span.annotations) {
     annotations += fmt::format(R"({}{{"timestamp":{},"value":{}}})", annotations.empty() ? "" : ",",
-                               annotation.microseconds, quoted(annotation.value));
+                               annotation.microseconds, json_literal(annotation.value));
   }
   if (!annotations.empty()) json += fmt::format(R"(,"annotations":[{}])", annotations);
   std::string tags;
   for (const auto& [name, value] : span.tags) {
-    tags += fmt::format("{}{}:{}", tags.empty() ? "" : ",", quoted(name), quoted(value));
+    tags +=
+        fmt::format("{}{}:{}", tags.empty() ? "" : ",", json_literal(name), json_literal(value));
   }
   if (!tags.empty()) json += fmt::format(R"(,"tags":{{{}}})", tags);
   return json + "}";
