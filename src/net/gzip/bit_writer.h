@@ -15,19 +15,21 @@ namespace alloy::net {
 // Writes bits to a text, from the lowest one on.
 class BitWriter {
  public:
-  explicit BitWriter(std::string& out) : out_(out), used_(out.size()) {}
+  explicit BitWriter(std::string& out) : out_(&out), next_(out.data() + out.size()) {}
 
   // Sees to it that there is room for so many bits, and a few more.
   void reserve(size_t bits) {
-    const size_t bytes = used_ + bits / 8 + 2 * sizeof(uint64_t);
-    if (bytes > out_.size()) out_.resize(std::max(bytes, out_.size() * 3 / 2));
+    const auto used = static_cast<size_t>(next_ - out_->data());
+    const size_t bytes = used + bits / 8 + 2 * sizeof(uint64_t);
+    if (bytes > out_->size()) out_->resize(std::max(bytes, out_->size() * 3 / 2));
+    next_ = out_->data() + used;
   }
   // At most 48 bits.
   void add(uint64_t bits, size_t count) {
     bits_ |= bits << count_;
     count_ += count;
-    std::memcpy(out_.data() + used_, &bits_, sizeof bits_);
-    used_ += count_ / 8;
+    std::memcpy(next_, &bits_, sizeof bits_);
+    next_ += count_ / 8;
     bits_ >>= count_ / 8 * 8;
     count_ %= 8;
   }
@@ -35,17 +37,17 @@ class BitWriter {
   void add_bytes(std::string_view bytes) {
     add(0, (8 - count_) % 8);
     reserve(bytes.size() * 8);
-    bytes.copy(out_.data() + used_, bytes.size());
-    used_ += bytes.size();
+    bytes.copy(next_, bytes.size());
+    next_ += bytes.size();
   }
   void finish() {
     add(0, (8 - count_) % 8);
-    out_.resize(used_);
+    out_->resize(static_cast<size_t>(next_ - out_->data()));
   }
 
  private:
-  std::string& out_;
-  size_t used_;
+  std::string* out_;
+  char* next_;  // Within `out_`.
   uint64_t bits_ = 0;
   size_t count_ = 0;  // Below 8 between two calls.
 };

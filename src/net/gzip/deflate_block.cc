@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <span>
+#include <vector>
+
+#include "net/gzip/huffman_code.h"
 
 namespace alloy::net {
 namespace {
@@ -76,18 +79,13 @@ class CodeLengths {
   std::array<HuffmanCode, 19> codes_;
 };
 
-struct SizeCode {
-  uint32_t bits;
-  uint32_t count;
-};
-
 // What doesn't get smaller stays as it is.
-void write_plain(std::string_view bytes, DeflateBlock::Place place, BitWriter& out) {
+void write_plain(std::string_view bytes, BlockPlace place, BitWriter& out) {
   do {
     const std::string_view piece = bytes.substr(0, plain_block_max);
     bytes.remove_prefix(piece.size());
     out.reserve(3);
-    out.add(place == DeflateBlock::Place::last && bytes.empty() ? 1 : 0, 3);
+    out.add(place == BlockPlace::last && bytes.empty() ? 1 : 0, 3);
     const auto size = static_cast<uint16_t>(piece.size());
     const auto inverted = static_cast<uint16_t>(~size);
     const char sizes[] = {static_cast<char>(size), static_cast<char>(size >> 8),
@@ -97,62 +95,57 @@ void write_plain(std::string_view bytes, DeflateBlock::Place place, BitWriter& o
   } while (!bytes.empty());
 }
 
+template <class T>
+using BySymbol = std::array<T, DeflateItem::symbol_count>;
+
+constexpr size_t extra_bits_of(size_t symbol) {
+  constexpr size_t distances = DeflateItem::first_distance_symbol;
+  if (symbol >= distances + 4) return (symbol - distances) / 2 - 1;
+  return symbol > 264 && symbol < 285 ? (symbol - 261) / 4 : 0;
+}
+
+// It takes and returns the writer, so that the compiler keeps it in registers.
+BitWriter write_items(std::span<const DeflateItem> items, const BySymbol<HuffmanCode>& codes,
+                      BitWriter out) {
+  BySymbol<uint8_t> lengths;  // With the extra bits.
+  for (size_t symbol = 0; symbol < lengths.size(); ++symbol)
+    lengths[symbol] = static_cast<uint8_t>(codes[symbol].length + extra_bits_of(symbol));
+  const auto bits_of = [&codes](DeflateItem item) {
+    return codes[item.symbol].bits | uint64_t{item.extra} << codes[item.symbol].length;
+  };
+  // A size has at most 20 bits and a distance 28, so any two neighbours can be written at once.
+  for (; items.size() >= 2; items = items.subspan(2)) {
+    const size_t first_length = lengths[items[0].symbol];
+    out.add(bits_of(items[0]) | bits_of(items[1]) << first_length,
+            first_length + lengths[items[1].symbol]);
+  }
+  if (!items.empty()) out.add(bits_of(items[0]), lengths[items[0].symbol]);
+  return out;
+}
+
 }  // namespace
 
-size_t DeflateBlock::count_bits() const {
+void write_deflate_block(std::span<const DeflateItem> items, std::string_view text,
+                         BlockPlace place, BitWriter& out) {
+  constexpr size_t distances = DeflateItem::first_distance_symbol;
+  BySymbol<uint32_t> counts = {};
+  for (const DeflateItem item : items) ++counts[item.symbol];
+  ++counts[end_of_block];
+  BySymbol<HuffmanCode> codes;
+  const auto literal_codes = std::span(codes).first(distances);
+  const auto distance_codes = std::span(codes).subspan(distances);
+  make_huffman_codes(std::span(counts).first(distances), 15, literal_codes);
+  make_huffman_codes(std::span(counts).subspan(distances), 15, distance_codes);
   size_t bits = 0;
-  for (size_t i = 0; i < literals_.size(); ++i) {
-    const size_t extra = i > 264 && i < 285 ? (i - 261) / 4 : 0;
-    bits += literals_[i] * (literal_codes_[i].length + extra);
-  }
-  for (size_t i = 0; i < distances_.size(); ++i) {
-    const size_t extra = i > 3 ? i / 2 - 1 : 0;
-    bits += distances_[i] * (distance_codes_[i].length + extra);
-  }
-  return bits;
-}
-
-void DeflateBlock::write(const char* end, Place place, BitWriter& out) {
-  ++literals_[end_of_block];
-  make_huffman_codes(literals_, 15, literal_codes_);
-  make_huffman_codes(distances_, 15, distance_codes_);
-  const size_t bits = count_bits();
-  if (text_bytes_ <= plain_bytes_max && bits / 8 >= text_bytes_) {
-    write_plain({end - text_bytes_, text_bytes_}, place, out);
-  } else {
-    out.reserve(3);
-    out.add(place == Place::last ? 0b101 : 0b100, 3);
-    CodeLengths(literal_codes_, distance_codes_).write(out);
-    out.reserve(bits);
-    write_items(out);
-    out.add(literal_codes_[end_of_block]);
-  }
-  items_.clear();
-  text_bytes_ = 0;
-  literals_ = {};
-  distances_ = {};
-}
-
-void DeflateBlock::write_items(BitWriter& out) const {
-  // A size's code together with its extra bits.
-  std::array<SizeCode, repeat_bytes_max + 1> sizes = {};
-  for (size_t size = repeat_bytes_min; size < sizes.size(); ++size) {
-    const DeflateSymbol& symbol = size_symbols[size];
-    const HuffmanCode code = literal_codes_[symbol.number];
-    sizes[size] = {static_cast<uint32_t>(code.bits | (size - symbol.first) << code.length),
-                   static_cast<uint32_t>(code.length + symbol.extra_bits)};
-  }
-  for (const Item& item : items_) {
-    if (item.distance == 0) {
-      out.add(literal_codes_[item.value]);
-      continue;
-    }
-    const DeflateSymbol symbol = distance_symbol(item.distance);
-    const HuffmanCode code = distance_codes_[symbol.number];
-    const SizeCode& size = sizes[item.value];
-    const uint64_t distance = code.bits | (uint64_t{item.distance} - symbol.first) << code.length;
-    out.add(size.bits | distance << size.count, size.count + code.length + symbol.extra_bits);
-  }
+  for (size_t symbol = 0; symbol < counts.size(); ++symbol)
+    bits += counts[symbol] * (codes[symbol].length + extra_bits_of(symbol));
+  if (bits / 8 >= text.size()) return write_plain(text, place, out);
+  out.reserve(3);
+  out.add(place == BlockPlace::last ? 0b101 : 0b100, 3);
+  CodeLengths(literal_codes, distance_codes).write(out);
+  out.reserve(bits);
+  out = write_items(items, codes, out);
+  out.add(codes[end_of_block]);
 }
 
 }  // namespace alloy::net

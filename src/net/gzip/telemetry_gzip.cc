@@ -1,7 +1,7 @@
 #include "net/gzip/telemetry_gzip.h"
 
 #include <algorithm>
-#include <cstring>
+#include <array>
 #include <libdeflate.h>
 #include <memory>
 #include <string_view>
@@ -13,14 +13,9 @@
 namespace alloy::net {
 namespace {
 
-// Repeats that are at least this long are taken without a look at the next byte, which may begin a
-// longer one.
-constexpr size_t good_repeat_bytes = 32;
 // A text in pieces is copied into a buffer of this size, one part after the other. It fits into the
 // cache of a processor.
-constexpr size_t buffer_bytes = 512 << 10;
-// How much of the text before a part stays in front of it. Repeats and blocks go back to it.
-constexpr size_t kept_bytes = std::max(repeat_distance_max, DeflateBlock::plain_bytes_max);
+constexpr size_t buffer_bytes = 8 * repeat_distance_max;
 // Telemetry gets at least this much smaller, as a rule.
 constexpr size_t usual_ratio = 8;
 
@@ -29,77 +24,69 @@ class Deflater {
  public:
   explicit Deflater(BitWriter& out) : out_(out) {}
 
-  // Compresses the memory from `at` on. What is before it, from `begin` on, is the text that came
-  // before; the rest of that, `dropped` bytes since the last call, is gone. Returns how far it got:
-  // the end of what isn't the last part decides on how the next one begins.
-  const char* write(const char* begin, const char* at, const char* end, size_t dropped,
-                    DeflateBlock::Place place) {
-    const bool is_last = place == DeflateBlock::Place::last;
-    const size_t needed =
-        RepeatFinder::hashed_bytes + repeat_bytes_min + (is_last ? 0 : repeat_bytes_max);
-    finder_->set_text(begin, end, dropped);
-    at = write_repeats(at, end - std::min<size_t>(end - at, needed));
-    if (!is_last) return at;
-    while (at < end) {
-      if (block_.is_full()) block_.write(at, DeflateBlock::Place::inner, out_);
-      block_.add(*at++);
-    }
-    block_.write(end, place, out_);
-    return end;
+  // Compresses the memory from `at` to `end`. From `begin` on, it has the text that came before.
+  void write(const char* begin, const char* at, const char* end, BlockPlace place) {
+    checksum_ = libdeflate_crc32(checksum_, at, static_cast<size_t>(end - at));
+    finder_.set_text(begin, end);
+    do {
+      const Block block = fill_block(begin, at, end);
+      write_deflate_block({items_.data(), block.items}, {at, block.end},
+                          block.end == end ? place : BlockPlace::inner, out_);
+      at = block.end;
+    } while (at != end);
   }
+  uint32_t checksum() const { return checksum_; }
 
  private:
-  const char* write_repeats(const char* at, const char* end) {
-    while (at < end) {
-      if (block_.is_full()) block_.write(at, DeflateBlock::Place::inner, out_);
-      const Repeat found = has_next_ ? next_ : finder_->find(at);
-      has_next_ = false;
-      if (found.size == 0) {
-        block_.add(*at++);
+  // More would need less room for codes, but these would fit worse.
+  static constexpr size_t block_items = 48 << 10;
+  struct Block {
+    const char* end;
+    size_t items;
+  };
+
+  // A call for each byte would cost as much as the search, so all is inlined.
+  [[gnu::flatten]] Block fill_block(const char* begin, const char* at, const char* end) {
+    DeflateItem* item = items_.data();
+    const DeflateItem* const full = item + block_items;
+    const char* const last = end - std::min<size_t>(end - at, RepeatFinder::hashed_bytes);
+    const char* after_repeat = at;
+    if (at == begin && at != end) *item++ = DeflateItem::of_byte(*at++);
+    while (at < last && item < full) {
+      item[0] = DeflateItem::of_byte(at[0]);
+      const Repeat repeat = finder_.find(at, after_repeat);
+      if (repeat.size == 0) {
+        ++item;
+        ++at;
         continue;
       }
-      const char* remembered = at + 1;
-      if (found.size < good_repeat_bytes && at + 1 < end) {
-        next_ = finder_->find(++remembered - 1);
-        if (next_.size > found.size) {
-          has_next_ = true;
-          block_.add(*at++);
-          continue;
-        }
-      }
-      block_.add(found);
-      at += found.size;
-      finder_->remember_words(remembered, std::min(at, end));
+      // The repeat may leave two more bytes in front of it, or take the place of earlier ones.
+      item[1] = DeflateItem::of_byte(at[1]);
+      item += repeat.begin - at;
+      *item++ = DeflateItem::of_size(repeat.size);
+      *item++ = DeflateItem::of_distance(repeat.distance);
+      at = after_repeat = repeat.begin + repeat.size;
     }
-    return at;
+    while (at < end && item < full) *item++ = DeflateItem::of_byte(*at++);
+    return {.end = at, .items = static_cast<size_t>(item - items_.data())};
   }
 
   BitWriter& out_;
-  const std::unique_ptr<RepeatFinder> finder_ = std::make_unique<RepeatFinder>();
-  DeflateBlock block_;
-  Repeat next_;  // What was found at the next byte already.
-  bool has_next_ = false;
+  uint32_t checksum_ = 0;
+  RepeatFinder finder_;
+  std::array<DeflateItem, block_items + 3> items_;  // The last step may add four.
 };
-
-void deflate(std::string_view text, Deflater& deflater) {
-  deflater.write(text.data(), text.data(), text.data() + text.size(), 0, DeflateBlock::Place::last);
-}
 
 void deflate_pieces(const Pieces& text, Deflater& deflater) {
   const auto buffer = std::make_unique_for_overwrite<char[]>(buffer_bytes);
   char* const begin = buffer.get();
   const char* at = begin;
   char* end = begin;
-  size_t dropped = 0;
   for (std::string_view piece : text) {
     while (!piece.empty()) {
       if (end == begin + buffer_bytes) {
-        at = deflater.write(begin, at, end, dropped, DeflateBlock::Place::inner);
-        const char* const kept = at - kept_bytes;
-        dropped = kept - begin;
-        std::memmove(begin, kept, end - kept);
-        at -= dropped;
-        end -= dropped;
+        deflater.write(begin, at, end, BlockPlace::inner);
+        at = end = std::copy(end - repeat_distance_max, end, begin);
       }
       const size_t size = std::min<size_t>(piece.size(), begin + buffer_bytes - end);
       piece.copy(end, size);
@@ -107,7 +94,7 @@ void deflate_pieces(const Pieces& text, Deflater& deflater) {
       end += size;
     }
   }
-  deflater.write(begin, at, end, dropped, DeflateBlock::Place::last);
+  deflater.write(begin, at, end, BlockPlace::last);
 }
 
 }  // namespace
@@ -118,17 +105,15 @@ std::string gzip_telemetry(const Pieces& text) {
   std::string packed(head);
   BitWriter out(packed);
   out.reserve(text.bytes() * 8 / usual_ratio);
-  Deflater deflater(out);
+  const auto deflater = std::make_unique<Deflater>(out);
   if (text.count() > 1) {
-    deflate_pieces(text, deflater);
+    deflate_pieces(text, *deflater);
   } else {
-    deflate(text.count() > 0 ? *text.begin() : std::string_view(), deflater);
+    const std::string_view whole = text.count() > 0 ? *text.begin() : "";
+    deflater->write(whole.data(), whole.data(), whole.data() + whole.size(), BlockPlace::last);
   }
-  uint32_t checksum = 0;
-  for (const std::string_view piece : text) {
-    checksum = libdeflate_crc32(checksum, piece.data(), piece.size());
-  }
-  const uint64_t trailer = checksum | uint64_t{static_cast<uint32_t>(text.bytes())} << 32;
+  const auto size = static_cast<uint32_t>(text.bytes());
+  const uint64_t trailer = deflater->checksum() | uint64_t{size} << 32;
   char last[sizeof trailer];
   for (size_t i = 0; i < sizeof last; ++i) last[i] = static_cast<char>(trailer >> 8 * i);
   out.add_bytes({last, sizeof last});

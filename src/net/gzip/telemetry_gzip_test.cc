@@ -72,6 +72,30 @@ TEST_CASE("a text in pieces is compressed as one, however long it is") {
   }
 }
 
+TEST_CASE("a text in pieces may end at the end of the compressor's buffer, or next to it") {
+  const std::string spans = span_like_text(2000);
+  constexpr size_t buffer_bytes = 256 << 10;
+  REQUIRE(spans.size() > buffer_bytes + 40);
+  for (const size_t size : {buffer_bytes - 1, buffer_bytes, buffer_bytes + 1, buffer_bytes + 40}) {
+    const std::string_view text(spans.data(), size);
+    CHECK(unzip(gzip_telemetry(in_pieces(text, 1009)), size) == text);
+  }
+}
+
+TEST_CASE("repeats of every size are found, near and as far away as is permitted") {
+  for (const size_t distance : {400, 4097, 32'768}) {
+    std::string text = random_text(distance, 1, 256);
+    for (uint32_t size = 5; size < 300; ++size) {
+      text += text.substr(text.size() - distance, size);
+      text += random_text(1, size * 7919, 256);
+    }
+    CAPTURE(distance);
+    const std::string packed = gzip_telemetry(text);
+    CHECK(unzip(packed, text.size()) == text);
+    CHECK(packed.size() < distance + (text.size() - distance) / 2);
+  }
+}
+
 TEST_CASE("what can't be compressed hardly grows") {
   const std::string text = random_text(200'000, 1, 256);
   CHECK(gzip_telemetry(text).size() < text.size() + 100);
