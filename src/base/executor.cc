@@ -12,7 +12,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include "base/reactor.h"
 #include "base/strand.h"
 #include "base/thread.h"
 #include "base/usable_cores.h"
@@ -27,6 +26,8 @@ namespace {
 constexpr std::chrono::seconds patience{1};
 constexpr size_t blocking_threads_max = 64;
 constexpr std::chrono::seconds end_patience{10};
+// Work waits at most this long for a thread while there is a spare one.
+constexpr std::chrono::milliseconds look_interval{20};
 // A spare thread helps for this long, and goes on if it had work for a part of that.
 constexpr std::chrono::milliseconds help_time{25};
 constexpr auto help_worth_it = help_time / 4;
@@ -41,25 +42,29 @@ Duration time_worked() {
 // Threads that work on one queue.
 class Pool {
  public:
-  Pool(unsigned size, const char* name)
-      : io_(static_cast<int>(size)), work_(io_.get_executor()), size_(size), name_(name) {}
+  // For each event, Asio wakes a second thread, which waits for the next event while the first one
+  // works. That costs more than most events do. So all threads but the first can be spares, which
+  // stay away from Asio as long as one thread gets along.
+  enum class Threads : unsigned char { all_work, with_spares };
+
+  Pool(unsigned size, Threads kind, const char* name)
+      : io_(static_cast<int>(size)),
+        work_(io_.get_executor()),
+        size_(size),
+        kind_(kind),
+        name_(name) {}
 
   asio::io_context& io() { return io_; }
   bool is_empty() const { return threads_.empty(); }
   void grow() { size_ = std::min(size_ + 1, std::max(size_, blocking_threads_max)); }
 
-  // Prepares it for sockets and timers. All threads but the first then only work while that one
-  // isn't enough. To be called before anything else.
-  void wait_for_events() {
-    if (size_ > 1) alarm_ = BusyAlarm::create();
-    add_reactor(io_, alarm_.get());
-  }
-
   // Starts the threads that are missing, as far as the system lets us.
   Result<> start() {
     while (threads_.size() < size_) {
-      TRY(std::thread started, start_thread([this, is_spare = alarm_ && !threads_.empty()] {
-            while (is_spare && wait_until_needed()) help();
+      const bool is_spare = kind_ == Threads::with_spares && !threads_.empty();
+      TRY(std::thread started, start_thread([this, is_spare] {
+            while (is_spare && wait_for_next_look())
+              if (io_.poll_one() > 0) help();
             io_.run();
             const std::lock_guard lock(mutex_);
             ++ended_;
@@ -69,6 +74,13 @@ class Pool {
       threads_.push_back(std::move(started));
     }
     return {};
+  }
+
+  // Abandons the work that is left.
+  void stop() {
+    io_.stop();
+    const std::lock_guard lock(mutex_);
+    look_now_.notify_all();
   }
 
   // Once its threads have nothing left to do. False: some of them are held for longer than that,
@@ -84,17 +96,20 @@ class Pool {
   }
 
  private:
-  // False: the pool has stopped.
-  bool wait_until_needed() {
-    // The alarm would wake all who wait for it.
-    const std::lock_guard lock(alarm_mutex_);
-    if (!io_.stopped()) alarm_->wait();
+  // The spare threads take turns, so that one of them looks for waiting work per interval. False:
+  // the pool has stopped.
+  bool wait_for_next_look() {
+    const std::lock_guard turn(turn_mutex_);
+    std::unique_lock lock(mutex_);
+    // Waking for no reason only means an earlier look.
+    if (!io_.stopped()) look_now_.wait_for(lock, look_interval);
     return !io_.stopped();
   }
 
   void help() {
     Duration before;
     do {
+      look_now_.notify_one();  // There may be work for another one.
       before = time_worked();
       io_.run_for(help_time);
     } while (time_worked() - before >= help_worth_it);
@@ -102,13 +117,14 @@ class Pool {
     asio::post(io_, [] {});
   }
 
-  std::unique_ptr<BusyAlarm> alarm_;  // Null: all threads work all the time.
-  std::mutex alarm_mutex_;            // Whoever has it is the next to help.
   asio::io_context io_;
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   size_t size_;
+  const Threads kind_;
   const char* const name_;
   std::vector<std::thread> threads_;
+  std::mutex turn_mutex_;  // Whoever has it is the next to look.
+  std::condition_variable look_now_;
   std::mutex mutex_;  // Guards everything below.
   std::condition_variable has_ended_;
   size_t ended_ = 0;
@@ -123,10 +139,10 @@ Task<> invoke(std::function<void()> call) {
 
 struct Executor::State {
   State(unsigned threads, unsigned blocking_threads)
-      : pool(threads, "pool"), blocking(blocking_threads, "blocking") {
-    pool.wait_for_events();
+      : pool(threads, Pool::Threads::with_spares, "pool"),
+        blocking(blocking_threads, Pool::Threads::all_work, "blocking"),
+        timer(pool.io()) {
     if (threads == 1) note_single_thread(pool.io());
-    timer.emplace(pool.io());
   }
 
   // Threads that could not be had before are tried again, those of both pools.
@@ -142,14 +158,14 @@ struct Executor::State {
   bool was_used = false;  // Since it was looked at last.
   // A call that does nothing: as long as it waits, all threads are held.
   bool is_probe_waiting = false;
-  std::optional<asio::steady_timer> timer;  // It would bring a reactor of its own if it came first.
+  asio::steady_timer timer;
 };
 
 // Looks now and then whether the threads for blocking calls come back, as long as there are calls.
 void Executor::State::watch() {
   is_watched = true;
-  timer->expires_after(patience);
-  timer->async_wait([this](boost::system::error_code error) {
+  timer.expires_after(patience);
+  timer.async_wait([this](boost::system::error_code error) {
     const std::lock_guard lock(mutex);
     is_watched = false;
     if (error || (!is_probe_waiting && !std::exchange(was_used, false))) return;
@@ -190,7 +206,7 @@ Executor::Executor(unsigned threads, unsigned blocking_threads) {
 
 Executor::~Executor() {
   if (!state_) return;
-  state_->pool.io().stop();
+  state_->pool.stop();
   const bool is_idle = state_->pool.join(std::chrono::hours(1));
   // The end of the program does not wait for a file system that doesn't answer.
   if (!state_->blocking.join(end_patience) || !is_idle) (void)state_.release();
