@@ -1,5 +1,7 @@
 #include "components/otelcol/shared/call_metrics.h"
 
+#include <atomic>
+
 #include <fmt/format.h>
 
 namespace alloy::otelcol {
@@ -16,31 +18,42 @@ std::string upper_snake_case(std::string_view name) {
   return text == "O_K" ? "OK" : text;
 }
 
-// Returns the labels of the series.
-MetricLabels observe_call(MetricRegistry& metrics, std::string_view side, std::string_view method,
-                          const MetricLabels& server, const net::grpc::Status& status,
-                          Duration duration) {
+MetricLabels labels_of_call(std::string_view method, net::grpc::Code code) {
   while (method.starts_with('/')) method.remove_prefix(1);
-  MetricLabels labels = {
-      {"rpc_method", std::string(method)},
-      {"rpc_response_status_code", upper_snake_case(net::grpc::name_of(status.code))},
-      {"rpc_system_name", "grpc"}};
-  labels.insert(labels.end(), server.begin(), server.end());
-  metrics
-      .histogram(
-          fmt::format("rpc_{}_call_duration_seconds", side), "How long calls took, in seconds.",
-          {0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10}, labels)
-      .observe(std::chrono::duration<double>(duration).count());
-  return labels;
+  return {{"rpc_method", std::string(method)},
+          {"rpc_response_status_code", upper_snake_case(net::grpc::name_of(code))},
+          {"rpc_system_name", "grpc"}};
 }
 
-Task<net::grpc::Reply> measure(MetricRegistry* metrics,
-                               std::shared_ptr<const net::grpc::UnaryHandler> handler,
-                               net::grpc::Call call, std::string message) {
-  const std::string method = call.method;
+Histogram& call_durations(MetricRegistry& metrics, std::string_view side, MetricLabels labels) {
+  return metrics.histogram(
+      fmt::format("rpc_{}_call_duration_seconds", side), "How long calls took, in seconds.",
+      {0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10},
+      std::move(labels));
+}
+
+struct MeasuredMethod {
+  // A series appears with its first call. That of successes is looked up only once.
+  Histogram& durations_of(std::string_view name, net::grpc::Code code) {
+    if (code != net::grpc::Code::ok)
+      return call_durations(metrics, "server", labels_of_call(name, code));
+    if (successes == nullptr)
+      successes = &call_durations(metrics, "server", labels_of_call(name, code));
+    return *successes;
+  }
+
+  MetricRegistry& metrics;
+  const net::grpc::UnaryHandler handler;
+  std::atomic<Histogram*> successes = nullptr;
+};
+
+Task<net::grpc::Reply> measure(std::shared_ptr<MeasuredMethod> method, net::grpc::Call call,
+                               std::string message) {
+  const std::string name = call.method;
   const SteadyTime begun = real_clock().steady();
-  net::grpc::Reply reply = co_await (*handler)(std::move(call), std::move(message));
-  observe_call(*metrics, "server", method, {}, reply.status, real_clock().steady() - begun);
+  net::grpc::Reply reply = co_await method->handler(std::move(call), std::move(message));
+  method->durations_of(name, reply.status.code)
+      .observe(std::chrono::duration<double>(real_clock().steady() - begun).count());
   co_return reply;
 }
 
@@ -48,8 +61,12 @@ Task<net::grpc::Reply> measure(MetricRegistry* metrics,
 
 void ClientCalls::observe(std::string_view method, const MetricLabels& server,
                           const net::grpc::Status& status, Duration duration) {
+  MetricLabels labels = labels_of_call(method, status.code);
+  labels.insert(labels.end(), server.begin(), server.end());
   const MutexLock lock(mutex_);
-  series_[server].insert(observe_call(metrics_, "client", method, server, status, duration));
+  call_durations(metrics_, "client", labels)
+      .observe(std::chrono::duration<double>(duration).count());
+  series_[server].insert(std::move(labels));
 }
 
 void ClientCalls::forget(const MetricLabels& server) {
@@ -60,11 +77,10 @@ void ClientCalls::forget(const MetricLabels& server) {
 }
 
 net::grpc::Method measured(MetricRegistry& metrics, net::grpc::UnaryHandler handler) {
-  return net::grpc::unary(
-      [&metrics, handler = std::make_shared<const net::grpc::UnaryHandler>(std::move(handler))](
-          net::grpc::Call call, std::string message) {
-        return measure(&metrics, handler, std::move(call), std::move(message));
-      });
+  auto method = std::make_shared<MeasuredMethod>(metrics, std::move(handler));
+  return net::grpc::unary([method = std::move(method)](net::grpc::Call call, std::string message) {
+    return measure(method, std::move(call), std::move(message));
+  });
 }
 
 }  // namespace alloy::otelcol

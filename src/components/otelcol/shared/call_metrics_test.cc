@@ -22,4 +22,22 @@ TEST_CASE("calls to a gRPC server are measured by their method and answer") {
                                                     {"rpc_system_name", "grpc"}});
 }
 
+TEST_CASE("a failed call to a gRPC server isn't counted with the successes around it") {
+  MetricRegistry metrics;
+  const net::grpc::Method method =
+      measured(metrics, [](net::grpc::Call, std::string message) -> Task<net::grpc::Reply> {
+        if (message.empty()) co_return net::grpc::Status{net::grpc::Code::unavailable, "later"};
+        co_return net::grpc::Reply(std::move(message));
+      });
+  for (const char* message : {"a", "", "b"})
+    clouds::run_now(method.unary({.method = "/a.B/C"}, message));
+  MetricFamilies families;
+  metrics.collect(families);
+  std::map<std::string, double> counts;
+  for (const MetricSample& sample : families.at("rpc_server_call_duration_seconds").samples) {
+    if (sample.name.ends_with("_count")) counts[sample.labels.at(1).second] = sample.value;
+  }
+  CHECK(counts == std::map<std::string, double>{{"OK", 2}, {"UNAVAILABLE", 1}});
+}
+
 }  // namespace alloy::otelcol
