@@ -14,6 +14,8 @@ constexpr Duration drain_poll = 20ms;
 constexpr Duration idle_time = 5s;
 // Reading past the records of a limited tenant lets other tasks run after this many.
 constexpr int reads_in_a_row_max = 64;
+// So many records wait for a moment now and then, although one request at a time keeps up.
+constexpr uint64_t everyday_records_max = 8;
 
 }  // namespace
 
@@ -182,8 +184,8 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   if (turns_.park_if_limited(request)) return true;
   const bool may_overlap = request->is_ordered && concurrency_.limit() > 1;
   lock.unlock();
-  // Looking into a record costs CPU time, which is in vain if the record is alone.
-  if (may_overlap && records_pending() > 1)
+  // Looking into a record costs CPU time, which only a backlog is worth.
+  if (may_overlap && records_pending() > everyday_records_max)
     request->order_keys = transport->listener().order_keys(request->record, scratch_);
   const MutexLock again(mutex_);
   turns_.add(std::move(request));
