@@ -1,0 +1,115 @@
+// Tests how many requests a sender has under way, and when it tries again.
+#include "components/shared/outgoing/sender.h"
+
+#include <atomic>
+#include <thread>
+
+#include <doctest/doctest.h>
+
+#include "base/executor.h"
+#include "queue/memory_file_system.h"
+
+namespace alloy::outgoing {
+namespace {
+
+// Answers after `delay`. If it is down, it asks the record "first" to come back after a second.
+class DistantTransport final : public Transport, private SendObserver {
+ public:
+  Task<Answer> send(Attempt attempt, StopToken stop) const override {
+    if (delay > 0s && co_await attempt.clock->sleep(delay, stop) == Wake::stopped)
+      co_return Answer{.verdict = Answer::Verdict::stopped};
+    ++answers;
+    if (!is_down) co_return Answer{.verdict = Answer::Verdict::delivered};
+    co_return Answer{.is_limited = is_limiting,
+                     .wait = attempt.record->payload == "first" ? 1s : 0s};
+  }
+  SendObserver& listener() const override { return *observer_; }
+
+  Duration delay = 0s;
+  std::atomic<bool> is_down = false;
+  std::atomic<bool> is_limiting = false;
+  mutable std::atomic<size_t> answers = 0;
+
+ private:
+  void on_attempt(const queue::Record&, int, double) override {}
+  void on_sent(const queue::Record&) override {}
+  void on_refused(const queue::Record&, const Answer&) override {}
+  void on_retry(const queue::Record&) override {}
+  void on_dropped(queue::DropReason, const queue::Counts&) override {}
+
+  SendObserver* const observer_ = this;
+};
+
+struct SenderFixture {
+  SenderFixture() { log->add_reader("e"); }
+  ~SenderFixture() {
+    stop.request_stop();
+    executor.run(tasks.join());
+  }
+  void start() {
+    transport->keeps_order = false;
+    sender->set_destination(transport);
+    sender->set_queues({log});
+    tasks.spawn(Sender::run(sender, stop.get_token()));
+  }
+  // Lets this much time pass again and again, but never as much as a day.
+  bool eventually(Duration step, const std::function<bool()>& condition) {
+    for (int i = 0; i < 50'000; ++i) {
+      if (condition()) return true;
+      clock.advance(step);
+      std::this_thread::sleep_for(1ms);
+    }
+    return false;
+  }
+
+  ManualClock clock;
+  queue::MemoryFileSystem files;
+  Executor executor{1};
+  std::shared_ptr<queue::Log> log = *queue::Log::open({.folder = "q", .files = &files});
+  std::shared_ptr<DistantTransport> transport = std::make_shared<DistantTransport>();
+  std::shared_ptr<Sender> sender =
+      std::make_shared<Sender>(Sender::Options{.clock = clock, .executor = executor.any()}, "e");
+  TaskGroup tasks{executor.any()};
+  StopSource stop;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and a rate limit fewer") {
+  transport->delay = 100ms;
+  transport->concurrency = {.max = 8};
+  start();
+  // Time only passes while the sender waits, so the speed of this machine doesn't matter.
+  const auto is_waiting = [&] {
+    const size_t under_way = sender->requests_under_way();
+    return under_way >= sender->requests_allowed() && clock.sleepers() == under_way;
+  };
+  size_t most = 0;
+  for (int round_trip = 0; round_trip < 60; ++round_trip) {
+    while (sender->records_pending() < 200) log->append({}, "record");
+    REQUIRE(eventually(0s, is_waiting));
+    most = std::max(most, sender->requests_under_way());
+    const size_t answers = transport->answers;
+    const size_t due = clock.sleepers();
+    clock.advance(transport->delay);
+    REQUIRE(eventually(0s, [&] { return transport->answers >= answers + due; }));
+  }
+  CHECK(most == 8);
+  transport->is_limiting = true;
+  transport->is_down = true;
+  CHECK(eventually(50ms, [&] { return sender->requests_allowed() == 1; }));
+}
+
+TEST_CASE_FIXTURE(SenderFixture, "the end of an outage ends the pauses of the other requests") {
+  transport->concurrency = {.usual = 3, .max = 3};
+  transport->backoff_min = transport->backoff_max = 24h;
+  transport->is_down = true;
+  for (const std::string_view payload : {"first", "second", "third"}) log->append({}, payload);
+  start();
+  // Besides the three requests, the watch over the health sleeps.
+  REQUIRE(eventually(0s, [&] { return clock.sleepers() == 4; }));
+  transport->is_down = false;
+  CHECK(eventually(1s, [&] { return sender->records_pending() == 0; }));
+}
+
+}  // namespace alloy::outgoing
