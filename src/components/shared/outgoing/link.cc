@@ -114,10 +114,11 @@ SteadyTime Link::delivered_at() const {
   return delivered_at_;
 }
 
-void Link::hurry(SteadyTime patient_until) {
+void Link::hurry(SteadyTime patient_until, SteadyTime attempts_until) {
   {
     const MutexLock lock(mutex_);
     patient_until_ = patient_until;
+    attempts_until_ = attempts_until;
     has_given_up_ = failure_ && clock_.steady() >= patient_until;
   }
   end_pauses();
@@ -130,7 +131,7 @@ bool Link::is_in_hurry() const {
 
 bool Link::has_given_up() const {
   const MutexLock lock(mutex_);
-  return has_given_up_;
+  return has_given_up_ || (patient_until_ && clock_.steady() >= attempts_until_);
 }
 
 void Link::reset() {

@@ -38,8 +38,9 @@ class Link {
   // returns the number of items, or nothing if no request is left.
   Task<> watch(std::function<std::optional<uint64_t>()> waiting, StopToken stop);
 
-  // The program is ending. From `patient_until` on, no attempt follows a failure.
-  void hurry(SteadyTime patient_until);
+  // The program is ending. From `patient_until` on, no attempt follows a failure, and from
+  // `attempts_until` on, none begins at all.
+  void hurry(SteadyTime patient_until, SteadyTime attempts_until);
   bool is_in_hurry() const;
   bool has_given_up() const;
   // Forgets the failures and the hurry, at the end of a run.
@@ -62,6 +63,7 @@ class Link {
   SteadyTime quiet_until_ GUARDED_BY(mutex_) = SteadyTime::min();
   SteadyTime delivered_at_ GUARDED_BY(mutex_) = SteadyTime::min();
   std::optional<SteadyTime> patient_until_ GUARDED_BY(mutex_);
+  SteadyTime attempts_until_ GUARDED_BY(mutex_) = SteadyTime::max();
   bool has_given_up_ GUARDED_BY(mutex_) = false;
 };
 

@@ -10,6 +10,9 @@ namespace {
 
 constexpr Duration unreadable_pause = 1s;
 constexpr Duration drain_poll = 20ms;
+// No request begins in this last part of a drain. One that is cut off may arrive all the same, and
+// the next run would send it again.
+constexpr Duration last_answers_time = 2s;
 // A sender that has nothing to do for this long gives its buffers back.
 constexpr Duration idle_time = 5s;
 // Reading past the records of a limited tenant lets other tasks run after this many.
@@ -349,13 +352,17 @@ Task<> Sender::drain(std::shared_ptr<Sender> self, Duration time) {
   const SteadyTime end = std::max(begin + time, patient_until);
   // The time also runs out beside a clock that stands still.
   const SteadyTime real_end = real_clock().steady() + (end - begin);
-  self->link_.hurry(patient_until);
+  self->link_.hurry(patient_until, end - std::min(last_answers_time, time / 2));
   while (clock.steady() < end && real_clock().steady() < real_end &&
          !self->is_drained(clock.steady() < patient_until)) {
     co_await self->request_ended_.wait({}, drain_poll);
   }
+  const auto transport = self->link_.way().transport;
+  if (const size_t open = self->requests_under_way(); open > 0 && self->records_pending() > 0) {
+    self->options_.logger.warn("stopping without an answer to requests, which may arrive twice",
+                               {{"url", transport->shown_url}, {"requests", open}});
+  }
   if (const queue::ReaderStats left = self->stats(); left.records_pending > 0) {
-    const auto transport = self->link_.way().transport;
     self->options_.logger.warn(
         "stopping with unsent data, which the next start sends if the storage folder is kept",
         {{"url", transport->shown_url},
