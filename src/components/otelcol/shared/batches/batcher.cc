@@ -107,7 +107,9 @@ void Batcher::close(OpenBatches::iterator batch) {
   auto kept = std::make_unique<KeptBatch>(closed.file, Delivery::join(std::move(closed.unsafe)));
   queue::Log& log = *options_.log;
   uint64_t sequence = 0;
-  if (file.is_safe() && log.can_share(rules_.unwritten_max)) {
+  // The files don't keep their order through a loss of power, and the log does.
+  if (file.is_safe() && rules_.safety == BatchFile::Safety::from_kill &&
+      log.can_share(rules_.unwritten_max)) {
     sequence = log.share({.header = {.info = info},
                           .payload = std::move(head),
                           .shared = file.bytes(),
