@@ -15,30 +15,58 @@ namespace {
 // learns that only this one needs the batch again.
 class BranchConsumer final : public Consumer {
  public:
-  BranchConsumer(ConsumerPointer next, Delivery::Branch branch)
-      : next_(std::move(next)), branch_(branch) {}
+  explicit BranchConsumer(Delivery::Branch branch) : branch_(branch) {}
 
   Result<> receive(const otlp::Batch& batch) override {
-    if (!batch.delivery || !batch.delivery->follows_branches()) return next_->receive(batch);
+    if (!batch.delivery || !batch.delivery->follows_branches()) return next()->receive(batch);
     if (batch.delivery->skips(branch_)) return {};
     otlp::Batch own = batch;
     own.delivery = Delivery::for_branch(batch.delivery, branch_);
-    return next_->receive(own);
+    return next()->receive(own);
+  }
+  uint64_t fanout() const { return branch_.fanout; }
+  ConsumerPointer next() const {
+    const MutexLock lock(mutex_);
+    return next_;
+  }
+  void swap_next(ConsumerPointer& other) {
+    const MutexLock lock(mutex_);
+    next_.swap(other);
   }
 
  private:
-  const ConsumerPointer next_;
   const Delivery::Branch branch_;
+  mutable Mutex mutex_;
+  ConsumerPointer next_ GUARDED_BY(mutex_);
 };
 
-std::vector<ConsumerPointer> as_branches(std::vector<ConsumerPointer> consumers) {
-  static std::atomic<uint64_t> last_fanout = 0;
+// Returns what a fan-out passes to in place of `before`. Branches outlast a reload, because a batch
+// that some of them have taken may come again for the others. A new consumer gets the branch of one
+// that is gone, as the first with the first; that one is left in `consumers`.
+std::vector<ConsumerPointer> as_branches(std::vector<ConsumerPointer>& consumers,
+                                         const std::vector<ConsumerPointer>& before) {
+  static std::atomic<uint64_t> last_number = 0;
   std::erase(consumers, nullptr);
-  if (consumers.size() < 2) return consumers;
-  const uint64_t fanout = ++last_fanout;
-  for (size_t i = 0; i < consumers.size(); ++i)
-    consumers[i] = std::make_shared<BranchConsumer>(consumers[i], Delivery::Branch{fanout, i});
-  return consumers;
+  std::vector<std::shared_ptr<BranchConsumer>> unused;
+  for (const ConsumerPointer& each : before)
+    if (auto branch = std::dynamic_pointer_cast<BranchConsumer>(each)) unused.push_back(branch);
+  if (consumers.size() < 2 && unused.empty()) return consumers;
+  const uint64_t fanout = unused.empty() ? ++last_number : unused.front()->fanout();
+  std::vector<ConsumerPointer> branches(consumers.size());
+  for (size_t i = 0; i < consumers.size(); ++i) {
+    const auto same = std::ranges::find(unused, consumers[i], &BranchConsumer::next);
+    if (same == unused.end()) continue;
+    branches[i] = *same;
+    unused.erase(same);
+  }
+  for (size_t i = 0, heirs = 0; i < consumers.size(); ++i) {
+    if (branches[i]) continue;
+    if (heirs == unused.size())
+      unused.push_back(std::make_shared<BranchConsumer>(Delivery::Branch{fanout, ++last_number}));
+    unused[heirs]->swap_next(consumers[i]);
+    branches[i] = unused[heirs++];
+  }
+  return branches;
 }
 
 // What the source of a batch keeps from one attempt to the next.
@@ -116,11 +144,12 @@ Outputs::Outputs(const Options& options)
 void Outputs::set(const OutputArguments& arguments) {
   // In the order of otlp::Signal. The former ones are let go of without the lock.
   std::array consumers = {arguments.traces, arguments.metrics, arguments.logs};
+  decltype(consumers) former;
   const MutexLock lock(mutex_);
   for (size_t i = 0; i < consumers.size(); ++i) {
-    if (consumers[i] != consumers_[i]) fanouts_[i].set_receivers(as_branches(consumers[i]));
+    former[i] = std::exchange(consumers_[i], as_branches(consumers[i], consumers_[i]));
+    fanouts_[i].set_receivers(consumers_[i]);
   }
-  consumers_.swap(consumers);
 }
 
 Result<> Outputs::receive(const otlp::Batch& batch) {
@@ -137,7 +166,10 @@ otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
   const std::vector<ConsumerPointer> consumers = consumers_[static_cast<size_t>(signal)];
   lock.unlock();
   otlp::ClientKeys keys;
-  for (const ConsumerPointer& consumer : consumers) keys.add(otlp::client_keys_of(consumer));
+  for (const ConsumerPointer& consumer : consumers) {
+    const auto* const branch = dynamic_cast<const BranchConsumer*>(consumer.get());
+    keys.add(otlp::client_keys_of(branch != nullptr ? branch->next() : consumer));
+  }
   return keys;
 }
 

@@ -31,11 +31,13 @@ class ForkComponent final : public ComponentWith<ForkArguments, ConsumerExports>
  public:
   using ComponentWith::ComponentWith;
   Result<> update(ForkArguments arguments) override {
-    const auto fork = std::make_shared<Fork>(options());
-    fork->outputs.set(arguments.output);
-    set_exports({.input = fork});
+    fork_->outputs.set(arguments.output);
+    set_exports({.input = fork_});
     return {};
   }
+
+ private:
+  const std::shared_ptr<Fork> fork_ = std::make_shared<Fork>(options());
 };
 
 constexpr ComponentType fork_type = {.name = "test.fork",
@@ -177,6 +179,28 @@ TEST_CASE_FIXTURE(BatchFixture,
   REQUIRE(eventually([&] { return refuser->offers >= 4 && first->items() > 0; }));
   batch.stop();
   CHECK(numbers(*first) == "0 |");
+}
+
+TEST_CASE_FIXTURE(BatchFixture,
+                  "a reload behind a fan-out doesn't repeat what a branch has taken") {
+  SUBCASE("another branch is full") { refuser->kind = ErrorKind::full; }
+  SUBCASE("another branch fails the delivery") {}
+  const auto renamed = std::make_shared<TestConsumer>();
+  ComponentHarness fork(fork_type);
+  const std::pair<const char*, ConsumerPointer> consumers[] = {
+      {"first", first}, {"second", second}, {"refuser", refuser}, {"renamed", renamed}};
+  for (const auto& [variable, consumer] : consumers)
+    fork.variables().set(variable, encapsulate<Consumer>(consumer));
+  REQUIRE(fork.update("output {\n logs = [first, second, refuser]\n }"));
+  name("fork", fork.exports<ConsumerExports>()->input);
+  start("send_batch_size = 1", "fork");
+  REQUIRE(send(0, 1));
+  REQUIRE(eventually([&] { return refuser->offers >= 2; }));
+  REQUIRE(fork.update("output {\n logs = [first, renamed, refuser]\n }"));
+  const int offers = refuser->offers;
+  REQUIRE(eventually([&] { return refuser->offers >= offers + 2; }));
+  batch.stop();
+  CHECK(numbers(*first) + numbers(*second) + numbers(*renamed) == "0 |0 |");
 }
 
 TEST_CASE_FIXTURE(BatchFixture, "a batch that fails because of its data is dropped and counted") {

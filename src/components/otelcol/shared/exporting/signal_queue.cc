@@ -25,6 +25,11 @@ constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
 Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
 
+// A source that follows the branches of a delivery does so for its next attempt.
+bool comes_again_if_refused(const otlp::Batch& batch) {
+  return batch.delivery && (batch.is_stored || batch.delivery->follows_branches());
+}
+
 void set_policy(outgoing::Transport& transport, const SignalQueue::Settings& settings,
                 otlp::Signal signal) {
   static_cast<outgoing::RetryPolicy&>(transport) = settings.retry.policy();
@@ -93,6 +98,7 @@ void SignalQueue::configure(Settings settings) {
   if (batcher_ && settings.queue.batch != settings_.queue.batch) batcher_->close_all();
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
+  rename_outlets();
   set_outlets();
   if (log_) {
     set_readers(/*is_opening=*/false);
@@ -108,6 +114,26 @@ void SignalQueue::configure(Settings settings) {
 otlp::ClientKeys SignalQueue::client_keys() const {
   const MutexLock lock(mutex_);
   return settings_.client_keys;
+}
+
+// A new output takes the place of one that is gone, as the first with the first. The sender stays,
+// so it still learns what becomes of the requests that the former output has taken.
+void SignalQueue::rename_outlets() {
+  const std::vector<Output>& outputs = settings_.outputs;
+  std::string last_heir;
+  for (const Output& output : outputs) {
+    if (std::ranges::count(outlets_, output.name, &Outlet::key) > 0) continue;
+    const auto gone = std::ranges::find_if(outlets_, [&](const Outlet& outlet) {
+      return std::ranges::count(outputs, outlet.key, &Output::name) == 0;
+    });
+    if (gone != outlets_.end()) {
+      if (log_) log_->rename_reader(gone->key, output.name);
+      gone->sender->set_key(output.name);
+      gone->key = last_heir = output.name;
+    } else if (log_) {
+      log_->add_reader(output.name, last_heir);
+    }
+  }
 }
 
 void SignalQueue::set_outlets() {
@@ -173,7 +199,8 @@ void SignalQueue::open() {
     options_.outages->broken(this, "can't open the sending queue: " + usable.error().message());
 }
 
-// A new output goes on where one that is gone has stopped, as the first with the first.
+// Outputs may also have changed since the last run. A new one goes on where one that is gone has
+// stopped, as the first with the first.
 void SignalQueue::set_readers(bool is_opening) {
   std::vector<std::string> gone = log_->reader_keys();
   for (const Outlet& outlet : outlets_) std::erase(gone, outlet.key);
@@ -219,10 +246,10 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
       options_.observer.not_queued(options_.signal, batch.items);
       return admitted;
     }
+    options_.observer.accepted(options_.signal, batch.items);
   } else {
     send_unqueued(batch);
   }
-  options_.observer.accepted(options_.signal, batch.items);
   measure();
   return {};
 }
@@ -291,7 +318,7 @@ void SignalQueue::add(const otlp::Batch& batch) {
 void SignalQueue::note_record(uint64_t sequence, const otlp::Batch& batch) {
   const bool is_unqueued = sequence >= first_unqueued;
   if (batch.delivery && (is_unqueued || settings_.queue.wait_for_result))
-    awaited_.emplace(sequence, Awaited{batch.delivery, batch.is_stored});
+    awaited_.emplace(sequence, Awaited{batch.delivery, comes_again_if_refused(batch)});
   options_.observer.sending(options_.signal, batch.items, batch.encoded.size());
   options_.observer.show(batch);
 }
@@ -305,6 +332,11 @@ void SignalQueue::send_unqueued(const otlp::Batch& batch) {
   record.memory = is_shared ? batch.memory : std::make_shared<std::string>(batch.encoded);
   record.shared = is_shared ? batch.encoded : *record.memory;
   note_record(record.header.sequence, batch);
+  if (comes_again_if_refused(batch)) {
+    awaited_.at(record.header.sequence).uncounted_items = batch.items;
+  } else {
+    options_.observer.accepted(options_.signal, batch.items);
+  }
   outlets_.front().sender->send_unqueued(std::move(record));
 }
 
@@ -340,13 +372,17 @@ bool SignalQueue::refused(uint64_t sequence, const Refusal& refusal) {
   const auto found = awaited_.find(sequence);
   if (found == awaited_.end()) return false;
   found->second.delivery->fail(refusal);
-  return found->second.tries_again && !refusal.is_permanent;
+  const bool is_given_back = found->second.tries_again && !refusal.is_permanent;
+  if (is_given_back) found->second.uncounted_items = 0;
+  return is_given_back;
 }
 
 void SignalQueue::settled(uint64_t sequence) {
   decltype(awaited_)::node_type done;  // Let go of without the lock: its source goes on from there.
   const MutexLock lock(mutex_);
   done = awaited_.extract(sequence);
+  if (done && done.mapped().uncounted_items > 0)
+    options_.observer.accepted(options_.signal, done.mapped().uncounted_items);
   admit_blocked();
 }
 

@@ -91,6 +91,7 @@ class SignalQueue final : private RecordResults {
   struct Awaited {  // The source of a record waits for its result.
     DeliveryPointer delivery;
     bool tries_again = false;
+    size_t uncounted_items = 0;  // They count as taken in unless their source gets them back.
   };
   struct Gauges;
 
@@ -98,6 +99,7 @@ class SignalQueue final : private RecordResults {
   void settled(uint64_t sequence) override;
   void dropped() override;
 
+  void rename_outlets() REQUIRES(mutex_);
   void set_outlets() REQUIRES(mutex_);
   void start_outlets() REQUIRES(mutex_);
   QueueFolder folder() const REQUIRES(mutex_);

@@ -19,8 +19,9 @@ namespace {
 // Notes each request as "<tenant>/<subject>:<texts>", where a text is what stands in brackets.
 class NotingBackend final : public RequestSender {
  public:
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken) override {
+  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     ++attempts;
+    while (is_holding && !stop.stop_requested()) co_await real_clock().sleep(1ms, stop);
     if (is_away || request.encoded.contains("[poison]")) co_return Refusal{.message = "away"};
     if (request.encoded.size() > bytes_max)
       co_return Refusal{.message = "too large", .is_permanent = true, .is_too_large = true};
@@ -41,6 +42,7 @@ class NotingBackend final : public RequestSender {
   }
 
   std::atomic<bool> is_away = false;
+  std::atomic<bool> is_holding = false;  // Requests get their answer when this ends.
   std::atomic<int> attempts = 0;
   size_t bytes_max = SIZE_MAX;
 
@@ -53,7 +55,8 @@ using Notes = std::vector<std::string>;
 
 // One life of a queue, on the files that an earlier one has left.
 struct QueueLife final : SendingObserver {
-  explicit QueueLife(queue::MemoryFileSystem left = {}) : files(std::move(left)) {}
+  explicit QueueLife(queue::MemoryFileSystem left = {}, unsigned threads = 2)
+      : files(std::move(left)), executor(threads) {}
   ~QueueLife() override { stop(); }
 
   void start() {
@@ -108,7 +111,9 @@ struct QueueLife final : SendingObserver {
     }));
   }
   void failed(otlp::Signal, size_t items, const Refusal&) override { lost += items; }
+  void accepted(otlp::Signal, size_t items) override { taken_in += items; }
 
+  std::atomic<size_t> taken_in = 0;
   queue::MemoryFileSystem files;
   outgoing::SyncDemand sync_demand;
   std::shared_ptr<NotingBackend> backend = std::make_shared<NotingBackend>();
@@ -116,7 +121,7 @@ struct QueueLife final : SendingObserver {
   std::atomic<int> acknowledged = 0;
   std::atomic<size_t> lost = 0;
   ManualClock clock;
-  Executor executor{2};
+  Executor executor;
   std::unique_ptr<SignalQueue> queue;
   StopSource over;
   TaskGroup tasks{executor.any()};
@@ -167,6 +172,23 @@ TEST_CASE("with fsync, all that was acknowledged survives a loss of power") {
   }
 }
 
+TEST_CASE("with fsync, batches that were under way keep their order through a loss of power") {
+  QueueLife first;
+  first.settings.queue = {.num_consumers = 100, .batch = QueueBatchArguments{.min_size = 1}};
+  first.sync_demand.add();
+  first.backend->is_holding = true;
+  first.start();
+  Notes expected;
+  for (int i = 0; i < 60; ++i) first.send(expected.emplace_back(std::to_string(i)));
+  QueueLife second(first.files.after_power_loss(queue::MemoryFileSystem::Names::synced));
+  first.backend->is_holding = false;
+  second.start();
+  second.finish();
+  Notes arrived = second.backend->notes();
+  arrived.resize(expected.size());  // Copies may follow.
+  CHECK(arrived == expected);
+}
+
 TEST_CASE("after a clean stop, what had arrived behind a failing request isn't sent again") {
   QueueLife first;
   first.settings.queue = {.num_consumers = 10};
@@ -180,6 +202,26 @@ TEST_CASE("after a clean stop, what had arrived behind a failing request isn't s
   second.start();
   second.finish();
   CHECK(second.backend->attempts == 1);
+}
+
+TEST_CASE("no request begins so late in a stop that it would be cut off and sent again") {
+  QueueLife first({}, /*threads=*/1);
+  first.settings.queue.batch = QueueBatchArguments{.flush_timeout = 1h, .min_size = 100};
+  first.backend->is_holding = true;
+  first.start();
+  for (const char* tenant : {"a", "b"}) first.send("1", tenant);
+  first.over.request_stop();
+  REQUIRE(first.wait_until([&] { return first.backend->attempts == 1; }));
+  // The only thread has begun the drain when it has run this.
+  first.executor.run([] -> Task<> { co_await real_clock().sleep(1ms, {}); }());
+  first.clock.advance(4s);
+  first.backend->is_holding = false;
+  first.stop();
+  CHECK(first.backend->notes() == Notes{"a/user-a:1"});
+  QueueLife second(first.files.snapshot());
+  second.start();
+  second.finish();
+  CHECK(second.backend->notes() == Notes{"b/user-b:1"});
 }
 
 TEST_CASE("each output has its own position, and a renamed one keeps it") {
@@ -200,6 +242,44 @@ TEST_CASE("each output has its own position, and a renamed one keeps it") {
   second.finish();
   CHECK(second.backend->notes().empty());
   CHECK(renamed->notes() == Notes{"1", "2"});
+}
+
+TEST_CASE("what is under way to an output when it is renamed isn't sent again") {
+  QueueLife life;
+  life.backend->is_holding = true;
+  life.settings.sender = nullptr;
+  life.settings.outputs = {{"former", life.backend}};
+  life.start();
+  for (const char* text : {"1", "2"}) life.send(text);
+  REQUIRE(life.wait_until([&] { return life.backend->attempts == 1; }));
+  const auto renamed = std::make_shared<NotingBackend>();
+  life.settings.outputs = {{"renamed", renamed}};
+  life.queue->configure(life.settings);
+  life.backend->is_holding = false;
+  life.finish();
+  CHECK(life.backend->notes() == Notes{"1"});
+  CHECK(renamed->notes() == Notes{"2"});
+}
+
+TEST_CASE("without a queue, what its source sends again is counted once, and not as lost") {
+  QueueLife life;
+  life.settings.queue.enabled = life.settings.retry.enabled = false;
+  life.start();
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    life.backend->is_away = attempt < 2;
+    // The first is as a batch processor's, and the others are as those of tail sampling.
+    const DeliveryPointer delivery = Delivery::create([](Delivery::Outcome) {});
+    if (attempt > 0) delivery->follow_branches({});
+    REQUIRE(life.queue->take({.signal = otlp::Signal::logs,
+                              .encoded = encode_log("x"),
+                              .items = 1,
+                              .delivery = delivery,
+                              .is_stored = attempt == 0}));
+    life.finish();
+  }
+  life.stop();
+  CHECK(life.taken_in == 1);
+  CHECK(life.lost == 0);
 }
 
 TEST_CASE("a request that is too large for the backend arrives in halves, in order") {
