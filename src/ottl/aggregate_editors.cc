@@ -79,8 +79,9 @@ T aggregate(std::vector<T> numbers, std::string_view method) {
   }
 }
 
-void merge(NumberDataPoint& into, const std::vector<const NumberDataPoint*>& points,
-           std::string_view method, Scratch&) {
+// These return how many of the points were merged: all, unless the scratch memory passes its limit.
+size_t merge(NumberDataPoint& into, const std::vector<const NumberDataPoint*>& points,
+             std::string_view method, Scratch&, size_t) {
   const bool are_whole = std::ranges::all_of(points, [](const NumberDataPoint* point) {
     return point->value.kind == NumberValue::Kind::integer;
   });
@@ -93,21 +94,26 @@ void merge(NumberDataPoint& into, const std::vector<const NumberDataPoint*>& poi
     for (const NumberDataPoint* point : points) numbers.push_back(point->value.as_real());
     into.value = NumberValue::of(aggregate(std::move(numbers), method));
   }
+  return points.size();
 }
 
 // Histograms are summed, whatever the function.
 template <class Point>
-void merge(Point& into, const std::vector<const Point*>& points, std::string_view,
-           Scratch& scratch) {
-  for (const Point* point : points) {
-    if (point == points[0]) continue;
-    otlp::add_to(into, *point, scratch);
-    for (const auto& exemplar : point->exemplars) into.exemplars.push_back(scratch, exemplar);
+size_t merge(Point& into, const std::vector<const Point*>& points, std::string_view,
+             Scratch& scratch, size_t scratch_max) {
+  for (size_t i = 1; i < points.size(); ++i) {
+    if (scratch.bytes() > scratch_max) return i;
+    otlp::add_to(into, *points[i], scratch);
+    for (const auto& exemplar : points[i]->exemplars) into.exemplars.push_back(scratch, exemplar);
   }
+  return points.size();
 }
+
+constexpr size_t merged_bytes_max = size_t{64} << 20;
 
 // Merges the points of the metric that have become equal.
 Result<Value> merge_equal(const Call& call, Context& context) {
+  bool is_whole = true;
   const std::string_view method = call.literal_text(0);
   otlp::visit_data(context.metric().read(), [&](const auto& data) {
     using Point = std::remove_cvref_t<decltype(data.read().points[0].read())>;
@@ -122,6 +128,10 @@ Result<Value> merge_equal(const Call& call, Context& context) {
         if (is_new) groups.emplace_back();
         groups[found->second].push_back(&point);
       }
+      // The sum of two exponential buckets that lie far apart has all those between them.
+      const size_t scratch_max = std::is_same_v<Point, ExponentialHistogramDataPoint>
+                                     ? context.scratch.bytes() + merged_bytes_max
+                                     : SIZE_MAX;
       otlp::Messages<Point> merged;
       for (const auto& group : groups) {
         std::vector<const Point*> members;
@@ -132,12 +142,15 @@ Result<Value> merge_equal(const Call& call, Context& context) {
           first.start_time_unix_nano =
               std::min(first.start_time_unix_nano, point->start_time_unix_nano);
         }
-        merge(first, members, method, context.scratch);
+        const size_t count = merge(first, members, method, context.scratch, scratch_max);
         merged.push_back(context.scratch, *group[0]);
+        for (size_t i = count; i < group.size(); ++i) merged.push_back(context.scratch, *group[i]);
+        is_whole = is_whole && count == group.size();
       }
       data.edit().points = merged;
     }
   });
+  if (!is_whole) return fail("the merged exponential histograms take more than 64 MiB");
   return Value();
 }
 

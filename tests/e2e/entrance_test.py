@@ -226,6 +226,25 @@ class Entrance(Story):
         self.assertEqual(post(port, path, packed, {"Content-Encoding": "gzip"}), 413)
         self.assertLess(self.memory("VmHWM"), before + 40 * MIB)
 
+    def test_exponential_buckets_that_lie_far_apart_take_little_memory(self):
+        aggregate = ('error_mode = "ignore"\nmetric_statements {\ncontext = "metric"\n'
+                     'statements = [`aggregate_on_attributes("sum")`]\n}\n')
+        # The one adds up points that follow each other, and the other those of one time.
+        for name, arguments, step in (("deltatocumulative", "", 1), ("transform", aggregate, 0)):
+            points = [{"attributes": [{"key": "n", "value": {"intValue": n}}], "timeUnixNano": 1 + step * is_far,
+                       "count": 1, "scale": 10, "positive": {"offset": 9_900 * is_far, "bucketCounts": [1]}}
+                      for n in range(3000) for is_far in (0, 1)]
+            body = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [
+                {"name": "m", "exponentialHistogram": {"aggregationTemporality": 1, "dataPoints": points}}]}]}]})
+            port = free_port()
+            config = (f'{END}otelcol.processor.{name} "a" {{\n{arguments}{METRICS}\n}}\n'
+                      f'otelcol.receiver.otlp "a" {{\nhttp {{\nendpoint = "127.0.0.1:{port}"\n}}\n'
+                      f"output {{\nmetrics = [otelcol.processor.{name}.a.input]\n}}\n}}\n")
+            with self.subTest(name), Alloy(self.folder, config, ["--stability.level=experimental"]) as self.alloy:
+                before = self.memory("VmHWM")
+                self.assertEqual(post(port, "/v1/metrics", body.encode(), {"Content-Type": "application/json"}), 200)
+                self.assertLess(self.memory("VmHWM"), before + 250 * MIB)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -110,6 +110,25 @@ class DeltaToCumulative final : public Processor<Arguments> {
         .add();
   }
 
+  template <class Point>
+  static bool add_total(Point& sum, const Point& total, Scratch& scratch) {
+    return otlp::add_to(sum, total, scratch);
+  }
+
+  // Two buckets that lie far apart take a megabyte until they are joined, so that memory must not
+  // last for the whole batch.
+  static bool add_total(otlp::ExponentialHistogramDataPoint& sum,
+                        const otlp::ExponentialHistogramDataPoint& total, Scratch& scratch) {
+    Scratch brief;
+    otlp::add_to(sum, total, brief);
+    otlp::limit_buckets(sum, buckets_max, brief);
+    for (auto* const buckets : {&sum.positive.edit(), &sum.negative.edit()}) {
+      for (const uint64_t count : std::exchange(buckets->bucket_counts, {}))
+        buckets->bucket_counts.push_back(scratch, count);
+    }
+    return true;
+  }
+
   // False: the point can't be added, and goes.
   template <class Point>
   bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
@@ -133,10 +152,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
         return false;
       }
       Point sum = point.read();
-      if (otlp::add_to(sum, earlier.read(), context.scratch)) {
-        if constexpr (std::is_same_v<Point, otlp::ExponentialHistogramDataPoint>) {
-          otlp::limit_buckets(sum, buckets_max, context.scratch);
-        }
+      if (add_total(sum, earlier.read(), context.scratch)) {
         sum.start_time_unix_nano = earlier.read().start_time_unix_nano;
         point.edit() = sum;
       }
