@@ -53,7 +53,7 @@ add_custom_target(unit_tests DEPENDS tidy_test ${unit_programs})
 add_executable(kafka_mock_cluster e2e/kafka_mock_cluster.cc)
 target_link_libraries(kafka_mock_cluster PRIVATE rdkafka)
 
-add_custom_target(story_programs DEPENDS alloy kafka_mock_cluster outage_peer)
+add_custom_target(story_programs DEPENDS alloy kafka_mock_cluster note_syncs outage_peer)
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND ALLOY_HARDEN)
   add_test(NAME hardening COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hardening_test.py

@@ -3,6 +3,9 @@ import dataclasses
 
 SIGNALS = ("traces", "logs", "metrics")
 RETRY = 'retry_on_failure {\ninitial_interval = "50ms"\nmax_interval = "300ms"\n}'
+# A request that times out is sent again although it may have arrived, so none does, however busy the machine is.
+TIMEOUT = 'timeout = "1h"'
+STORAGE = 'otelcol.storage.file "synced" {\nfsync = true\n}\n'
 PROCESSORS = {
     "attributes": 'action {\nkey = "seen"\nvalue = "yes"\naction = "upsert"\n}',
     "groupbyattrs": 'keys = ["team"]',
@@ -10,6 +13,7 @@ PROCESSORS = {
     "transform": 'trace_statements {\ncontext = "span"\nstatements = [`set(attributes["a"], 1)`]\n}',
 }
 SAMPLER = 'decision_wait = "1s"\npolicy {\nname = "all"\ntype = "always_sample"\n}'
+WRITERS = ("loki", "prometheus")
 KINDS = {"traces": ("otlphttp", "otlp", "loadbalancing", "loki"),
          "logs": ("otlphttp", "otlp", "loki"),
          "metrics": ("otlphttp", "otlp", "prometheus")}
@@ -23,22 +27,28 @@ class Destination:
     kind: str
     queue_size: int
     consumers: int
+    is_synced: bool  # Its queue is in a storage with fsync.
     renames: int = 0
     port: int = 0  # The gateway takes gRPC for it here.
 
     @property
     def id(self):
+        return self.id_after(self.renames)
+
+    def id_after(self, renames):
         kind = {"loki": "loki.write", "prometheus": "prometheus.remote_write"}.get(
             self.kind, f"otelcol.exporter.{self.kind}")
-        return f"{kind}.{self.name}_{self.renames}"
+        return f"{kind}.{self.name}_{renames}"
 
     @property
     def input(self):
-        if self.kind == "loki" and self.signal == "traces":
-            return f"otelcol.connector.spanlogs.{self.name}.input"
-        if self.kind in ("loki", "prometheus"):
-            return f"otelcol.exporter.{self.kind}.{self.name}.input"
-        return f"{self.id}.input"
+        return f"{[*self.bridges, self.id][0]}.input"
+
+    @property
+    def bridges(self):
+        """Returns the ids of the components in front of it."""
+        connectors = [f"otelcol.connector.spanlogs.{self.name}"] * (self.kind == "loki" and self.signal == "traces")
+        return connectors + [f"otelcol.exporter.{self.kind}.{self.name}"] * (self.kind in WRITERS)
 
     @property
     def is_grpc(self):
@@ -46,26 +56,29 @@ class Destination:
 
     @property
     def keeps_order(self):
-        return self.kind in ("loki", "prometheus") or (self.kind != "loadbalancing" and self.consumers == 1)
+        return self.kind in WRITERS or (self.kind != "loadbalancing" and self.consumers == 1)
 
     def text(self, backend):
         kind, label = self.id.rsplit(".", 1)
         url = f"http://{backend}/{self.name}"
-        queue = f"sending_queue {{\nqueue_size = {self.queue_size}\nnum_consumers = {self.consumers}\n}}\n{RETRY}"
+        storage = "storage = otelcol.storage.file.synced.handler\n" * self.is_synced
+        queue = f"sending_queue {{\n{storage}queue_size = {self.queue_size}\nnum_consumers = {self.consumers}\n}}\n{RETRY}"
         plain = "tls {\ninsecure = true\n}"
         bodies = {
-            "otlphttp": f'client {{\nendpoint = "{url}"\n}}\n{queue}',
-            "otlp": f'client {{\nendpoint = "127.0.0.1:{self.port}"\n{plain}\n}}\n{queue}',
+            "otlphttp": f'client {{\nendpoint = "{url}"\n{TIMEOUT}\n}}\n{queue}',
+            "otlp": f'client {{\nendpoint = "127.0.0.1:{self.port}"\n{plain}\n}}\n{TIMEOUT}\n{queue}',
             "loadbalancing": f'resolver {{\nstatic {{\nhostnames = ["127.0.0.1:{self.port}"]\n}}\n}}\n'
-                             f"protocol {{\notlp {{\nclient {{\n{plain}\n}}\n"
+                             f"protocol {{\notlp {{\nclient {{\n{plain}\n}}\n{TIMEOUT}\n"
                              + queue.replace("sending_queue", "queue").replace("retry_on_failure", "retry")
                              + "\n}\n}",
+            # The requests of the writers are small, so that a backlog is many of them.
             "loki": f'endpoint {{\nurl = "{url}/loki"\nbatch_wait = "50ms"\nmin_backoff_period = "50ms"\n'
-                    'max_backoff_period = "300ms"\n}',
-            "prometheus": f'endpoint {{\nurl = "{url}/prometheus"\nqueue_config {{\nbatch_send_deadline = "50ms"\n'
-                          'max_backoff = "300ms"\n}\n}'}
+                    f'max_backoff_period = "300ms"\nbatch_size = "2KiB"\nremote_{TIMEOUT}\n}}',
+            "prometheus": f'endpoint {{\nurl = "{url}/prometheus"\nremote_{TIMEOUT}\nqueue_config {{\n'
+                          'batch_send_deadline = "50ms"\nmax_backoff = "300ms"\nmax_samples_per_send = 10\n'
+                          f"min_shards = {self.consumers}\n}}\n}}"}
         text = block(kind, label, bodies[self.kind])
-        if self.kind in ("loki", "prometheus"):
+        if self.kind in WRITERS:
             only_points = "include_scope_info = false\ninclude_target_info = false\n" * (self.kind == "prometheus")
             text += block(f"otelcol.exporter.{self.kind}", self.name, f"{only_points}forward_to = [{self.id}.receiver]")
         if self.kind == "loki" and self.signal == "traces":
@@ -80,7 +93,7 @@ class Destination:
         return (block("otelcol.receiver.otlp", self.name, f'grpc {{\nendpoint = "127.0.0.1:{self.port}"\n}}\n'
                       + output(self.signal, [f"otelcol.exporter.otlphttp.{self.name}.input"]))
                 + block("otelcol.exporter.otlphttp", self.name,
-                        f'client {{\nendpoint = "http://{backend}/{self.name}"\n}}\n'
+                        f'client {{\nendpoint = "http://{backend}/{self.name}"\n{TIMEOUT}\n}}\n'
                         "sending_queue {\nenabled = false\n}\nretry_on_failure {\nenabled = false\n}"))
 
 
@@ -95,47 +108,71 @@ def output(signal, inputs):
 class Pipeline:
     """The processors of one signal, and the destinations behind the last one."""
 
-    def __init__(self, signal, chance):
+    def __init__(self, signal, has_fsync, chance):
         self.signal = signal
+        self.renames = 0  # Those of its batch processor.
         self.processors = [(kind, PROCESSORS[kind]) for kind in chance.sample(sorted(PROCESSORS), chance.randrange(3))
                            if kind != "transform" or signal == "traces"]
         if signal == "traces" and chance.random() < 0.4:
             self.processors.append(("tail_sampling", SAMPLER))
         if chance.random() < 0.8:
-            size = chance.choice((5, 50, 8192))
+            size = chance.choice((15, 100, 8192))
             self.processors.insert(chance.randrange(len(self.processors) + 1), (
                 "batch", f'timeout = "50ms"\nsend_batch_size = {size}\nsend_batch_max_size = {chance.choice((0, size))}'))
         self.destinations = [
-            Destination(f"{signal}{i}", signal, chance.choice(KINDS[signal]), queue_size=chance.choice((2, 5, 1000)),
-                        consumers=chance.choice((1, 10))) for i in range(chance.randrange(1, 4))]
+            Destination(f"{signal}{i}", signal, kind, queue_size=chance.choice((2, 5, 1000)), consumers=chance.choice((1, 10)),
+                        is_synced=has_fsync and kind not in WRITERS)
+            for i, kind in enumerate(chance.choices(KINDS[signal], k=chance.randrange(1, 4)))]
 
     def has(self, processor):
         return any(kind == processor for kind, _ in self.processors)
 
+    @property
+    def fans_out_behind_queue(self):
+        """Tells whether a processor without a queue passes what a queue offers to several outputs."""
+        has_queue = [kind in ("batch", "tail_sampling") for kind, _ in self.processors]
+        return any(has_queue) and not has_queue[-1] and len(self.destinations) > 1
+
+    def id_after(self, renames, kind="batch"):
+        return f"otelcol.processor.{kind}.{self.signal}_{renames if kind == 'batch' else 0}"
+
+    @property
+    def id(self):
+        return self.id_after(self.renames)
+
+    @property
+    def processor_ids(self):
+        return [self.id_after(self.renames, kind) for kind, _ in self.processors]
+
     def inputs_from(self, position):
         if position < len(self.processors):
-            return [f"otelcol.processor.{self.processors[position][0]}.{self.signal}.input"]
+            return [f"{self.processor_ids[position]}.input"]
         return [destination.input for destination in self.destinations]
 
     def text(self, backend):
         return "".join(
-            [block(f"otelcol.processor.{kind}", self.signal, f"{body}\n{output(self.signal, self.inputs_from(i + 1))}")
-             for i, (kind, body) in enumerate(self.processors)]
+            [block(*self.processor_ids[i].rsplit(".", 1), f"{body}\n{output(self.signal, self.inputs_from(i + 1))}")
+             for i, (_, body) in enumerate(self.processors)]
             + [destination.text(backend) for destination in self.destinations])
 
 
 class Graph:
-    def __init__(self, chance):
-        self.pipelines = [Pipeline(signal, chance) for signal in chance.sample(SIGNALS, chance.randrange(1, 4))]
+    def __init__(self, has_fsync, chance):
+        self.has_fsync = has_fsync
+        self.pipelines = [Pipeline(signal, has_fsync, chance) for signal in chance.sample(SIGNALS, chance.randrange(1, 4))]
         self.destinations = [one for pipeline in self.pipelines for one in pipeline.destinations]
+
+    def pipeline_of(self, destination):
+        return next(one for one in self.pipelines if one.signal == destination.signal)
 
     def text(self, port, backend):
         outputs = "\n".join(f"{one.signal} = [{', '.join(one.inputs_from(0))}]" for one in self.pipelines)
         receiver = f'http {{\nendpoint = "127.0.0.1:{port}"\n}}\noutput {{\n{outputs}\n}}'
-        return block("otelcol.receiver.otlp", "in", receiver) + "".join(one.text(backend) for one in self.pipelines)
+        return (STORAGE * self.has_fsync + block("otelcol.receiver.otlp", "in", receiver)
+                + "".join(one.text(backend) for one in self.pipelines))
 
     def __str__(self):
-        return "; ".join(
+        return "fsync; " * self.has_fsync + "; ".join(
             " -> ".join([one.signal, *(kind for kind, _ in one.processors),
                          str([f"{d.name}: {d.kind} {d.queue_size}/{d.consumers}" for d in one.destinations])])
             for one in self.pipelines)

@@ -1,28 +1,40 @@
-"""Runs random graphs of real components through outages, slow and refusing backends, reloads,
-renames, stops, kills and full disks. An oracle outside the program holds each acknowledgement as an
-obligation.
+"""Runs random graphs of real components through outages, slow and refusing backends, reloads, renames,
+stops, kills, full disks and losses of power. An oracle outside the program holds each acknowledgement
+as an obligation.
 
-A seed decides the graph and the events. ALLOY_SIMULATION_SEEDS=100-400 runs other seeds than the few
-of every change, ALLOY_SIMULATION_FLOODS=1 adds floods of requests, and ALLOY_SIMULATION_KEEP=1 leaves
-the folders of failed rounds."""
+A seed decides the graph and the events.
+
+    ALLOY_SIMULATION_SEEDS=100-400  runs other seeds than the few of every change
+    ALLOY_SIMULATION_MINUTES=60     runs seeds from the first one on for this long
+    ALLOY_SIMULATION_FLOODS=1       adds floods of requests
+    ALLOY_SIMULATION_KEEP=1         leaves the folders of failed rounds
+"""
 import collections
 import concurrent.futures
 import contextlib
+import itertools
+import json
 import os
 import random
 import re
 import shutil
 import subprocess
+import sys
 import time
 import unittest
 
 from peers import ALLOY, Alloy, Story, eventually, free_port, http
+from simulated_disk import Disk
 from simulated_graph import Graph
+from simulated_oracle import Account, books_of, uncounted
 from simulated_peers import Backend, Client
 
-FIRST, LAST = map(int, os.environ.get("ALLOY_SIMULATION_SEEDS", "1-12").split("-"))
-ROUNDS_AT_ONCE = 4
-EVENTS = 6
+FIRST, LAST = map(int, os.environ.get("ALLOY_SIMULATION_SEEDS", "1-14").split("-"))
+MINUTES = float(os.environ.get("ALLOY_SIMULATION_MINUTES", 0))
+ROUNDS_AT_ONCE = 5
+EVENTS = 7
+LONG_OUTAGE_EVERY = 40  # One of so many seeds waits for a component to become unhealthy.
+PATIENCE = 60  # A component is healthy for so many seconds of an outage.
 FLOOD_REQUESTS = 12_000  # More than any queue holds by default.
 FLAGS = ["--stability.level=experimental"]
 
@@ -30,26 +42,31 @@ FLAGS = ["--stability.level=experimental"]
 class Round:
     """One graph with its clients and its backend, and all that happened to it."""
 
-    def __init__(self, seed, folder, processes):
+    def __init__(self, seed):
+        self.seed = seed
         self.chance = random.Random(seed)
-        self.graph = Graph(self.chance)
-        self.backend = processes.enter_context(Backend())
-        self.port = free_port()
+        # Rounds with few kinds of events allow the oracle fewer excuses. The first kind is sure to happen.
+        kinds = [self.lose_power, self.reload, self.rename, self.stop, self.lose_power, self.kill, self.fill_disk]
+        self.kinds = [kinds[seed % len(kinds)], *self.chance.sample(kinds, self.chance.randrange(3))]
+        self.graph = Graph(has_fsync=self.chance.random() < (0.7 if self.lose_power in self.kinds else 0.1), chance=self.chance)
         self.events = []
-        self.undecided = set()  # The spans that tail sampling may have held at a kill.
+        self.problems = []
+        self.troubled_since = {}  # When the backend of a signal had its first bad mood.
+
+    def start(self, folder, processes):
+        self.backend = processes.enter_context(Backend([one.name for one in self.graph.destinations], self.seed))
+        processes.callback(self.backend.recover)
+        self.port = free_port()
         for destination in self.graph.destinations:
             destination.port = free_port()
         if gateway := "".join(one.gateway_text(self.backend.address) for one in self.graph.destinations):
             (folder / "gateway").mkdir()
             processes.enter_context(Alloy(folder / "gateway", gateway))
-        self.alloy = Alloy(folder, self.config(), args=FLAGS)
-        self.alloy.storage.mkdir()
-        self.has_own_disk = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", self.alloy.storage],
-                                           stderr=subprocess.DEVNULL).returncode == 0
-        if self.has_own_disk:
-            processes.callback(subprocess.run, ["umount", "-l", self.alloy.storage])
-        processes.enter_context(self.alloy)
-        self.clients = {one.signal: Client(one.signal, self.port, random.Random(seed)) for one in self.graph.pipelines}
+        self.disk = processes.enter_context(Disk(folder))
+        self.alloy = processes.enter_context(Alloy(folder, self.config(), FLAGS, self.disk.path, self.disk.watched))
+        self.clients = {one.signal: Client(one.signal, self.port, random.Random(self.seed)) for one in self.graph.pipelines}
+        self.accounts = [Account(self.graph.pipeline_of(one), one, self.clients[one.signal], self.backend.endpoints[one.name])
+                         for one in self.graph.destinations]
         for client in self.clients.values():
             client.thread.start()
             processes.callback(client.ending.set)
@@ -57,37 +74,39 @@ class Round:
     def config(self):
         return self.graph.text(self.port, self.backend.address)
 
-    def books(self, name):
-        """Returns {component: sum} of one of the metrics that all components have."""
-        sums = collections.Counter()
-        for series, value in self.alloy.metrics().items():
-            if series.startswith(name + "{"):
-                sums[re.search('component_id="([^"]*)"', series)[1]] += value
-        return sums
-
-    def is_healthy(self):
-        return http(self.alloy.url("/-/healthy"))[0] == 200
-
     def has(self, *events):
         return any(event.split()[0] in events for event in self.events)
 
     def play(self):
-        # Rounds with few kinds of events allow the oracle fewer excuses.
-        kinds = [self.change_mood] * 3 + self.chance.sample(
-            [self.reload, self.rename, self.stop, self.kill, self.fill_disk], self.chance.randrange(3))
-        if os.environ.get("ALLOY_SIMULATION_FLOODS") and self.chance.random() < 0.2:
+        if self.seed % LONG_OUTAGE_EVERY == 5:
+            return self.stay_down()
+        # Noting the syncs of a flood would take too long.
+        if os.environ.get("ALLOY_SIMULATION_FLOODS") and self.seed % 10 == 0 and not self.graph.has_fsync:
             self.flood()
-        for _ in range(EVENTS):
-            self.chance.choice(kinds)()
+        events = self.chance.choices([self.change_mood] * 3 + [self.pile_up] + self.kinds, k=EVENTS - 1)
+        events.insert(self.chance.randrange(1, EVENTS), self.kinds[0])
+        for event in events:
+            event()
             time.sleep(self.chance.uniform(0.2, 2))
+            self.check_health()
 
-    def change_mood(self, mood=None):
-        destination = self.chance.choice(self.graph.destinations)
+    def change_mood(self, mood=None, destination=None):
+        destination = destination or self.chance.choice(self.graph.destinations)
         # Behind the gateway, 413 and 429 would become codes of gRPC that OTLP calls final.
-        moods = ("down", "down", "slow", "well", "rejecting") + (() if destination.is_grpc else ("busy", "small"))
-        self.backend.moods[destination.name] = mood = mood or self.chance.choice(moods)
+        moods = ("down", "down", "slow", "flaky", "hanging", "well", "rejecting") + ("busy", "small") * (not destination.is_grpc)
+        mood = mood or self.chance.choice(moods)
         self.events.append(f"{mood} {destination.name}")
+        self.troubled_since.setdefault(destination.signal, time.monotonic())
+        self.backend.endpoints[destination.name].set_mood(mood)
         return destination
+
+    def pile_up(self):
+        """A backlog of many requests meets a backend that lets them overtake each other."""
+        destination = self.change_mood("down")
+        self.events.append("backlog")
+        self.clients[destination.signal].large_requests = 5
+        time.sleep(1)
+        self.change_mood(self.chance.choice(("slow", "flaky")), destination)
 
     def reload(self):
         self.events.append("reload")
@@ -95,34 +114,64 @@ class Round:
         assert self.alloy.reload(self.config() + marker)[0] == 200
 
     def rename(self):
-        destination = self.chance.choice(self.graph.destinations)
-        self.events.append(f"rename {destination.name}")
-        destination.renames += 1
-        assert self.alloy.reload(self.config())[0] == 200
+        renamed = self.chance.choice(self.graph.destinations + [one for one in self.graph.pipelines if one.has("batch")])
+        self.events.append(f"rename {renamed.id}")
+        self.give_name(renamed, renamed.renames + 1)
+
+    def give_name(self, renamed, renames):
+        accounts = [one for one in self.accounts if renamed in (one.destination, one.pipeline)]
+        with self.ending(accounts):
+            renamed.renames = renames
+            assert self.alloy.reload(self.config())[0] == 200
+        for account in accounts:
+            account.note_rename()
 
     def stop(self):
         self.events.append("stop")
-        assert self.alloy.stop() == 0
+        with self.ending(self.accounts):
+            assert self.alloy.stop() == 0
         self.alloy.start()
+
+    @contextlib.contextmanager
+    def ending(self, accounts):
+        """Surrounds the orderly end of components. They have to say if a request got no answer."""
+        answered, log_start = [one.answered() for one in accounts], len(self.alloy.log())
+        yield
+        warnings = "".join(re.findall("stopping without an answer.*", self.alloy.log()[log_start:]))
+        for account, before in zip(accounts, answered):
+            was_unanswered = any(f".{name}_" in warnings for name in (account.destination.name, account.pipeline.signal))
+            account.note_end(before, was_unanswered, self.disk.is_full())
+            together = [seen for one, seen in zip(accounts, answered) if one.pipeline is account.pipeline]
+            if account.pipeline.fans_out_behind_queue and len(together) > 1:
+                account.note_end_before_fan_out(set.intersection(*together))
 
     def kill(self):
         self.events.append("kill")
         self.alloy.kill()
-        for pipeline in self.graph.pipelines:
-            if pipeline.has("tail_sampling"):
-                self.undecided.update(range(self.clients["traces"].sent))
+        for account in self.accounts:
+            account.note_kill()
+        self.alloy.start()
+
+    def lose_power(self):
+        if self.chance.random() < 0.7:  # Without an outage, little is on the disk.
+            self.change_mood("down")
+            time.sleep(0.5)
+        written = self.chance.choice((0, 0, 0.5, 0.9))
+        self.events.append(f"power {written}")
+        self.alloy.kill()
+        for account in self.accounts:
+            account.note_loss_of_power()
+        self.disk.lose_power(random.Random(self.seed), written)
         self.alloy.start()
 
     def fill_disk(self):
-        if not self.has_own_disk:
-            return
-        self.events.append("full")
-        filler = self.alloy.storage / "filler"
-        with contextlib.suppress(OSError), open(filler, "wb", buffering=0) as file:
-            while file.write(bytes(1 << 16)):
-                pass
-        time.sleep(self.chance.uniform(0.5, 2))
-        filler.unlink()
+        """The disk stays full during the next events, until this one comes again."""
+        if self.disk.is_full():
+            self.events.append("free")
+            self.disk.free()
+        elif self.disk.can_fill:
+            self.events.append("full")
+            self.disk.fill()
 
     def flood(self):
         """One backend is away for very many requests, and its neighbours must go on."""
@@ -132,112 +181,151 @@ class Round:
         client.pause, goal = 0, client.sent + FLOOD_REQUESTS
         eventually(lambda: client.sent >= goal, 100, "the flood to be sent")
         client.pause = 0.03
-        pipeline = next(one for one in self.graph.pipelines if one.signal == dead.signal)
+        pipeline = self.graph.pipeline_of(dead)
         for neighbour in pipeline.destinations:
             if neighbour is not dead and pipeline.has("batch"):
-                eventually(lambda: max(self.backend.settled(neighbour.name), default=0) >= goal,
+                eventually(lambda: max(self.backend.endpoints[neighbour.name].settled(), default=0) >= goal,
                            what=f"{neighbour.name} to get data while {dead.name} is down")
 
+    def unhealthy(self):
+        """Returns {component: message}."""
+        components = json.loads(http(self.alloy.url("/api/v0/web/components"))[1])
+        return {one["localID"]: one["health"]["message"] for one in components if one["health"]["state"] == "unhealthy"}
+
+    def check_health(self):
+        """No component is unhealthy before an outage has lasted. Tail sampling has less patience."""
+        unhealthy = self.unhealthy()
+        lasting = [signal for signal, since in self.troubled_since.items() if time.monotonic() - since >= PATIENCE]
+        for component, message in unhealthy.items():
+            assert any(word in component for word in ("tail_sampling", *lasting)), f"{component} is unhealthy: {message}"
+
     def stay_down(self):
-        """Health is red exactly while nothing can leave."""
-        assert self.is_healthy()
+        """The one destination that delivers nothing is unhealthy, and says why and how much waits."""
         dead = self.change_mood("down")
-        eventually(lambda: not self.is_healthy(), 40, f"{dead.id} to be unhealthy", step=1)
-        health = self.alloy.component(dead.id)["health"]
-        assert health["state"] == "unhealthy", health
+        others = [self.change_mood("flaky", one) for one in self.graph.destinations if one is not dead]
+        while time.monotonic() < self.troubled_since[dead.signal] + PATIENCE:
+            self.check_health()
+            time.sleep(1)
+        eventually(lambda: re.search(r"cannot deliver to .*\(waiting: [1-9]", self.unhealthy()[dead.id]),
+                   what=f"{dead.id} to be unhealthy", step=1)
+        assert http(self.alloy.url("/-/healthy"))[0] != 200
+        unhealthy = self.unhealthy()
+        assert not any(one.id in unhealthy for one in others), unhealthy
 
     def recover(self):
-        self.backend.moods.clear()
+        self.disk.free()
+        self.backend.recover()
         for client in self.clients.values():
             client.ending.set()
             client.thread.join()
-            eventually(lambda: client.send(1), what=f"{client.signal} to be taken again")
-        for one in self.graph.destinations:
-            last = self.clients[one.signal].acknowledged[-1]
-            eventually(lambda: last in self.backend.settled(one.name) or not self.clients[one.signal].send(1)
-                       or max(self.backend.settled(one.name)) > last, what=f"data to flow to {one.name} again", step=0.5)
-        eventually(lambda: sum(self.books("alloy_data_waiting").values()) == 0, what="nothing to wait")
-        eventually(self.is_healthy, what="all components to be healthy")
-        self.send_what_was_left()
+        self.let_everything_arrive()
+        eventually(lambda: http(self.alloy.url("/-/healthy"))[0] == 200, what="all components to be healthy")
+        for renamed in self.graph.destinations + self.graph.pipelines:
+            for former in range(renamed.renames):
+                self.send_what_was_left(renamed, former)
 
-    def send_what_was_left(self):
+    def let_everything_arrive(self):
+        for client in self.clients.values():
+            eventually(lambda: client.send(1), what=f"{client.signal} to be taken again")
+        for one in self.accounts:
+            eventually(lambda: one.client.acknowledged[-1] in one.endpoint.settled(), 60,
+                       f"data to flow to {one.destination.name} again")
+        eventually(lambda: not any(books_of(self.alloy)["waiting"].values()), 60, "nothing to wait")
+
+    def send_what_was_left(self, renamed, former):
         """A renamed component leaves its queue behind. That is said, and a command sends it."""
-        storage = f"--storage.path={self.alloy.storage}"
-        for one in self.graph.destinations:
-            for former in (f"{one.id.rsplit('_', 1)[0]}_{i}" for i in range(one.renames)):
-                listed = subprocess.run([ALLOY, "tools", "storage", "list", storage], capture_output=True, text=True).stdout
-                if not re.search(rf"\| {re.escape(former)} +\| +[1-9]", listed):
-                    continue
-                eventually(lambda: re.search(f"no longer exists.*{former}", self.alloy.log()), what=f"a warning of {former}")
-                sent = subprocess.run([ALLOY, "tools", "storage", "send", storage, *FLAGS, f"--through={one.id}", former,
-                                       self.alloy.config_path], capture_output=True, text=True, timeout=200)
-                assert sent.returncode == 0, sent.stderr
+        if getattr(renamed, "is_synced", False):  # In a storage, it waits for the former name.
+            self.give_name(renamed, former)
+            return self.let_everything_arrive()
+        storage, folder = f"--storage.path={self.alloy.storage}", renamed.id_after(former)
+        listed = subprocess.run([ALLOY, "tools", "storage", "list", storage], capture_output=True, text=True).stdout
+        if not re.search(rf"\| {re.escape(folder)} +\| +[1-9]", listed):
+            return
+        eventually(lambda: re.search(f"no longer exists.*{folder}", self.alloy.log()), what=f"a warning of {folder}")
+        sent = subprocess.run([ALLOY, "tools", "storage", "send", storage, *FLAGS, f"--through={renamed.id}", folder,
+                               self.alloy.config_path], capture_output=True, text=True, timeout=600)
+        assert sent.returncode == 0, sent.stderr
 
     def broken_promises(self):
-        lost, out = self.books("alloy_data_lost_total"), self.books("alloy_data_out_total")
-        return [f"{one.name}: {what}" for pipeline in self.graph.pipelines for one in pipeline.destinations
-                for what in self.judge(pipeline, one, lost, out)]
+        books, are_whole = books_of(self.alloy), not self.has("stop", "kill", "power", "rename")
+        return [f"{one.destination.name}: {what}" for one in self.accounts
+                for what in (*one.broken_promises(), *one.wrong_books(books, are_whole))]
 
-    def judge(self, pipeline, destination, lost, out):
-        client = self.clients[pipeline.signal]
-        with self.backend.lock:
-            arrived, rejected = list(self.backend.arrived[destination.name]), set(self.backend.rejected[destination.name])
-        counters_are_whole = not self.has("stop", "kill", "rename")
-        missing = set(client.acknowledged) - set(arrived) - rejected
-        if pipeline.signal == "traces":
-            missing -= self.undecided
-        # While its neighbours take data, an output that is too far behind loses its oldest.
-        may_overflow = len(pipeline.destinations) > 1 and self.has("flood")
-        counted = sum(count for component, count in lost.items() if pipeline.signal in component)
-        if missing and not (may_overflow and (len(missing) <= counted or not counters_are_whole)):
-            yield f"{len(missing)} acknowledged items are missing, {counted:g} were counted: {sorted(missing)[:10]}"
-        if any(not 0 <= number < client.sent for number in arrived):
-            yield "items were invented"
-        # A batch processor can't know what became of the batches that were under way to a renamed output.
-        may_repeat = self.has("kill") or (destination.renames > 0 and pipeline.has("batch"))
-        # A stop has five seconds, and repeats the request that a slow backend hasn't answered by then.
-        may_repeat |= self.has("stop") and f"slow {destination.name}" in self.events
-        if len(arrived) > len(set(arrived)) and not may_repeat:
-            copies = [number for number, count in collections.Counter(arrived).items() if count > 1]
-            yield f"{len(arrived) - len(set(arrived))} copies arrived without a kill: {copies[:10]}"
-        acknowledged = set(client.acknowledged)
-        firsts = [number for number in dict.fromkeys(arrived) if number in acknowledged]
-        is_ordered = destination.keeps_order and destination.renames == 0 and not pipeline.has("tail_sampling")
-        if is_ordered and firsts != sorted(firsts):
-            yield f"the order changed: {[pair for pair in zip(firsts, firsts[1:]) if pair[0] > pair[1]][:5]}"
-        if counters_are_whole and out[destination.id] != len(arrived):
-            yield f"{len(arrived)} items arrived, but the books say {out[destination.id]:g}"
-        if counters_are_whole and not may_overflow and lost[destination.id] != len(rejected):
-            yield f"{len(rejected)} items were rejected, but the books say {lost[destination.id]:g}"
+    def uncounted(self):
+        """Whatever has happened before, each component counts a further item."""
+        before = books_of(self.alloy)
+        self.let_everything_arrive()
+        return settled(lambda: [what for one in self.graph.pipelines for what in uncounted(one, before, books_of(self.alloy))])
+
+
+def settled(find_problems):
+    """Returns the problems that stay. The last answers may still be under way at first."""
+    with contextlib.suppress(AssertionError):
+        eventually(lambda: not find_problems(), 4, step=0.5)
+    return find_problems()
 
 
 class Simulation(Story):
 
-    def run_round(self, seed, story=Round.play):
-        """Returns what went wrong, or nothing."""
+    def run_round(self, seed):
+        """Returns the round, with what went wrong in `problems`."""
         folder = self.folder / str(seed)
         folder.mkdir()
+        one = Round(seed)
         with contextlib.ExitStack() as processes:
-            one = Round(seed, folder, processes)
+            one.start(folder, processes)
             try:
-                story(one)
+                one.play()
                 one.recover()
-                with contextlib.suppress(AssertionError):  # The last answers may be under way.
-                    eventually(lambda: not one.broken_promises(), 4, step=0.5)
-                problems = one.broken_promises()
+                one.problems = settled(one.broken_promises) or one.uncounted()
             except (AssertionError, OSError) as error:
-                problems = [repr(error)[:1500]]
-            if problems and os.environ.get("ALLOY_SIMULATION_KEEP"):
-                shutil.copytree(folder, f"{self.folder}-{seed}")
+                one.problems = [repr(error)[:1500]]
+            if one.problems:
+                print(f"seed {seed}: {one.graph}", f"events: {', '.join(one.events)}", *one.problems, sep="\n  ", flush=True)
+            if one.problems and os.environ.get("ALLOY_SIMULATION_KEEP"):
+                one.alloy.__exit__()
+                one.disk.free()
+                shutil.copytree(one.disk.path, shutil.copytree(folder, f"{self.folder}-{seed}") + "/storage")
         shutil.rmtree(folder, ignore_errors=True)
-        return problems and "\n  ".join([f"seed {seed}: {one.graph}", f"events: {', '.join(one.events)}", *problems])
+        return one
 
     def test_what_was_acknowledged_arrives(self):
-        with concurrent.futures.ThreadPoolExecutor(ROUNDS_AT_ONCE + 1) as pool:
-            rounds = [pool.submit(self.run_round, -FIRST, Round.stay_down)]
-            rounds += [pool.submit(self.run_round, seed) for seed in range(FIRST, LAST + 1)]
-            failures = [one.result() for one in rounds if one.result()]
-        self.assertFalse(bool(failures), "\n" + "\n".join(failures))
+        began = time.monotonic()
+        seeds = itertools.count(FIRST)
+        played, events, failed = [], collections.Counter(), []
+
+        def work():
+            for seed in seeds:
+                if time.monotonic() > began + MINUTES * 60 if MINUTES else seed > LAST:
+                    return
+                one = self.run_round(seed)
+                played.append(seed)
+                events.update(event.split()[0] for event in one.events)
+                failed.extend([seed] if one.problems else [])
+
+        with concurrent.futures.ThreadPoolExecutor(ROUNDS_AT_ONCE) as pool:
+            for worker in [pool.submit(work) for _ in range(ROUNDS_AT_ONCE)]:
+                worker.result()
+        print(f"seeds {FIRST}-{max(played)} in {(time.monotonic() - began) / 60:.1f} minutes: {dict(events)}")
+        self.assertEqual(failed, [], "these seeds have failed, as printed above")
+
+    def test_the_disk_forgets_what_was_not_synced(self):
+        disk = self.enter(Disk(self.folder))
+        program = """if True:
+            import os
+            def write(name, text, is_synced):
+                with open(name, "a") as file:
+                    print(text, end="", file=file, flush=True)
+                    is_synced and os.fdatasync(file.fileno())
+            write("kept", "synced", True), write("kept", " and more", False), write("empty", "text", False)
+            write("deleted", "comes back", True)
+            os.fsync(os.open(".", os.O_RDONLY))
+            write("nameless", "synced", True), os.remove("deleted")"""
+        subprocess.run([*disk.watched, sys.executable, "-c", program], cwd=disk.path, check=True)
+        for _ in range(2):
+            disk.lose_power(random.Random(), written=0)
+            self.assertEqual({path.name: path.read_text() for path in disk.path.iterdir()},
+                             {"kept": "synced", "empty": "", "deleted": "comes back"})
 
 
 if __name__ == "__main__":
