@@ -174,7 +174,7 @@ class Round:
             self.disk.fill()
 
     def flood(self):
-        """One backend is away for very many requests, and its neighbours must go on."""
+        """One backend is away for very many requests. Its neighbours go on if they have positions of their own."""
         dead = self.change_mood("down")
         self.events.append("flood")
         client = self.clients[dead.signal]
@@ -183,7 +183,7 @@ class Round:
         client.pause = 0.03
         pipeline = self.graph.pipeline_of(dead)
         for neighbour in pipeline.destinations:
-            if neighbour is not dead and pipeline.has("batch"):
+            if neighbour is not dead and pipeline.has("batch") and not pipeline.fans_out_behind_queue:
                 eventually(lambda: max(self.backend.endpoints[neighbour.name].settled(), default=0) >= goal,
                            what=f"{neighbour.name} to get data while {dead.name} is down")
 
