@@ -178,8 +178,8 @@ std::string stack_trace_of(const std::string& text, const std::string& header) {
     const std::string_view line = rest.substr(0, rest.find(separator));
     rest.remove_prefix(std::min(rest.size(), line.size() + separator.size()));
     std::array<std::string, 5> parts;
-    if (!RE2::PartialMatch(line, expression, &parts[0], &parts[1], &parts[2], &parts[3],
-                           &parts[4])) {
+    if (!RE2::PartialMatch({line.data(), line.size()}, expression, &parts[0], &parts[1], &parts[2],
+                           &parts[3], &parts[4])) {
       continue;
     }
     JsonObject frame;
