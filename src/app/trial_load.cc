@@ -27,11 +27,11 @@ bool is_about_files(std::string_view message) {
          message.contains("permission denied");
 }
 
-// What the value of an expression depends on, from the most certain to the least.
+// Names the source of an expression's value. They are ordered from the most certain to the least.
 enum class Dependence : unsigned char {
   text,     // It is the same in a trial as in the running program.
-  modules,  // The arguments and exports of modules, or the item of a foreach.
-  outside,  // The machine, or an export that is empty in a trial.
+  modules,  // It comes from arguments or exports of modules, or from the item of a foreach.
+  outside,  // It comes from the machine, or from an export that is empty in a trial.
 };
 
 // Lists of targets and rules are empty in a trial. That doesn't change whether a component can be
@@ -226,8 +226,9 @@ class TrialJudge {
   }
 
   std::vector<Text> texts_;
-  std::vector<Block> blocks_;                     // Each comes before those within it.
-  std::set<std::string, std::less<>> own_names_;  // Of declares, imports and foreach variables.
+  std::vector<Block> blocks_;  // Each comes before those within it.
+  // The configuration defines these names: declares, imports and the variables of foreach.
+  std::set<std::string, std::less<>> own_names_;
   std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Blocks of the program.
   bool are_modules_known_ = true;  // Nothing from outside goes into or comes out of any module.
   bool has_outside_import_ = false;

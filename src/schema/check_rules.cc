@@ -33,7 +33,8 @@ std::optional<Value> stand_in_for(const MemberType& declared, Filling filling) {
 struct Trial {
   std::optional<EvaluationError> mistake;
   std::vector<std::string_view> known_names;
-  std::vector<std::string_view> unknown_names;  // Without those that are only wiring.
+  // Arguments that only connect components are left out of these.
+  std::vector<std::string_view> unknown_names;
   bool has_stand_ins = false;
   bool is_possible = true;
 };

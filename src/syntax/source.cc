@@ -5,7 +5,8 @@
 namespace alloy::syntax {
 
 SourcePointer make_source(std::string name, std::string text) {
-  // Otherwise the first comment would swallow the file. An editor may have added a last line feed.
+  // If lines end with a carriage return only, the first comment would otherwise swallow the file.
+  // An editor may have added a last line feed.
   const size_t last = text.find_last_not_of("\r\n");
   if (last != std::string::npos && text.find('\n') > last && text.find('\r') < last)
     std::ranges::replace(text, '\r', '\n');

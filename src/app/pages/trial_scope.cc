@@ -34,7 +34,7 @@ class RefusedFunction final : public Function {
 
 Scope::Found TrialScope::resolve(std::span<const std::string_view> path) const {
   std::string name = fmt::format("{}", fmt::join(path, "."));
-  // What isn't found here is looked up in the standard library.
+  // A name that isn't found here is looked up in the standard library.
   if (std::ranges::find(trial_functions, name) != trial_functions.end() ||
       find_standard(path.front()) == nullptr)
     return {};

@@ -1,4 +1,4 @@
-// The Collector's `prometheus` receiver and `prometheusremotewrite` exporter.
+// Converts the Collector's `prometheus` receiver and `prometheusremotewrite` exporter.
 #include <fmt/format.h>
 
 #include "convert/otelcol/environment.h"
@@ -138,7 +138,7 @@ void build_prometheus_receiver(const Substitution& s) {
     const std::string label =
         fmt::format("{}_{}", s.component.arguments.label, job.text_of("job_name"));
     prometheus::check_scrape_outline(job, Purpose::text, s.reader, s.diagnostics);
-    // There is no text of Grafana Alloy to follow, so every kind of discovery is converted.
+    // Grafana Alloy has no output to match here, so every kind of discovery is converted.
     prometheus::convert_scrape({.config = job,
                                 .global = global,
                                 .label = syntax::sanitize_identifier(label),
@@ -178,7 +178,7 @@ void build_remote_write_exporter(const Substitution& s) {
     Draft& rule = relabel.arguments.add("rule");
     rule.set("source_labels", Value::array({Value::string("__name__")}));
     rule.set("target_label", Value::string("__name__"));
-    // The Collector puts an underscore for what a metric's name can't have.
+    // The Collector puts an underscore for each character that a metric's name can't have.
     const std::string plain =
         has_variable(prefix) ? std::string(prefix) : syntax::sanitize_identifier(prefix);
     rule.set("replacement", Value::string(plain + "_$1"));

@@ -1,4 +1,4 @@
-// The Collector's `resource` processor, as statements of otelcol.processor.transform.
+// Converts the Collector's `resource` processor to statements of otelcol.processor.transform.
 #include <fmt/ranges.h>
 
 #include "base/ascii.h"
@@ -16,8 +16,8 @@ constexpr Outline resource_outlines[] = {
      "key value pattern from_attribute from_context converted_type action", "default_value"},
 };
 
-// One action. Its statement has a %q for each text with a variable, so that whatever the variable
-// holds stays a text.
+// Converts one action. Its statement has a %q for each text with a variable, so that the value of
+// the variable stays a text.
 class ResourceAction {
  public:
   explicit ResourceAction(const YamlNode& action) : action_(action) {}

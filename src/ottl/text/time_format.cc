@@ -15,8 +15,8 @@ namespace {
 
 struct Directive {
   char letter;
-  std::string_view writing;  // As a layout of Go.
-  std::string_view reading;  // The same without leading zeros, where it differs.
+  std::string_view writing;  // This layout of Go writes the directive.
+  std::string_view reading;  // If set, this layout reads it, also without leading zeros.
 };
 
 // Stands for the month filled up with a blank, which layouts don't have.
@@ -25,7 +25,7 @@ constexpr char blank_month = '\x01';
 // The year of %D, which is written with four digits and read with two or four.
 constexpr char any_year = '\x02';
 
-// These stand for several others.
+// Each of these directives is short for several others.
 constexpr std::pair<char, std::string_view> compounds[] = {
     {'D', "%m/%d/%\x02"}, {'x', "%m/%d/%\x02"}, {'F', "%Y-%m-%d"}, {'T', "%H:%M:%S"},
     {'X', "%H:%M:%S"},    {'r', "%I:%M:%S %P"}, {'R', "%H:%M"},    {'c', "%a %b %d %H:%M:%S %Y"}};

@@ -77,7 +77,7 @@ bool begins_at_root(std::string_view before) {
   return before.ends_with(' ');
 }
 
-// Returns what the step at the beginning of `rest` can reach from one node.
+// Returns which nodes the step at the beginning of `rest` can reach from one node.
 std::optional<XPath::Reach> reach_of(std::string_view before, std::string_view rest,
                                      size_t predicates) {
   using enum XPath::Reach;

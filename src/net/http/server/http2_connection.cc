@@ -65,14 +65,14 @@ void Http2Connection::drain() {
   flush();
 }
 
-// With requests in progress silence is normal: their own limits apply.
+// The idle timeout only runs between requests, because requests have their own time limits.
 void Http2Connection::become_idle() {
   if (context_->options.idle_timeout <= Duration::zero()) return;
   idle_until_ = clock_.steady() + context_->options.idle_timeout;
   look_at(idle_until_);
 }
 
-// The peer gets a moment to see the answer, for some clients drop it when they are reset.
+// The reset waits a moment, because some clients drop the answer when their stream is reset.
 void Http2Connection::answered_early(http2::Stream& stream) {
   own(stream).reset_at = clock_.steady() + reset_delay;
   look_at(own(stream).reset_at);

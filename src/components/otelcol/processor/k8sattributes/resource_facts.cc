@@ -45,7 +45,7 @@ class ResourceEditor {
 struct Identity {
   const AssociationArguments* association = nullptr;
   std::string key;
-  std::string_view address;  // Of the connection.
+  std::string_view address;  // The sender connected from this address.
 };
 
 bool is_address(std::string_view text) {
@@ -60,7 +60,7 @@ Identity identify(const Arguments& arguments, const ResourceEditor& resource,
     Identity identity{.association = &association};
     const bool is_complete = std::ranges::all_of(association.sources, [&](const auto& source) {
       const std::string_view value = source.name.empty() ? peer : resource.text(source.name);
-      // In a cluster, the host name of a pod can be its address. Others say nothing.
+      // In a cluster, the host name of a pod can be its address. Other host names are ignored.
       if (value.empty() || (source.name == "host.name" && !is_address(value))) return false;
       if (source.from == "connection" && identity.address.empty()) identity.address = value;
       append_to_key(identity.key, source, value);

@@ -13,7 +13,7 @@ namespace {
 
 using Words = std::vector<std::string_view>;
 
-// The values of some commands. Their arguments are counted from 1.
+// Says which arguments of some commands are values to hide. Arguments are counted from 1.
 struct RedisRule {
   enum class Others : uint8_t {
     stay,    // Only `first` is a value.
@@ -21,7 +21,7 @@ struct RedisRule {
     repeat,  // Each `step` arguments further there is another value.
   };
 
-  std::string_view commands;  // With a blank around each.
+  std::string_view commands;  // Each name has a blank before and after it.
   size_t first = 0;
   Others others = Others::stay;
   size_t step = 0;

@@ -7,8 +7,8 @@
 
 namespace alloy::tables {
 
-// How often the second letter follows the first; 26 is the blank. Written by
-// cmake/tables/letter_pairs.cc.
+// Counts how often the second letter follows the first; 26 is the blank. The build writes this
+// table with cmake/tables/letter_pairs.cc.
 extern const int letter_pairs[27][27];
 
 }  // namespace alloy::tables

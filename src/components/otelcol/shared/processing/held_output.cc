@@ -12,7 +12,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// An output that is only full for a moment says nothing about health.
+// An output that is only full for a moment doesn't make the component unhealthy.
 constexpr Duration held_unhealthy_after = 5s;
 constexpr Duration held_dead_after = 1min;
 constexpr Duration held_disk_pause = 10s;
@@ -22,7 +22,7 @@ constexpr Duration held_confirmation_wait = 2s;
 }  // namespace
 
 struct HeldOutput::Attempt {
-  // Until the consumer takes the batch. It tells fan-outs further on who has the batch already.
+  // This is kept until the consumer takes the batch. It tells later fan-outs who has it already.
   DeliveryPointer delivery;
   Delivery::Settlement settlement;
   std::atomic<bool> is_settled = false;
@@ -93,7 +93,7 @@ void HeldOutput::set_consumers(const std::vector<ConsumerPointer>& consumers) {
     }
     lanes_.back().consumer = consumer;
   }
-  // Outputs that are left over were renamed, in their order.
+  // Removed and added outputs are paired in their order, and count as renamed.
   for (size_t i = 0; i < added.size() && !before.empty(); ++i, before.pop_front()) {
     Lane& lane = lanes_[added[i]];
     std::swap(lane, before.front());
@@ -115,7 +115,7 @@ void HeldOutput::set_consumers(const std::vector<ConsumerPointer>& consumers) {
   changed_->notify();
 }
 
-// Its files have to say so too, or the next start would take them for those of a removed output.
+// The lane's files get the new name too, or the next start would take its output for removed.
 void HeldOutput::rename(Lane& lane, std::string name) {
   lane.name = std::move(name);
   lane.refusing_since.reset();
@@ -167,7 +167,7 @@ void HeldOutput::advance(Lane& lane) {
 
 void HeldOutput::collect_outcomes(Lane& lane) {
   for (auto each = lane.unconfirmed.begin(); each != lane.unconfirmed.end();) {
-    // It is set before the second look, so that either that or the event sees the outcome.
+    // The flag is set before is_settled is read again, so that check or the event sees the outcome.
     if (!each->attempt->is_settled) each->attempt->is_awaited = true;
     if (!each->attempt->is_settled) {
       ++each;
@@ -384,7 +384,7 @@ Task<> HeldOutput::finish() {
 void HeldOutput::store_rest() {
   const MutexLock lock(mutex_);
   for (Lane& lane : lanes_) {
-    // What isn't confirmed may arrive twice, but it mustn't be lost.
+    // An unconfirmed batch may arrive twice, but it mustn't be lost.
     for (Entry& entry : lane.unconfirmed) lane.waiting.push_back(std::move(entry));
     size_t stored = 0;
     while (!lane.waiting.empty()) {
