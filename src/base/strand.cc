@@ -27,7 +27,12 @@ bool has_single_thread(const AnyExecutor& executor) {
 }
 
 AnyExecutor strand_on(const AnyExecutor& executor) {
-  return has_single_thread(executor) ? executor : AnyExecutor(asio::make_strand(executor));
+  if (has_single_thread(executor)) return executor;
+  // A strand on the plain executor fits into an AnyExecutor. One on an AnyExecutor lies on the
+  // heap, and Asio makes several copies of it for each step of a coroutine.
+  if (const auto* plain = executor.target<asio::io_context::executor_type>())
+    return asio::make_strand(*plain);
+  return asio::make_strand(executor);
 }
 
 void note_single_thread(asio::execution_context& context) {

@@ -110,9 +110,8 @@ TaskGroup::~TaskGroup() { ASSERT(state_->running == 0); }
 
 void TaskGroup::spawn(Task<> task) {
   ++state_->running;
-  const AnyExecutor where = state_->strands == Strands::shared
-                                ? state_->executor
-                                : AnyExecutor(asio::make_strand(state_->executor));
+  const AnyExecutor where =
+      state_->strands == Strands::shared ? state_->executor : strand_on(state_->executor);
   // The task doesn't begin at once, because the caller may hold locks. A caller in the pool runs it
   // itself when it is done: another thread would have to be woken, only to wait for these locks.
   asio::defer(where, [where, task = std::move(task), state = state_]() mutable {

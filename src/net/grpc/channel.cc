@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
 
+#include "base/strand.h"
 #include "net/address.h"
 #include "net/grpc/metadata.h"
 #include "net/grpc/resolve.h"
@@ -45,7 +46,7 @@ Channel::Channel(const AnyExecutor& executor, std::function<AnyExecutor()> block
       target_(std::move(options.target)),
       authority_(authority_of(options_, target_)),
       clock_(clock),
-      strand_(asio::make_strand(executor)),
+      strand_(strand_on(executor)),
       alarm_(strand_, clock, [this] { ring(); }) {}
 
 void Channel::begin(const CallPointer& call) {

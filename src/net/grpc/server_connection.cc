@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
+#include "base/strand.h"
 #include "net/grpc/flow.h"
 #include "net/grpc/metadata.h"
 #include "net/grpc/server_statuses.h"
@@ -342,7 +343,7 @@ void ServerConnection::after_reading() {
   const auto ready = std::exchange(ready_, {});
   for (size_t i = 0; i < ready.size(); ++i) {
     if (i + 1 == ready.size() && !ready[i]->method->streaming) return start(strand_, ready[i]);
-    const AnyExecutor other = asio::make_strand(pool_);
+    const AnyExecutor other = strand_on(pool_);
     asio::post(other, [start, other, stream = ready[i]] { start(other, stream); });
   }
 }
