@@ -26,8 +26,10 @@ namespace {
 constexpr std::chrono::seconds patience{1};
 constexpr size_t blocking_threads_max = 64;
 constexpr std::chrono::seconds end_patience{10};
-// Work waits at most this long for a thread while there is a spare one.
-constexpr std::chrono::milliseconds look_interval{20};
+// Work waits at most for an interval while there is a spare thread. It doubles as long as the looks
+// find nothing, because they are most of what an idle program does.
+constexpr std::chrono::milliseconds look_interval_min{20};
+constexpr std::chrono::milliseconds look_interval_max{160};
 // A spare thread helps for this long, and goes on if it had work for a part of that.
 constexpr std::chrono::milliseconds help_time{25};
 constexpr auto help_worth_it = help_time / 4;
@@ -102,14 +104,22 @@ class Pool {
     const std::lock_guard turn(turn_mutex_);
     std::unique_lock lock(mutex_);
     // Waking for no reason only means an earlier look.
-    if (!io_.stopped()) look_now_.wait_for(lock, look_interval);
+    if (!io_.stopped()) look_now_.wait_for(lock, look_interval_);
+    look_interval_ = std::min(2 * look_interval_, look_interval_max);
     return !io_.stopped();
+  }
+
+  // Where one has found work, there may be some for another.
+  void call_next_spare() {
+    const std::lock_guard lock(mutex_);
+    look_interval_ = look_interval_min;
+    look_now_.notify_one();
   }
 
   void help() {
     Duration before;
     do {
-      look_now_.notify_one();  // There may be work for another one.
+      call_next_spare();
       before = time_worked();
       io_.run_for(help_time);
     } while (time_worked() - before >= help_worth_it);
@@ -124,8 +134,9 @@ class Pool {
   const char* const name_;
   std::vector<std::thread> threads_;
   std::mutex turn_mutex_;  // Whoever has it is the next to look.
+  std::mutex mutex_;       // Guards everything below.
   std::condition_variable look_now_;
-  std::mutex mutex_;  // Guards everything below.
+  std::chrono::milliseconds look_interval_ = look_interval_min;
   std::condition_variable has_ended_;
   size_t ended_ = 0;
 };
