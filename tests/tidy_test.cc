@@ -283,6 +283,30 @@ TEST_CASE("heavy libraries stay in the .cc files of their wrapper") {
   }
 }
 
+TEST_CASE("calls that only Linux has stay in base, and in components that are about Linux") {
+  const std::vector<std::string_view> allowed = {"src/base/",
+                                                 "src/components/beyla/",
+                                                 "src/components/prometheus/exporter/unix/",
+                                                 "src/components/pyroscope/ebpf/",
+                                                 "src/components/pyroscope/java/",
+                                                 "src/components/pyroscope/shared/process_root."};
+  const std::vector<std::string_view> calls = {
+      "<linux/",       "<malloc.h>", "epoll_",    "eventfd(", "F_SETLEASE", "inotify_",
+      "memfd_create(", "O_PATH",     "O_TMPFILE", "prctl(",   "sched_get",  "signalfd(",
+      "statfs(",       "statx(",     "syscall(",  "timerfd_", "recvmmsg("};
+  for (const auto& file : project()) {
+    if (!is_code(file.path) || !file.path.starts_with("src/") || is_test(file.path)) continue;
+    if (std::ranges::any_of(allowed, [&](auto place) { return file.path.starts_with(place); }))
+      continue;
+    for (size_t i = 0; i < file.lines.size(); ++i) {
+      for (const std::string_view call : calls) {
+        if (file.lines[i].contains(call))
+          FAIL_CHECK(fmt::format("{}:{}: {}", file.path, i + 1, call));
+      }
+    }
+  }
+}
+
 TEST_CASE("headers have #pragma once, and a .cc file includes its own header first") {
   std::set<std::string> headers;
   for (const auto& file : project()) {

@@ -4,7 +4,6 @@
 #include <cerrno>
 #include <csignal>
 #include <poll.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -14,6 +13,7 @@
 #include "app/service_blocks.h"
 #include "app/testing/test_file.h"
 #include "app/version.h"
+#include "base/linux/process_watch.h"
 #include "component/registry.h"
 #include "lsp/server.h"
 
@@ -52,23 +52,6 @@ CustomValue rule_value(lsp::ConfigurationRule& target) {
   for (const auto& [name, rule] : rules) value.words.emplace_back(name);
   return value;
 }
-
-// Readable once the process has ended; -1 if there is no such process to be seen from here.
-class ProcessWatch {
- public:
-  ~ProcessWatch() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  void start(int process) {
-    if (std::exchange(is_started_, true)) return;
-    descriptor_ = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
-  }
-  int descriptor() const { return descriptor_; }
-
- private:
-  bool is_started_ = false;
-  int descriptor_ = -1;
-};
 
 // Runs until the client says `exit` or is gone: its end of a stream is closed, or its process has
 // ended while somebody else keeps the stream open.

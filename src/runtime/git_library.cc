@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/file_in_memory.h"
+#include "base/linux/file_in_memory.h"
 #include "net/tls/authorities.h"
 
 namespace alloy::runtime {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <fstream>
-#include <malloc.h>
 #include <unistd.h>
 
-#include "services/program_code.h"
+#include "base/linux/heap.h"
+#include "base/linux/program_code.h"
 
 namespace alloy {
 namespace {
@@ -20,10 +20,6 @@ constexpr uint64_t returned_min = 2 << 20;
 // The same for the program's code. What runs all the time has to be mapped again after that, which
 // takes less than a millisecond.
 constexpr Duration code_interval = 1min;
-// The C library raises both limits by itself after large blocks, the first one to 64 MiB. Each
-// arena except the main one then keeps that much at its end, where malloc_trim() doesn't look.
-constexpr int free_end_max = 4 << 20;
-constexpr int mapped_block_min = 32 << 20;
 // The interval between log messages while the level keeps changing.
 constexpr Duration said_every = 30s;
 
@@ -39,14 +35,13 @@ uint64_t anonymous_bytes() {
 }  // namespace
 
 FreedMemory freed_memory() {
-  ::mallopt(M_TRIM_THRESHOLD, free_end_max);
-  ::mallopt(M_MMAP_THRESHOLD, mapped_block_min);
+  limit_free_heap();
   const auto bytes = [] {
-    const auto allocated = ::mallinfo2();
+    const uint64_t allocated = heap_bytes_in_use();
     const uint64_t resident = anonymous_bytes();
-    return resident - std::min<uint64_t>(resident, allocated.uordblks + allocated.hblkhd);
+    return resident - std::min(resident, allocated);
   };
-  return {.bytes = bytes, .trim = [] { ::malloc_trim(0); }, .release_code = release_program_code};
+  return {.bytes = bytes, .trim = trim_heap, .release_code = release_program_code};
 }
 
 MemoryWatch::MemoryWatch(MemoryBudget& budget, Clock& clock, Logger logger, FreedMemory freed)

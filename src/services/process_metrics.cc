@@ -3,13 +3,13 @@
 #include <charconv>
 #include <filesystem>
 #include <limits>
-#include <malloc.h>
 #include <string>
 #include <string_view>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/linux/heap.h"
 #include "base/text.h"
 
 namespace alloy {
@@ -143,11 +143,10 @@ void add_resources(MetricFamilies& out, const Usage& usage, const Traffic& traff
 // Grafana Alloy's dashboards show these; here nothing is ever garbage collected.
 void add_go(MetricFamilies& out, const Usage& usage) {
   constexpr auto gauge = MetricType::gauge;
-  const auto heap = ::mallinfo2();
   add(out, "go_goroutines", "Number of threads: there are no goroutines.", gauge, usage.threads);
   add(out, "go_threads", "Number of OS threads.", gauge, usage.threads);
   add(out, "go_memstats_heap_inuse_bytes", "Number of heap bytes that are in use.", gauge,
-      static_cast<double>(heap.uordblks + heap.hblkhd));
+      static_cast<double>(heap_bytes_in_use()));
   constexpr auto name = "go_gc_duration_seconds";
   out[name] = {name,
                "Pauses for garbage collection: there are none.",

@@ -60,7 +60,7 @@ Result<> write_at(int descriptor, std::string_view text, int64_t position) {
 
 // A file that goes away with its descriptor.
 Result<Descriptor> make_nameless(const std::string& folder) {
-  Descriptor file(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  Descriptor file(open_nameless_file(folder));
   if (file) return file;
   std::string path = folder + "/unpacked.XXXXXX";
   file = Descriptor(::mkostemp(path.data(), O_CLOEXEC));

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/linux/file_info.h"
 
 namespace alloy::file_tail {
 
@@ -46,13 +47,6 @@ class Bytes {
  private:
   int descriptor_ = -1;
   std::optional<std::string_view> text_;
-};
-
-struct Inode {
-  uint64_t device = 0;
-  uint64_t number = 0;
-
-  friend bool operator==(const Inode&, const Inode&) = default;
 };
 
 // The beginning of a file: how many bytes, and their hash; together in 64 bits, so that it can be
@@ -108,18 +102,6 @@ class Print {
   uint64_t bits_ = 0;  // The size and hash of the bytes, as those of Head; 0: nothing is known.
 };
 
-struct FileInfo {
-  Inode inode;
-  int64_t size = 0;
-  int64_t modified_ns = 0;
-  int64_t changed_ns = 0;  // The same, but this clock can't be set back.
-  int64_t born_ns = 0;  // When the inode was made; when it was changed last, if that isn't known.
-  bool is_birth_known = false;
-  uint64_t links = 0;
-  bool is_regular = false;
-  bool is_directory = false;
-};
-
 // The identity of a file that may have any name by now.
 struct Identity {
   Inode inode;
@@ -130,10 +112,7 @@ struct Identity {
   Print print = {};
 };
 
-// Errors as those of Error::from_errno(). Both block.
-Result<FileInfo> inspect(const std::string& path);
-Result<FileInfo> inspect(int descriptor);
-// Opens for reading.
+// Opens for reading. It blocks, and its errors are those of Error::from_errno().
 Result<Descriptor> open_file(const std::string& path);
 
 inline constexpr int64_t second_ns = 1'000'000'000;
@@ -141,13 +120,5 @@ inline constexpr int64_t no_time_limit = std::numeric_limits<int64_t>::max();
 
 // The resolution of modification times in a file system.
 inline constexpr int64_t file_time_grain_ns = 20'000'000;
-// The time that a local file system would give to a file now: what happens after this was read gets
-// no earlier one.
-int64_t file_time_now();
-// Tells whether a process has the file open for writing. Returns nothing if this can't be
-// determined, for example because the file belongs to another user.
-std::optional<bool> has_writer(int descriptor);
-// Tells whether other machines may write to the file without the local kernel noticing.
-bool is_remote(int descriptor);
 
 }  // namespace alloy::file_tail

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/file_in_memory.h"
+#include "base/linux/file_in_memory.h"
 #include "components/shared/kafka/library.h"
 #include "components/shared/kafka/settings.h"
 

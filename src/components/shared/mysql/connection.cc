@@ -133,7 +133,7 @@ class MysqlConnection final : public sql::Connection {
   sql::Limits limits_;
   MYSQL* handle_ = nullptr;
   Result<> within_limits_;
-  std::unique_ptr<sql::AuthorityFile> authorities_;
+  std::unique_ptr<FileInMemory> authorities_;
 };
 
 int MysqlConnection::wait(int wanted) {
@@ -183,7 +183,7 @@ Result<> MysqlConnection::set_options(const DataSource& source) {
                            source.tls == DataSource::Tls::verified ? &yes : &no);
   if (source.allows_cleartext) is_good = is_good && set(MYSQL_ENABLE_CLEARTEXT_PLUGIN, &yes);
   if (source.tls == DataSource::Tls::verified) {
-    TRY(authorities_, sql::AuthorityFile::create(net::system_authorities()));
+    TRY(authorities_, sql::authority_file(net::system_authorities()));
     is_good = is_good && set(MYSQL_OPT_SSL_CA, authorities_->path().c_str());
   }
   // Otherwise a server can ask for any of our files.

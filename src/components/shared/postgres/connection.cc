@@ -230,11 +230,11 @@ Result<> check_library() { return library_file().load(library); }
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits) {
   TRY(check_library());
   DataSource::Options options = source.connection_options();
-  std::unique_ptr<sql::AuthorityFile> authorities;
+  std::unique_ptr<FileInMemory> authorities;
   const std::string named = source.authorities();
   // libpq knows what to do about a file that isn't there.
   if (const auto pem = named == "system" ? net::system_authorities() : read_file(named)) {
-    TRY(authorities, sql::AuthorityFile::create(*pem));
+    TRY(authorities, sql::authority_file(*pem));
     options["sslrootcert"] = authorities->path();
   }
   auto connection = std::make_unique<PostgresConnection>(limits);

@@ -1,9 +1,7 @@
 #include "components/shared/sql/authority_file.h"
 
-#include <sys/mman.h>
-#include <unistd.h>
-
-#include <fmt/format.h>
+#include <algorithm>
+#include <string>
 
 #include "text/base64.h"
 
@@ -38,19 +36,8 @@ std::string marked_as_trusted(std::string_view pem) {
 
 }  // namespace
 
-AuthorityFile::AuthorityFile(int descriptor)
-    : descriptor_(descriptor), path_(fmt::format("/proc/self/fd/{}", descriptor)) {}
-
-AuthorityFile::~AuthorityFile() { ::close(descriptor_); }
-
-Result<std::unique_ptr<AuthorityFile>> AuthorityFile::create(std::string_view pem) {
-  const int descriptor = ::memfd_create("authorities", MFD_CLOEXEC);
-  if (descriptor < 0) return std::unexpected(Error::from_errno("memfd_create"));
-  std::unique_ptr<AuthorityFile> file(new AuthorityFile(descriptor));
-  const std::string marked = marked_as_trusted(pem);
-  if (::write(descriptor, marked.data(), marked.size()) != std::ssize(marked))
-    return std::unexpected(Error::from_errno("writing the authorities to memory"));
-  return file;
+Result<std::unique_ptr<FileInMemory>> authority_file(std::string_view pem) {
+  return FileInMemory::create(marked_as_trusted(pem));
 }
 
 }  // namespace alloy::sql

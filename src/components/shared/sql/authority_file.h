@@ -2,30 +2,14 @@
 #pragma once
 
 #include <memory>
-#include <string>
 #include <string_view>
 
-#include "base/error.h"
+#include "base/linux/file_in_memory.h"
 
 namespace alloy::sql {
 
 // OpenSSL only ends a chain at a self-signed certificate, unless another one is marked as trusted.
 // Go trusts every certificate in the file. So this is a file in memory in which all are marked.
-class AuthorityFile {
- public:
-  static Result<std::unique_ptr<AuthorityFile>> create(std::string_view pem);
-  ~AuthorityFile();
-  AuthorityFile(const AuthorityFile&) = delete;
-  AuthorityFile& operator=(const AuthorityFile&) = delete;
-
-  // It is valid while this object lives.
-  const std::string& path() const { return path_; }
-
- private:
-  explicit AuthorityFile(int descriptor);
-
-  const int descriptor_;
-  const std::string path_;
-};
+Result<std::unique_ptr<FileInMemory>> authority_file(std::string_view pem);
 
 }  // namespace alloy::sql

@@ -1,4 +1,4 @@
-#include "base/file_in_memory.h"
+#include "base/linux/file_in_memory.h"
 #include "base/testing/test_variable.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 #include "components/shared/testing/fake_api_server.h"

@@ -14,8 +14,6 @@
 namespace alloy::otelcol::receiver_filelog {
 namespace {
 
-using file_tail::FileInfo;
-
 Result<std::vector<Glob>> parse_patterns(const std::vector<std::string>& texts,
                                          std::string_view what) {
   std::vector<Glob> globs;
@@ -112,7 +110,7 @@ Result<FileSearch::Sorting> FileSearch::read_sorting(
 bool FileSearch::is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const {
   if (std::ranges::any_of(excluded_, [&](const Glob& glob) { return glob.matches(path); }))
     return false;
-  const auto info = file_tail::inspect(path);
+  const auto info = inspect(path);
   if (!info && info.error().kind() != ErrorKind::not_found) on_unreadable(path, info.error());
   return info && info->is_regular;
 }
@@ -143,7 +141,7 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
     if (!is_wanted(path, unless_excluded)) continue;
     // Files that are already being read stay.
     if (!is_followed(path)) {
-      const auto info = file_tail::inspect(path);
+      const auto info = inspect(path);
       if (age_max_ > 0s && info && Duration(info->modified_ns) < now - age_max_) continue;
       if (respects_locks_ && is_locked(path)) continue;
     }
@@ -186,7 +184,7 @@ void FileSearch::pick_first(std::vector<std::string>& paths) const {
         is_readable &= time.has_value();
         if (time) number = static_cast<double>(time->seconds) + time->nanoseconds * 1e-9;
       } else if (sorting.by == Sorting::By::change) {
-        const auto info = file_tail::inspect(path);
+        const auto info = inspect(path);
         if (info) number = static_cast<double>(info->modified_ns);
       }
     }

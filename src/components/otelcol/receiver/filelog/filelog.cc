@@ -239,7 +239,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       }
       // It is looked at twice, since somebody may be writing; and what has been rotated or
       // truncated just now is another file than the one that is durable.
-      const auto info = file_tail::inspect(state.key.path);
+      const auto info = inspect(state.key.path);
       const bool is_over = !has_progress && info && info->size > 0 &&
                            state.durable == file_tail::Tail::Durable{info->inode, info->size};
       if (!arguments.delete_after_read || !is_over) continue;

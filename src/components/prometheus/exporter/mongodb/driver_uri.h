@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/file_in_memory.h"
+#include "base/linux/file_in_memory.h"
 
 namespace alloy::prometheus::exporter_mongodb {
 

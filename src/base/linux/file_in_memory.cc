@@ -1,4 +1,4 @@
-#include "base/file_in_memory.h"
+#include "base/linux/file_in_memory.h"
 
 #include <cerrno>
 #include <sys/mman.h>

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 
-namespace alloy::app {
+namespace alloy {
 
 class Signals {
  public:
@@ -31,4 +31,4 @@ class Signals {
   int finished_ = -1;  // An eventfd.
 };
 
-}  // namespace alloy::app
+}  // namespace alloy

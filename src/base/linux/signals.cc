@@ -1,4 +1,4 @@
-#include "app/signals.h"
+#include "base/linux/signals.h"
 
 #include <csignal>
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-namespace alloy::app {
+namespace alloy {
 namespace {
 
 sigset_t handled_signals() {
@@ -63,4 +63,4 @@ void Signals::finish() {
   ASSERT(::write(finished_, &one, sizeof one) == sizeof one);
 }
 
-}  // namespace alloy::app
+}  // namespace alloy

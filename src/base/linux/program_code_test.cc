@@ -1,4 +1,4 @@
-#include "services/program_code.h"
+#include "base/linux/program_code.h"
 
 #include <fstream>
 

@@ -1,0 +1,21 @@
+#include "base/linux/heap.h"
+
+#include <malloc.h>
+
+namespace alloy {
+
+uint64_t heap_bytes_in_use() {
+  const auto heap = ::mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
+
+void trim_heap() { ::malloc_trim(0); }
+
+void limit_free_heap() {
+  // The C library raises both limits by itself after large blocks, the first one to 64 MiB. Each
+  // arena except the main one then keeps that much at its end, where malloc_trim() doesn't look.
+  ::mallopt(M_TRIM_THRESHOLD, 4 << 20);
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+}
+
+}  // namespace alloy
