@@ -71,6 +71,7 @@ interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with
 	@ctest --test-dir $(RELEASE) -L interop --no-tests=error
 
 simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
+	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
 	@cd tests/e2e && ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
 
 fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
