@@ -7,8 +7,8 @@ from .processes import Process
 from .run import Figures, Run, wait_until
 
 SECONDS_BEFORE = 5
-# Data may be so old at a steady rate, too: writers wait a second to fill a batch.
-SECONDS_UNDER_WAY = 2
+# The lag wavers by so much at a steady rate: writers wait a second to fill a batch.
+SECONDS_OF_BATCH = 1
 
 
 def seconds_of_load(run: Run) -> float:
@@ -20,18 +20,20 @@ def measure(run: Run, generator: Process, total_name: str,
             seconds_delivered: Callable[[dict[str, float]], float]) -> Figures:
     """`seconds_delivered` converts what has arrived into the generator's time. `total_name` is where the
     generator's report has the number of items that the agent has taken."""
+
+    def lag() -> float:
+        offered = min(time.monotonic() - generator.started, seconds_of_load(run))
+        return offered - seconds_delivered(run.arrived())
+
     time.sleep(SECONDS_BEFORE)
+    lag_max = max(lag(), SECONDS_OF_BATCH) + SECONDS_OF_BATCH
     before = run.now()
     memory_before = run.memory.figures()["rss_peak"]
     run.begin_outage()
     time.sleep(run.options.outage)
     back = time.monotonic()
-
-    def has_caught_up() -> bool:
-        offered = min(time.monotonic() - generator.started, seconds_of_load(run))
-        return offered - seconds_delivered(run.arrived()) <= SECONDS_UNDER_WAY
-
-    seconds = time.monotonic() - back if wait_until(has_caught_up, run.options.limit) else None
+    has_caught_up = wait_until(lambda: lag() <= lag_max, run.options.limit)
+    seconds = time.monotonic() - back if has_caught_up else None
     noise = run.now().noise_since(before)
     total = json.loads(generator.wait(run.options.limit))[total_name]
     run.wait_for_arrival(total, quiet_seconds=8)

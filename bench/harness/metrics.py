@@ -127,6 +127,7 @@ def outage(run: Run) -> Figures:
         return (served - arrived["unique"] <= under_way and arrived["last_ms"] > arrived["up_at_ms"]
                 and arrived["lag_ms"] < 1000 * (scraping.interval + 6))
 
-    seconds = time.monotonic() - back if wait_until(has_caught_up, run.options.limit, 0.2) else None
+    is_in_time = wait_until(has_caught_up, run.options.limit, 0.2)
+    seconds = time.monotonic() - back if is_in_time else None
     return {"catch_up_s": seconds, "rss_before": memory_before, "noise_cores": run.now().noise_since(before),
             **scraping.count_losses(), **run.memory.figures(before.time)}
