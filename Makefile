@@ -63,6 +63,7 @@ e2e: deps release ## Run only the end-to-end tests, against real peers
 	@ctest --test-dir $(RELEASE) -j $(JOBS) -L e2e
 
 interop: deps release ## Run against a real Kubernetes API server and Kafka broker; needs micromamba, Maven and Java (SERVER=kubernetes or kafka)
+	@scripts/install-dependencies trials
 	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
 	@tests/interop/servers/run $(RELEASE) $(SERVER)
 
@@ -72,7 +73,7 @@ interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with
 
 simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
 	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
-	@cd tests/e2e && ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
+	@cd tests/e2e && ALLOY_SIMULATION_FLOODS=1 ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
 
 fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 	@cmake --preset fuzz
