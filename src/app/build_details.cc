@@ -13,8 +13,7 @@ BuildLabels build_labels() {
           .goversion = std::string(v.compiler),
           .revision = std::string(v.revision),
           .tags = std::string(v.tags),
-          .version = std::string(v.version),
-          .own_version = std::string(v.own_version)};
+          .version = std::string(v.version)};
 }
 
 graphql::ApiOptions graphql_options(const RunOptions& options) {

@@ -17,12 +17,6 @@ ProgramMetrics::ProgramMetrics(const BuildLabels& b) {
               {"tags", b.tags},
               {"version", b.version}})
       .set(1);
-  registry_
-      .gauge(
-          "alloy_own_version_info",
-          "A metric with a constant '1' value that says which release of Alloy in C++ is running.",
-          {{"version", b.own_version}})
-      .set(1);
   registry_.collector(collect_process_metrics);
 }
 

@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// Labels of alloy_build_info and alloy_own_version_info.
+// Labels of alloy_build_info.
 struct BuildLabels {
   std::string branch;
   std::string goarch;
@@ -20,7 +20,6 @@ struct BuildLabels {
   std::string revision;
   std::string tags;
   std::string version;
-  std::string own_version;
 };
 
 class ProgramMetrics final : public SelfMetrics {
