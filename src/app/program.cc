@@ -383,6 +383,7 @@ void Program::watch_load(TaskGroup& group, const StopToken& stop) {
 Task<bool> Program::load_first() {
   const LoadResult loaded = co_await load(this);
   if (loaded) {
+    cluster_.become_participant();
     http_.set_ready();
     logger_.info("{^_^} Alloy is running");
     // Most of the code that has run so far won't run again.
@@ -397,7 +398,6 @@ Task<bool> Program::load_first() {
 
 // Returns when the program is to stop. The tasks in `group` then end too.
 Task<> Program::work(TaskGroup* group) {
-  cluster_.become_participant();
   group->spawn(remotecfg_->run(stop_.get_token()));
   group->spawn(unowned_folders_.run(executor_.blocking(), stop_.get_token()));
   co_await (errand_ != nullptr ? finish_errand() : follow_reloads());
