@@ -61,6 +61,14 @@ struct Fixture {
       return false;
     });
   }
+  // Waits for the backend's answer. Time passes slowly, because after 15 s a sender stops waiting
+  // for it, and hears that its profile is safe.
+  bool is_answered(const std::atomic<int>& outcomes) {
+    return harness.wait_until([&] {
+      harness.clock().advance(1ms);
+      return outcomes == 1;
+    });
+  }
 };
 
 }  // namespace
@@ -68,7 +76,7 @@ struct Fixture {
 TEST_CASE_FIXTURE(Fixture, "a profile is pushed with its labels, and nobody looks inside") {
   start({}, "external_labels = {env = \"prod\"}");
   send({{"__hidden__", "x"}, {"__name__", "cpu"}, {"env", "dev"}, {"service_name", "shop"}}, "RAW");
-  REQUIRE(eventually([&] { return delivered == 1; }));
+  REQUIRE(is_answered(delivered));
   const auto requests = backend.requests();
   REQUIRE(requests.size() == 1);
   CHECK(requests[0].target == "/push.v1.PusherService/Push");
@@ -85,7 +93,7 @@ TEST_CASE_FIXTURE(Fixture, "what came to /ingest goes there, under the name of i
   const IngestDetails ingest{.parameters = {{"until", "2"}, {"from", "1"}},
                              .content_type = "text/plain"};
   send({{"__name__", "old"}, {"a", "b"}, {"service_name", "new"}}, "x 1", &ingest);
-  REQUIRE(eventually([&] { return delivered == 1; }));
+  REQUIRE(is_answered(delivered));
   CHECK(backend.requests()[0].target ==
         "/ingest?from=1&name=new%7Ba%3Db%2Cservice_name%3Dnew%7D&until=2");
   CHECK(backend.requests()[0].headers.get("Content-Type") == "text/plain");
@@ -122,7 +130,7 @@ TEST_CASE_FIXTURE(Fixture, "a profile that the endpoint refuses is dropped, coun
                       .body = R"({"code":"invalid_argument","message":"no"})"});
   start();
   send({{"__name__", "cpu"}}, "RAW");
-  REQUIRE(eventually([&] { return failed == 1; }));
+  REQUIRE(is_answered(failed));
   CHECK(*status == 400);
   CHECK(backend.requests().size() == 1);
   CHECK(harness.metric("pyroscope_write_dropped_profiles_total") == 1);
@@ -217,9 +225,9 @@ TEST_CASE_FIXTURE(Fixture, "a profile that is too large for the queue is refused
 TEST_CASE_FIXTURE(Fixture,
                   "after the number of attempts that the user chose a profile is dropped") {
   backend.set_answer({.status = 503});
-  start("max_backoff_retries = 3");
+  start("max_backoff_retries = 3\nmin_backoff_period = \"1ms\"");
   send({{"__name__", "cpu"}}, "RAW");
-  REQUIRE(eventually([&] { return failed == 1; }));
+  REQUIRE(is_answered(failed));
   CHECK(backend.requests().size() == 3);
   CHECK(harness.metric("pyroscope_write_retries_total") == 2);
 }
