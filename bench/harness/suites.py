@@ -25,16 +25,16 @@ def outage_of(signal: str, scenario: str) -> Work:
 SUITES = {
     "cost": Suite("CPU time, rate and memory for each signal", {"near": "", "field": "--field"}, {
         "Metrics": [
-            Work("metrics-steady --series 100000 --interval 5 --duration 15",
+            Work("metrics-steady --series 100000 --interval 5 --warm 2 --duration 10",
                  {"cpu_s_per_M": "CPU seconds per million samples", "rss_avg": "memory"})],
         "Logs": [
-            Work("logs-max --log-mib 512",
+            Work("logs-max --log-mib 256",
                  {"cpu_s_per_GiB": "CPU seconds per GiB", "MiB_per_s": "MiB per second",
                   "rss_peak": "peak memory"})],
         "OpenTelemetry": [
-            Work("otlp-max --items 500000",
+            Work("otlp-max --items 400000",
                  {"cpu_s_per_M": "CPU seconds per million spans", "rss_peak": "peak memory"}),
-            Work("otlp-max --items 500000 --signal logs",
+            Work("otlp-max --items 400000 --signal logs",
                  {"cpu_s_per_M": "CPU seconds per million log records"})]}),
     "backlog": Suite("the time to catch up after an outage", {"field": "--field"}, {
         "Backlogs": [outage_of("samples", "metrics-outage"), outage_of("lines", "logs-outage"),
