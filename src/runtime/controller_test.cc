@@ -75,6 +75,8 @@ TEST_CASE("a reload leaves what has not changed alone, starts new and stops remo
     test.value "changed" { value = 5 }
   )") == "");
   CHECK(program.eventually([&] { return program.journal.count("start test.value.new") == 1; }));
+  CHECK(
+      program.eventually([&] { return program.journal.count("destroy test.value.removed") > 0; }));
   auto entries = program.journal.take();
   CHECK(std::ranges::count(entries, "update test.value.kept") == 0);
   CHECK(std::ranges::count(entries, "update test.value.changed") == 1);

@@ -111,7 +111,8 @@ TEST_CASE("what is inside a custom component starts and stops with it") {
       [&] { return program.journal.count("start inc.a/test.value.inner") == 1; }));
   REQUIRE(program.load(increment) == "");
   CHECK(program.journal.count("stop inc.a/test.value.inner") == 1);
-  CHECK(program.journal.count("destroy inc.a/test.value.inner") == 1);
+  CHECK(program.eventually(
+      [&] { return program.journal.count("destroy inc.a/test.value.inner") == 1; }));
   CHECK(!program.controller().has_component("inc.a/test.value.inner"));
 }
 
