@@ -53,7 +53,7 @@ class Concurrency {
     double rate() const;
     Duration answer_time() const { return time / static_cast<int64_t>(answers); }
   };
-  // What was before the limit that is being tried.
+  // While a new limit is tried, this keeps the previous one and its rate for the comparison.
   struct Trial {
     size_t limit = 0;
     double rate = 0;

@@ -102,7 +102,7 @@ std::unexpected<Error> hop_error(std::string_view method, std::string_view url,
   return url_error(method, url, std::move(error));
 }
 
-// How a hop has ended, given what the client that made it says.
+// Derives how a hop has ended from the report of the client that made it.
 Result<> finish_hop(Result<> done, AnswerReceiver& receiver) {
   if (receiver.error()) return std::unexpected(*receiver.error());
   TRY(std::move(done));
