@@ -17,8 +17,10 @@
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 // libgit2 1.5 leaks some 300 bytes for each damaged object that it finds.
+// NOLINTBEGIN(readability-identifier-naming): the sanitizer looks for this name.
 extern "C" const char* __lsan_default_suppressions();
 extern "C" const char* __lsan_default_suppressions() { return "leak:libgit2.so\n"; }
+// NOLINTEND(readability-identifier-naming)
 #endif
 #endif
 
