@@ -1,53 +1,69 @@
 #include "app/testing/test_clock.h"
 
-#include <mutex>
-#include <set>
+#include <map>
+
+#include "base/mutex.h"
 
 namespace alloy::app::testing {
 
 struct TestClock::Alarms {
-  std::mutex mutex;  // Guards everything below.
-  std::multiset<SteadyTime> times;
+  Mutex mutex;
+  SteadyTime now GUARDED_BY(mutex);
+  std::multimap<SteadyTime, Event*> sleepers GUARDED_BY(mutex);
 };
 
 // A time in the list, as long as somebody sleeps until then.
 class TestClock::Alarm {
  public:
   Alarm(std::shared_ptr<Alarms> alarms, SteadyTime when) : alarms_(std::move(alarms)) {
-    const std::lock_guard lock(alarms_->mutex);
-    place_ = alarms_->times.insert(when);
+    const MutexLock lock(alarms_->mutex);
+    entry_ = alarms_->sleepers.emplace(when, &rung);
   }
   ~Alarm() {
-    const std::lock_guard lock(alarms_->mutex);
-    alarms_->times.erase(place_);
+    const MutexLock lock(alarms_->mutex);
+    alarms_->sleepers.erase(entry_);
   }
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
+  Event rung;
+
  private:
   const std::shared_ptr<Alarms> alarms_;
-  std::multiset<SteadyTime>::iterator place_;
+  std::multimap<SteadyTime, Event*>::iterator entry_;
 };
 
 TestClock::TestClock(WallTime start) : start_(start), alarms_(std::make_shared<Alarms>()) {}
 TestClock::~TestClock() = default;
 
-WallTime TestClock::wall() const { return start_ + clock_.steady().time_since_epoch(); }
+WallTime TestClock::wall() const { return start_ + steady().time_since_epoch(); }
+
+SteadyTime TestClock::steady() const {
+  const MutexLock lock(alarms_->mutex);
+  return alarms_->now;
+}
 
 Task<Wake> TestClock::sleep_until(SteadyTime when, StopToken stop) {
-  const Alarm alarm(alarms_, when);
-  co_return co_await clock_.sleep_until(when, std::move(stop));
+  Alarm alarm(alarms_, when);
+  if (steady() >= when) co_return Wake::elapsed;
+  const Wake wake = co_await alarm.rung.wait(std::move(stop));
+  co_return wake == Wake::stopped ? Wake::stopped : Wake::elapsed;
 }
 
 std::optional<SteadyTime> TestClock::next_alarm() const {
-  const std::lock_guard lock(alarms_->mutex);
-  const auto next = alarms_->times.upper_bound(clock_.steady());
-  if (next == alarms_->times.end()) return std::nullopt;
-  return *next;
+  const MutexLock lock(alarms_->mutex);
+  const auto next = alarms_->sleepers.upper_bound(alarms_->now);
+  if (next == alarms_->sleepers.end()) return std::nullopt;
+  return next->first;
 }
 
 void TestClock::advance_to(SteadyTime when) {
-  if (when > clock_.steady()) clock_.advance(when - clock_.steady());
+  const MutexLock lock(alarms_->mutex);
+  alarms_->now = std::max(alarms_->now, when);
+  for (const auto& [time, rung] : alarms_->sleepers) {
+    if (time > when) break;
+    rung->notify();
+  }
 }
 
 }  // namespace alloy::app::testing

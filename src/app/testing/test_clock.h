@@ -14,7 +14,7 @@ class TestClock final : public Clock {
   ~TestClock() override;
 
   WallTime wall() const override;
-  SteadyTime steady() const override { return clock_.steady(); }
+  SteadyTime steady() const override;
   Task<Wake> sleep_until(SteadyTime when, StopToken stop) override;
 
   // Returns the time at which the first sleeper wants to be woken, or nothing if nobody sleeps.
@@ -27,7 +27,6 @@ class TestClock final : public Clock {
   class Alarm;
 
   const WallTime start_;
-  ManualClock clock_;
   const std::shared_ptr<Alarms> alarms_;  // Coroutines that never woke refer to it to their end.
 };
 
