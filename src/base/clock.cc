@@ -2,6 +2,8 @@
 
 #include <list>
 
+#include "base/linux/other_threads.h"
+
 namespace alloy {
 namespace {
 
@@ -83,7 +85,10 @@ Task<Wake> ManualClock::sleep_until(SteadyTime when, StopToken stop) {
   co_return wake == Wake::stopped ? Wake::stopped : Wake::elapsed;
 }
 
+// Time stands still while other threads are busy. Otherwise a slow machine would let timeouts pass
+// in the middle of their work, or move the clock before they have begun to wait for it.
 void ManualClock::advance(Duration by) {
+  wait_until_other_threads_sleep(1s);
   std::lock_guard lock(state_->mutex);
   state_->elapsed += by;
   for (const auto& sleeper : state_->sleepers)

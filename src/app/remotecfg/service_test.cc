@@ -3,9 +3,9 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <thread>
 
 #include "base/protobuf.h"
+#include "base/testing/wait_until.h"
 #include "component/registry.h"
 #include "components/discovery/shared/testing/fake_server.h"
 
@@ -29,15 +29,6 @@ std::string not_modified() {
 
 std::string file_component(std::string_view label, const std::string& path) {
   return fmt::format("local.file \"{}\" {{ filename = \"{}\" }}\n", label, path);
-}
-
-bool eventually(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(100);
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  return true;
 }
 
 // A service that polls a server all the time, and the controller that runs what it gets.
@@ -117,16 +108,16 @@ TEST_CASE("a configuration that fails for a passing reason is tried again while 
   std::ofstream(early) << "x";
   fixture.server.set(std::string(get_config), configuration(file_component("a", early), "h1"));
   fixture.start();
-  REQUIRE(eventually([&] { return fixture.runs("local.file.a"); }));
+  REQUIRE(wait_until([&] { return fixture.runs("local.file.a"); }));
   // Only then the next answer is that to a poll: those to reports are left alone.
-  REQUIRE(eventually([&] { return fixture.has_reported(early); }));
+  REQUIRE(wait_until([&] { return fixture.has_reported(early); }));
 
   fixture.server.set(std::string(get_config), configuration(file_component("b", late), "h2"));
   fixture.server.then(std::string(get_config), not_modified());
-  REQUIRE(eventually([&] { return fixture.has_reported("no such file"); }));
-  CHECK(eventually([&] { return fixture.runs("local.file.a"); }));
+  REQUIRE(wait_until([&] { return fixture.has_reported("no such file"); }));
+  CHECK(wait_until([&] { return fixture.runs("local.file.a"); }));
   std::ofstream(late) << "x";
-  CHECK(eventually([&] { return fixture.runs("local.file.b") && !fixture.runs("local.file.a"); }));
+  CHECK(wait_until([&] { return fixture.runs("local.file.b") && !fixture.runs("local.file.a"); }));
 }
 
 TEST_CASE("a configuration that was taken away doesn't come back with the next start") {
@@ -142,9 +133,9 @@ TEST_CASE("a configuration that was taken away doesn't come back with the next s
       if (const auto size = file.file_size(ignored); !ignored) return static_cast<int64_t>(size);
     return int64_t{-1};
   };
-  REQUIRE(eventually([&] { return cached() > 0; }));
+  REQUIRE(wait_until([&] { return cached() > 0; }));
   fixture.server.set(std::string(get_config), configuration("", "h2"));
-  CHECK(eventually([&] { return cached() == 0; }));
+  CHECK(wait_until([&] { return cached() == 0; }));
   CHECK_FALSE(fixture.runs("local.file.a"));
 }
 

@@ -1,10 +1,10 @@
 #include "component/testing/component_harness.h"
 
 #include <cstdlib>
-#include <thread>
 
 #include <boost/asio/co_spawn.hpp>
 
+#include "base/testing/wait_until.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/json.h"
@@ -12,10 +12,6 @@
 
 namespace alloy {
 namespace {
-
-// Only a test that fails waits so long, however busy the machine is.
-constexpr auto patience = std::chrono::seconds(100);
-constexpr auto pause = std::chrono::milliseconds(2);
 
 std::filesystem::path make_folder() {
   std::string name = (std::filesystem::temp_directory_path() / "component.XXXXXX").string();
@@ -140,12 +136,7 @@ double ComponentHarness::metric(std::string_view name) const {
 }
 
 bool ComponentHarness::wait_until(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + patience;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(pause);
-  }
-  return true;
+  return alloy::wait_until(condition);
 }
 
 void ComponentHarness::set_exports(std::shared_ptr<const void> exports) {

@@ -3,12 +3,12 @@
 
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/testing/wait_until.h"
 #include "runtime/controller.h"
 
 namespace alloy::runtime::test {
@@ -137,14 +137,7 @@ class Program {
   ComponentInfo info(std::string_view id) {
     return controller_->find_component(id).value_or(ComponentInfo{});
   }
-  bool eventually(const std::function<bool()>& condition) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(100);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > deadline) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return true;
-  }
+  bool eventually(const std::function<bool()>& condition) { return wait_until(condition); }
 
   ManualClock clock;
   Journal journal;

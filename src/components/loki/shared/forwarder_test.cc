@@ -3,9 +3,10 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
-#include <thread>
 
 #include <doctest/doctest.h>
+
+#include "base/testing/wait_until.h"
 
 namespace alloy::loki {
 namespace {
@@ -114,15 +115,6 @@ struct Fixture {
   std::string folder;
   std::shared_ptr<Receiver> receiver = std::make_shared<Receiver>();
 };
-
-bool wait_until(const std::function<bool()>& condition) {
-  const SteadyTime deadline = real_clock().steady() + 100s;
-  while (!condition()) {
-    if (real_clock().steady() > deadline) return false;
-    std::this_thread::sleep_for(1ms);
-  }
-  return true;
-}
 
 }  // namespace
 

@@ -1,11 +1,10 @@
 // Tests when a profile is sent directly, when it gets to the disk, and what its sender knows then.
 #include "components/pyroscope/write/outbox.h"
 
-#include <thread>
-
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/testing/wait_until.h"
 #include "components/shared/outgoing/sender.h"
 #include "queue/memory_file_system.h"
 
@@ -95,14 +94,6 @@ class OutboxFixture {
     stop_.request_stop();
     executor_.run(tasks_.join());
   }
-  // Waits in real time.
-  static bool eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 10'000; ++i) {
-      if (condition()) return true;
-      std::this_thread::sleep_for(1ms);
-    }
-    return false;
-  }
   bool is_written(uint64_t sequence) const { return log->has(sequence) && !has_empty_disk(); }
   bool has_empty_disk() const { return log->stats().bytes_appended == 0; }
 
@@ -125,11 +116,11 @@ class OutboxFixture {
 
 TEST_CASE_FIXTURE(OutboxFixture, "a profile that is taken at once never touches the disk") {
   send();
-  CHECK(eventually([&] { return delivered == 1; }));
+  CHECK(wait_until([&] { return delivered == 1; }));
   CHECK(transports[0]->observer.sent == 1);
   transports[0]->verdict = Verdict::refused;
   send();
-  CHECK(eventually([&] { return failed == 1; }));
+  CHECK(wait_until([&] { return failed == 1; }));
   CHECK(transports[0]->observer.refused == 1);
   CHECK(has_empty_disk());
 }
@@ -137,24 +128,24 @@ TEST_CASE_FIXTURE(OutboxFixture, "a profile that is taken at once never touches 
 TEST_CASE_FIXTURE(OutboxFixture,
                   "a profile that nobody waits for is stored if its endpoint fails") {
   send(nullptr);
-  CHECK(eventually([&] { return transports[0]->observer.sent == 1; }));
+  CHECK(wait_until([&] { return transports[0]->observer.sent == 1; }));
   CHECK(has_empty_disk());
   transports[0]->verdict = Verdict::try_again;
   send(nullptr);
-  CHECK(eventually([&] { return is_written(2); }));
+  CHECK(wait_until([&] { return is_written(2); }));
 }
 
 TEST_CASE_FIXTURE(OutboxFixture, "if the endpoint fails, its sender goes on from the queue") {
   transports[0]->verdict = Verdict::try_again;
   send();
-  REQUIRE(eventually([&] { return is_written(1); }));
+  REQUIRE(wait_until([&] { return is_written(1); }));
   CHECK(delivered + failed == 0);
   transports[0]->verdict = Verdict::delivered;
-  REQUIRE(eventually([&] {
+  REQUIRE(wait_until([&] {
     clock.advance(1ms);
     return transports[0]->observer.sent == 1;
   }));
-  CHECK(eventually([&] { return delivered == 1; }));
+  CHECK(wait_until([&] { return delivered == 1; }));
   CHECK(transports[0]->attempts == 2);
 }
 
@@ -162,12 +153,12 @@ TEST_CASE_FIXTURE(OutboxFixture, "a profile for a slow endpoint is stored, and n
   transports[0]->is_open = false;
   send();
   CHECK(has_empty_disk());
-  REQUIRE(eventually([&] {
+  REQUIRE(wait_until([&] {
     clock.advance(20ms);
     return is_written(1);
   }));
   transports[0]->is_open = true;
-  REQUIRE(eventually([&] { return log->is_drained(); }));
+  REQUIRE(wait_until([&] { return log->is_drained(); }));
   CHECK(transports[0]->attempts == 1);
   CHECK(transports[0]->observer.sent == 1);
 }
@@ -177,12 +168,12 @@ TEST_CASE_FIXTURE(OutboxFixture, "an endpoint that has a profile doesn't get it 
   transports[1]->is_open = false;
   transports[1]->verdict = Verdict::try_again;
   send();
-  REQUIRE(eventually([&] { return transports[0]->observer.sent == 1; }));
+  REQUIRE(wait_until([&] { return transports[0]->observer.sent == 1; }));
   CHECK(has_empty_disk());
   transports[1]->is_open = true;
-  REQUIRE(eventually([&] { return is_written(1); }));
+  REQUIRE(wait_until([&] { return is_written(1); }));
   transports[1]->verdict = Verdict::delivered;
-  REQUIRE(eventually([&] {
+  REQUIRE(wait_until([&] {
     clock.advance(1s);
     return log->is_drained();
   }));
@@ -203,19 +194,19 @@ TEST_CASE_FIXTURE(OutboxFixture, "what is on its way when the program stops is i
 TEST_CASE_FIXTURE(OutboxFixture, "senders don't wait behind a backlog that others waited for") {
   transports[0]->is_open = false;
   for (int i = 0; i < 20; ++i) send();
-  REQUIRE(eventually([&] {
+  REQUIRE(wait_until([&] {
     clock.advance(1s);
     return delivered == 20;
   }));
   // The queue may keep the profile in memory for a moment, but then nothing holds its sender.
   send();
   log->write_lent();
-  CHECK(eventually([&] { return delivered == 21; }));
+  CHECK(wait_until([&] { return delivered == 21; }));
   transports[0]->is_open = true;
-  REQUIRE(eventually([&] { return log->is_drained(); }));
+  REQUIRE(wait_until([&] { return log->is_drained(); }));
   transports[0]->verdict = Verdict::refused;
   send();
-  CHECK(eventually([&] { return failed == 1; }));
+  CHECK(wait_until([&] { return failed == 1; }));
 }
 
 }  // namespace alloy::pyroscope::write

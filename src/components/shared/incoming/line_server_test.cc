@@ -8,6 +8,7 @@
 #include <boost/asio/write.hpp>
 #include <doctest/doctest.h>
 
+#include "base/testing/wait_until.h"
 #include "components/shared/incoming/testing/admission_fixture.h"
 
 namespace alloy::incoming {
@@ -70,10 +71,6 @@ struct LineFixture : AdmissionFixture {
     connection.connect({asio::ip::address_v4::loopback(), port});
     asio::write(connection, asio::buffer(text));
   }
-  static bool eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 60'000 && !condition(); ++i) std::this_thread::sleep_for(1ms);
-    return condition();
-  }
 
   std::atomic<size_t> attempts = 0;
   std::atomic<size_t> passed = 0;
@@ -92,7 +89,7 @@ TEST_CASE_FIXTURE(LineFixture, "no datagram gets lost between two batches") {
   open(LineServerOptions::Protocol::udp);
   for (int i = 0; i < 20; ++i) send_datagram("a\n");
   start();
-  CHECK(eventually([&] { return passed == 20; }));
+  CHECK(wait_until([&] { return passed == 20; }));
 }
 
 TEST_CASE_FIXTURE(LineFixture, "datagrams are dropped only when memory is all but used up") {
@@ -100,10 +97,10 @@ TEST_CASE_FIXTURE(LineFixture, "datagrams are dropped only when memory is all bu
   start();
   use(95 * mib);
   send_datagram("a\n");
-  REQUIRE(eventually([&] { return passed == 1; }));
+  REQUIRE(wait_until([&] { return passed == 1; }));
   use(99 * mib);
   send_datagram("a\n");
-  REQUIRE(eventually([&] { return dropped == 1; }));
+  REQUIRE(wait_until([&] { return dropped == 1; }));
   CHECK(drop_reason == "memory");
   CHECK(health == HealthState::unhealthy);
 }
@@ -117,16 +114,16 @@ TEST_CASE_FIXTURE(LineFixture, "a connection waits while memory is short, and lo
     text.insert(0, 140'000, 'a');
   }
   std::jthread sender([&] { connect_and_send(text); });
-  CHECK(eventually([&] { return health == HealthState::unhealthy; }));
+  CHECK(wait_until([&] { return health == HealthState::unhealthy; }));
   CHECK(passed == 0);
   use(0);
-  CHECK(eventually([&] { return passed == 1; }));
+  CHECK(wait_until([&] { return passed == 1; }));
 }
 
 TEST_CASE_FIXTURE(LineFixture, "what no receiver takes at the end is counted") {
   is_receiver_full = true;
   connect_and_send("a\nb\n");
-  REQUIRE(eventually([&] { return attempts > 0; }));
+  REQUIRE(wait_until([&] { return attempts > 0; }));
   end();
   CHECK(dropped == 2);
   CHECK(drop_reason == "stopped");

@@ -7,12 +7,12 @@
 #include <map>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <snappy.h>
 
 #include "base/executor.h"
+#include "base/testing/wait_until.h"
 #include "net/http/server/http_server.h"
 
 namespace alloy::outgoing {
@@ -58,11 +58,7 @@ class TestEndpoint {
   }
   // Waits (in real time) until this holds.
   bool wait_until(const std::function<bool()>& condition) const {
-    for (int i = 0; i < 10'000; ++i) {
-      if (condition()) return true;
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
-    return false;
+    return alloy::wait_until(condition);
   }
   // Tells whether these texts have arrived in this order.
   bool has_in_order(const std::vector<std::string>& texts) const {

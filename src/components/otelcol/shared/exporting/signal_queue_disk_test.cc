@@ -1,11 +1,11 @@
 // Tests what a sending queue has on its disk after stops, kills, damage and loss of power, and
 // whose data it joins.
-#include <thread>
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/testing/wait_until.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
@@ -100,10 +100,6 @@ struct QueueLife final : SendingObserver {
       return acknowledged > before;
     }));
   }
-  static bool wait_until(const std::function<bool()>& condition) {
-    for (int i = 0; i < 30'000 && !condition(); ++i) std::this_thread::sleep_for(1ms);
-    return condition();
-  }
   void finish() {
     REQUIRE(wait_until([&] {
       clock.advance(1s);
@@ -195,7 +191,7 @@ TEST_CASE("after a clean stop, what had arrived behind a failing request isn't s
   first.start();
   first.send("[poison");
   for (int i = 0; i < 20; ++i) REQUIRE(first.queue->take({otlp::Signal::logs, encode_log("x"), 1}));
-  REQUIRE(first.wait_until([&] { return first.backend->notes().size() == 20; }));
+  REQUIRE(wait_until([&] { return first.backend->notes().size() == 20; }));
   first.stop();
   QueueLife second(first.files.snapshot());
   second.settings.retry.enabled = false;
@@ -211,7 +207,7 @@ TEST_CASE("no request begins so late in a stop that it would be cut off and sent
   first.start();
   for (const char* tenant : {"a", "b"}) first.send("1", tenant);
   first.over.request_stop();
-  REQUIRE(first.wait_until([&] { return first.backend->attempts == 1; }));
+  REQUIRE(wait_until([&] { return first.backend->attempts == 1; }));
   // The only thread has begun the drain when it has run this.
   first.executor.run([] -> Task<> { co_await real_clock().sleep(1ms, {}); }());
   first.clock.advance(4s);
@@ -232,7 +228,7 @@ TEST_CASE("each output has its own position, and a renamed one keeps it") {
   first.settings.outputs = {{"working", first.backend}, {"dead", dead}};
   first.start();
   for (const char* text : {"1", "2"}) first.send(text);
-  REQUIRE(first.wait_until([&] { return first.backend->notes().size() == 2; }));
+  REQUIRE(wait_until([&] { return first.backend->notes().size() == 2; }));
   first.stop();
   QueueLife second(first.files.snapshot());
   const auto renamed = std::make_shared<NotingBackend>();
@@ -251,7 +247,7 @@ TEST_CASE("what is under way to an output when it is renamed isn't sent again") 
   life.settings.outputs = {{"former", life.backend}};
   life.start();
   for (const char* text : {"1", "2"}) life.send(text);
-  REQUIRE(life.wait_until([&] { return life.backend->attempts == 1; }));
+  REQUIRE(wait_until([&] { return life.backend->attempts == 1; }));
   const auto renamed = std::make_shared<NotingBackend>();
   life.settings.outputs = {{"renamed", renamed}};
   life.queue->configure(life.settings);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/testing/wait_until.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/batches/batch_file.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
@@ -160,13 +161,6 @@ class QueueFixture {
     }
     return bytes;
   }
-  bool wait_until(const std::function<bool()>& condition) const {
-    for (int i = 0; i < 20'000; ++i) {
-      if (condition()) return true;
-      std::this_thread::sleep_for(1ms);
-    }
-    return false;
-  }
   // Lets time pass meanwhile: much more than any request should take.
   bool eventually(const std::function<bool()>& condition) {
     return wait_until([&] {
@@ -199,10 +193,10 @@ TEST_CASE("a request that the backend takes in time never reaches the disk") {
   QueueFixture f;
   f.backend->is_open = false;
   const auto is_settled = f.send("one");
-  REQUIRE(f.wait_until([&] { return f.backend->arrived == 1; }));
+  REQUIRE(wait_until([&] { return f.backend->arrived == 1; }));
   CHECK_FALSE(*is_settled);
   f.backend->is_open = true;
-  REQUIRE(f.wait_until([&] { return is_settled->load(); }));
+  REQUIRE(wait_until([&] { return is_settled->load(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
   CHECK(f.bytes_on_disk() == 0);
 }
@@ -221,7 +215,7 @@ TEST_CASE("what a component between the source and the exporter has changed is c
                      .memory = std::make_shared<std::string>("original")}));
   changed = "another";  // The component uses its memory again.
   f.backend->is_open = true;
-  REQUIRE(f.wait_until([&] { return is_settled.load(); }));
+  REQUIRE(wait_until([&] { return is_settled.load(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"changed"});
 }
 
@@ -231,7 +225,7 @@ TEST_CASE("what a backend took of a request that is given up doesn't count as lo
                       .retry = {.enabled = false},
                       .sender = std::make_shared<HalfBackend>()});
   REQUIRE(f.queue->take({.signal = otlp::Signal::logs, .encoded = "x", .items = 5}));
-  REQUIRE(f.wait_until([&] { return f.observer.failed_items > 0; }));
+  REQUIRE(wait_until([&] { return f.observer.failed_items > 0; }));
   CHECK(f.observer.failed_items == 2);
   CHECK(f.observer.sent_items == 3);
 }
@@ -241,7 +235,7 @@ TEST_CASE("what is given up doesn't stay in the queue, also if the backend calls
   f.queue->configure(
       {.queue = {}, .retry = {.enabled = false}, .sender = std::make_shared<CancellingBackend>()});
   const auto is_settled = f.send("one");
-  REQUIRE(f.wait_until([&] { return is_settled->load() && f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return is_settled->load() && f.queue->is_empty(); }));
   CHECK(f.observer.failed_items == 1);
   f.stop();
   f.start();
@@ -252,7 +246,7 @@ TEST_CASE("a slow backend doesn't hold up the sender, and gets each request once
   QueueFixture f;
   f.backend->is_open = false;
   const auto first = f.send("one");
-  REQUIRE(f.wait_until([&] {
+  REQUIRE(wait_until([&] {
     f.clock.advance(5ms);
     return first->load();
   }));
@@ -261,7 +255,7 @@ TEST_CASE("a slow backend doesn't hold up the sender, and gets each request once
   // Those that follow don't wait at all.
   CHECK(*f.send("two"));
   f.backend->is_open = true;
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   auto taken = f.backend->taken();
   std::ranges::sort(taken);
   CHECK(taken == std::vector<std::string>{"one", "two"});
@@ -276,7 +270,7 @@ TEST_CASE("a request that was stored is sent from memory while nothing else wait
   for (const auto& file : std::filesystem::directory_iterator(f.folder.path + "/logs"))
     if (file.path().extension() == ".segment") std::filesystem::resize_file(file.path(), 0);
   f.backend->is_open = true;
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
 }
 
@@ -284,12 +278,12 @@ TEST_CASE("what a backend never answered is sent by the next run") {
   QueueFixture f;
   f.backend->is_open = false;
   const auto is_settled = f.send("one");
-  REQUIRE(f.wait_until([&] { return f.backend->arrived == 1; }));
+  REQUIRE(wait_until([&] { return f.backend->arrived == 1; }));
   f.stop();
   CHECK(*is_settled);  // It is on disk.
   f.backend->is_open = true;
   f.start();
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
 }
 
@@ -362,7 +356,7 @@ TEST_CASE("what waits for its next attempt when the exporter stops is sent by th
   f.stop();
   f.backend->is_away = false;
   f.start();
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   std::string all;
   for (const std::string& request : f.backend->taken()) all += request;
   CHECK(all.size() == 120);
@@ -380,7 +374,7 @@ TEST_CASE("requests that make a batch are stored, and sent together") {
   CHECK(*f.send("three"));
   CHECK(*f.send("four"));
   CHECK(*f.send("five"));
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"onetwo", "threefourfive"});
 }
 
@@ -406,7 +400,7 @@ TEST_CASE("a full batch reaches the next component in the memory in which it was
   QueueFixture f(QueueBatchArguments{.flush_timeout = 1h, .min_size = 2, .sizer = "items"});
   CHECK(*f.send("one"));
   CHECK(*f.send("two"));
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"onetwo"});
   CHECK(f.backend->has_own_memory);
 }
@@ -416,7 +410,7 @@ TEST_CASE("batches that a backend doesn't take are sent by the next run") {
   f.backend->is_open = false;
   CHECK(*f.send("one"));
   CHECK(*f.send("two"));
-  REQUIRE(f.wait_until([&] { return f.backend->arrived == 1; }));
+  REQUIRE(wait_until([&] { return f.backend->arrived == 1; }));
   f.stop();
   f.backend->is_open = true;
   f.start();
@@ -428,12 +422,12 @@ TEST_CASE("what waits in the component's own folder is sent although there is a 
   QueueFixture f;
   f.backend->is_open = false;
   f.send("one");
-  REQUIRE(f.wait_until([&] { return f.backend->arrived == 1; }));
+  REQUIRE(wait_until([&] { return f.backend->arrived == 1; }));
   f.stop();
   f.backend->is_open = true;
   f.storage = std::make_shared<StorageHandler>(f.folder.path + "/storage");
   f.start();
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
   CHECK(std::filesystem::exists(f.folder.path + "/storage/exporter.d"));
   CHECK_FALSE(std::filesystem::exists(f.folder.path + "/logs"));
@@ -450,7 +444,7 @@ TEST_CASE("what waits in a storage is sent although the configuration names none
   f.backend->is_away = false;
   f.storage = nullptr;
   f.start();
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(f.backend->taken() == std::vector<std::string>{"one"});
   CHECK(std::filesystem::is_empty(f.folder.path + "/storage"));
 }
@@ -462,7 +456,7 @@ TEST_CASE("a batch of an earlier run is sent as it was made") {
   f.stop();
   f.backend->is_open = true;
   f.start();
-  REQUIRE(f.wait_until([&] { return f.queue->is_empty(); }));
+  REQUIRE(wait_until([&] { return f.queue->is_empty(); }));
   CHECK(*f.send("two"));
   CHECK(*f.send("three"));
   f.stop();
