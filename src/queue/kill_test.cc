@@ -10,6 +10,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/wait_until.h"
 #include "queue/log.h"
 #include "queue/open_batch.h"
 #include "queue/reader.h"
@@ -141,8 +142,11 @@ TEST_CASE("what was committed when the process was killed is delivered, nothing 
                              MAP_SHARED | MAP_ANONYMOUS, -1, 0)) Progress;
   std::mt19937 random(7);
   for (int life = 0; life < 25; ++life) {
+    // Some children are killed while they start. The others get work done, however slowly.
+    const uint64_t wanted = life % 5 == 0 ? 0 : progress->committed.load() + 1000;
     const pid_t child = fork();
     if (child == 0) work(folder, *progress, way);
+    CHECK(wait_until([&] { return progress->committed.load() >= wanted; }));
     usleep(std::uniform_int_distribution<useconds_t>(500, 15'000)(random));
     kill(child, SIGKILL);
     waitpid(child, nullptr, 0);
