@@ -100,6 +100,7 @@ void Log::release_if_finished(uint64_t sequence) {
   UnwrittenRecord& unwritten = memory_[sequence - written_end()];
   memory_bytes_ -= unwritten.own_bytes();
   release(unwritten);
+  std::string().swap(unwritten.record.payload);
   unwritten.record = {.header = unwritten.record.header, .payload = {}};
   unwritten.record.header.payload_bytes = 0;
 }

@@ -16,7 +16,7 @@ void RelabelCache::reset(RelabelRulesPointer rules, LabelSet extra, Unlabelled u
   for (Entry& entry : entries_) {
     if (entry.uid != 0) drop(entry);
   }
-  entries_ = {};
+  entries_ = std::vector<Entry>();
   rules_ = std::move(rules);
   transform_ = nullptr;
   extra_ = std::move(extra);

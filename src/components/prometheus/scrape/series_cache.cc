@@ -165,7 +165,7 @@ void SeriesCache::clear() {
   std::vector<const Series*> ignored;
   abandon(ignored);
   for (const Entry& entry : entries_) ended_.push_back(entry.series);
-  entries_ = {};
+  entries_ = std::vector<Entry>();
   release_ended();
   is_settled_ = true;
 }

@@ -93,8 +93,9 @@ void TailQueue::take_turns(Worker& worker) {
     const bool is_hanging = !hanging.empty() && hanging.concern(tail->key().path);
     put_back(tail, is_hanging ? Tail::Next{.after = turn_stuck} : tail->work(worker.buffers));
   }
-  if (worker.buffers.bytes.capacity() > buffer_bytes_kept) worker.buffers.bytes = {};
-  if (worker.buffers.text.capacity() > buffer_bytes_kept) worker.buffers.text = {};
+  if (worker.buffers.bytes.capacity() > buffer_bytes_kept)
+    worker.buffers.bytes = std::vector<char>();
+  if (worker.buffers.text.capacity() > buffer_bytes_kept) std::string().swap(worker.buffers.text);
 }
 
 Task<> TailQueue::work(Worker* worker, StopToken stop) {

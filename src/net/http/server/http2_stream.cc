@@ -72,7 +72,7 @@ void Http2Stream::abandon_body() {
     std::lock_guard lock(mutex_);
     is_abandoned_ = true;
     unread = in_.size();
-    in_ = {};
+    std::string().swap(in_);
   }
   if (unread == 0) return;
   if (const auto connection = connection_.lock()) connection->post_consumed(id_, unread);
