@@ -16,7 +16,7 @@ namespace alloy::loki::write {
 // Not thread-safe, and without I/O.
 class LaneChoice {
  public:
-  static constexpr size_t lanes_max = 32;
+  static constexpr size_t lanes_max = 16;
 
   struct Backlog {
     uint64_t requests = 0;

@@ -10,7 +10,7 @@ TEST_CASE("there are several lanes only while full requests wait for a distant e
     LaneChoice::Backlog backlog;
     size_t lanes;
   } cases[] = {
-      {200, {1000, 80ms}, 32}, {200, {1000, std::nullopt}, 32},
+      {200, {1000, 80ms}, 16}, {200, {1000, std::nullopt}, 16},
       {200, {1000, 16ms}, 4},  {200, {1000, 2ms}, 1},
       {200, {3, 80ms}, 1},     {1, {1000, 80ms}, 1},
   };

@@ -23,7 +23,9 @@ uint64_t next_number() {
 std::string_view pack(std::string_view tenant, std::string_view request, std::string& space) {
   const size_t head = outgoing::envelope_size(tenant);
   const size_t size_max = head + wire::compressed_logs_bytes_max(request.size());
-  if (space.size() < size_max) space.resize(size_max);
+  // Most of it is never written, and takes no memory unless it is filled with zeros.
+  space.clear();
+  space.resize_and_overwrite(size_max, [size_max](char*, size_t) { return size_max; });
   outgoing::write_envelope(tenant, space);
   const size_t size = wire::compress_logs(request, std::span(space).subspan(head)).size();
   return std::string_view(space).substr(0, head + size);
@@ -38,11 +40,11 @@ void append_stream(std::string& request, std::string_view labels, std::string_vi
 }
 
 // The request in these bytes, with the pieces of each stream put together.
-std::string_view merge(std::string_view bytes, std::vector<StreamPiece> pieces,
-                       std::string& merged) {
+std::string merge(std::string_view bytes, std::vector<StreamPiece> pieces) {
   std::ranges::sort(pieces, {},
                     [](const StreamPiece& piece) { return std::pair(piece.stream, piece.begin); });
-  merged.clear();
+  std::string merged;
+  merged.reserve(bytes.size());
   size_t begin = 0;
   for (size_t i = 0; i < pieces.size(); ++i) {
     std::string_view rest = bytes.substr(pieces[i].begin);
@@ -182,8 +184,9 @@ outgoing::Pack PushRequest::finish() {
                                                  outgoing::PackingSpace& space) mutable {
     const std::string_view text(bytes.data(), bytes.size());
     const RequestRecord record = parse_record(text);
-    const std::string_view request =
-        is_whole ? record.body : merge(text, std::move(pieces), space.merged);
+    // The space stays with a lent request, so what isn't part of the payload doesn't go there.
+    const std::string merged = is_whole ? std::string() : merge(text, std::move(pieces));
+    const std::string_view request = is_whole ? record.body : merged;
     const std::string_view payload = pack(record.tenant, request, space.packed);
     info.unpacked_bytes = static_cast<uint32_t>(request.size());
     info.counts[bytes_count] =

@@ -17,7 +17,7 @@ namespace alloy::outgoing {
 class Concurrency {
  public:
   // More requests than usual together have no more than about this size.
-  static constexpr size_t bytes_max = size_t{16} << 20;
+  static constexpr size_t bytes_max = size_t{8} << 20;
 
   // The situation in which an attempt begins.
   struct Attempt {

@@ -8,6 +8,8 @@ namespace {
 
 // More than there are threads to pack them; each has a file.
 constexpr size_t requests_max = 16;
+// Whoever fills many requests in one call packs them in between, or each would need a file.
+constexpr ptrdiff_t unpacked_max = 3;
 
 // Deliveries of what only the log's memory has.
 class KeptDeliveries final : public queue::Safekeeping {
@@ -30,6 +32,7 @@ class FullRequests::Spares {
  public:
   void add(std::unique_ptr<FullRequest> request) {
     const std::lock_guard lock(mutex_);
+    spaces_.push_back(std::exchange(request->space_, {}));
     requests_.push_back(std::move(request));
   }
   void add_last(std::unique_ptr<FullRequest> request) {
@@ -44,9 +47,22 @@ class FullRequests::Spares {
     requests_.pop_back();
     return request;
   }
+  // Far fewer requests are being packed or lent than have a file, so they share the memory for it.
+  PackingSpace take_space() {
+    const std::lock_guard lock(mutex_);
+    if (spaces_.empty()) return {};
+    PackingSpace space = std::move(spaces_.back());
+    spaces_.pop_back();
+    return space;
+  }
+  void free_spaces() {
+    const std::lock_guard lock(mutex_);
+    spaces_.clear();
+  }
 
  private:
   std::mutex mutex_;  // Guards the following.
+  std::vector<PackingSpace> spaces_;
   std::vector<std::unique_ptr<FullRequest>> requests_;
 };
 
@@ -73,7 +89,9 @@ FullRequests::FullRequests(std::shared_ptr<queue::Log> log)
 
 std::unique_ptr<FullRequest> FullRequests::take_spare() {
   std::unique_lock lock(mutex_);
-  if (line_.size() >= requests_max) {
+  const auto unpacked = std::ranges::count(line_, FullRequest::State::waiting,
+                                           [](const auto& request) { return request->state_; });
+  if (unpacked >= unpacked_max || line_.size() >= requests_max) {
     lock.unlock();
     work();
     lock.lock();
@@ -107,6 +125,7 @@ void FullRequests::work() {
     FullRequest& request = **next;
     request.state_ = State::being_packed;
     lock.unlock();
+    request.space_ = spares_->take_space();
     request.info_ = request.batch.info();
     request.payload_ = request.pack(request.batch.bytes().first(request.batch.committed()),
                                     request.info_, request.space_);
@@ -162,6 +181,7 @@ void FullRequests::finish() {
 
 void FullRequests::give_back() {
   while (const auto request = spares_->take()) request->batch.remove();
+  spares_->free_spaces();
 }
 
 }  // namespace alloy::outgoing

@@ -83,7 +83,7 @@ TEST_CASE("requests are packed side by side, and go into the log in the order th
 TEST_CASE("who fills requests faster than they are packed works on them first") {
   Fixture f;
   for (int i = 0; i < 100; ++i) f.add(std::to_string(i), std::to_string(i));
-  CHECK(f.files.contents.size() < 40);
+  CHECK(f.files.contents.size() < 12);
   f.full.finish();
   const Texts all = Fixture::read_all(*f.log);
   CHECK(all.size() == 100);

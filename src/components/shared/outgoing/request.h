@@ -40,7 +40,9 @@ class Request {
   // Frees the payload, unless the queue doesn't have it in this form. It is read again.
   void unload() {
     if (!source || is_halved) return;
-    record = {.header = record.header, .payload = {}, .offset = record.offset};
+    std::string().swap(record.payload);  // An assignment would keep the buffer.
+    record.shared = {};
+    record.memory.reset();
     is_loaded = false;
   }
 
@@ -59,6 +61,7 @@ class Request {
 
  private:
   friend class Turns;
+  bool is_read_ahead_ = false;       // It waits in the line of a tenant that isn't limited.
   size_t awaited_ = 0;               // The number of things that it waits for in its line.
   std::vector<Request*> followers_;  // Those that wait for it; their line owns them.
   State state_ = State::waiting;

@@ -5,6 +5,9 @@
 namespace alloy::outgoing {
 namespace {
 
+// Further requests wait for their turn without their payload, which is then read a second time.
+constexpr size_t loaded_ahead_max = 2;
+
 // Some requests wait for their turn, so more have to be at hand than may be under way.
 size_t look_ahead(size_t at_once) { return 2 * at_once - 1; }
 
@@ -38,23 +41,24 @@ void Turns::place(Line& line, RequestPointer request) {
   }
   request->is_in_line = true;
   ++line.placed;
-  if (request->is_loaded) ++loaded_behind_;
   formation.members.emplace(request.get(), request);
-  if (request->awaited_ > 0) return;
-  if (line.formations.size() == 1) return give_turn(formation, *request);
-  formation.first_ones.push_back(request.get());
-  request->awaited_ = 1;
+  if (request->awaited_ == 0) {
+    if (line.formations.size() == 1) return give_turn(formation, *request);
+    formation.first_ones.push_back(request.get());
+    request->awaited_ = 1;
+  }
+  request->is_read_ahead_ = request->is_loaded;
+  if (request->is_read_ahead_ && ++read_ahead_ > loaded_ahead_max) request->unload();
 }
 
-void Turns::give_turn(const Formation& formation, const Request& request) {
+void Turns::give_turn(const Formation& formation, Request& request) {
   ASSERT(request.state() == Request::State::waiting);
-  ASSERT(!request.is_loaded || loaded_behind_ > 0);
-  if (request.is_loaded) --loaded_behind_;
+  if (std::exchange(request.is_read_ahead_, false)) --read_ahead_;
   ready_.push_back(formation.members.at(&request));
 }
 
 bool Turns::wants_more(size_t at_once) const {
-  return ready_.empty() && loaded_behind_ < look_ahead(at_once) &&
+  return ready_.empty() && read_ahead_ < look_ahead(at_once) &&
          limited_requests_ < limited_requests_max;
 }
 
@@ -104,9 +108,9 @@ Turns::Limit Turns::limit(const std::string& tenant) {
   limited_requests_ += line.placed;
   for (const Formation& formation : line.formations) {
     for (const auto& [address, request] : formation.members) {
-      if (request->awaited_ == 0) continue;
+      if (!std::exchange(request->is_read_ahead_, false)) continue;
       request->unload();
-      --loaded_behind_;
+      --read_ahead_;
     }
   }
   return Limit::begins;

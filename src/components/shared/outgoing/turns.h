@@ -61,12 +61,12 @@ class Turns {
     bool is_moving = true;  // The last answer wasn't a limit.
   };
   void place(Line& line, RequestPointer request);
-  void give_turn(const Formation& formation, const Request& request);
+  void give_turn(const Formation& formation, Request& request);
 
   std::map<std::string, Line> lines_;
   std::set<std::string> limited_tenants_;
   std::deque<RequestPointer> ready_;  // They have their turn, and wait for a slot.
-  size_t loaded_behind_ = 0;          // Requests that wait for their turn with their payload.
+  size_t read_ahead_ = 0;             // See Request::is_read_ahead_.
   size_t limited_requests_ = 0;
 };
 

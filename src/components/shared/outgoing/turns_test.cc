@@ -5,13 +5,12 @@
 namespace alloy::outgoing {
 namespace {
 
-// Requests are named by their payload.
 struct TurnsFixture {
   void add(const std::string& name, queue::RecordInfo info, std::string tenant = {},
            std::vector<uint64_t> keys = {}) {
     const auto request = requests[name] = std::make_shared<Request>();
     request->source = source;
-    request->record = {.header = {.info = info}, .payload = name};
+    request->record = {.header = {.info = info}, .payload = name + std::string(1000, ' ')};
     request->tenant = std::move(tenant);
     request->is_ordered = info.lanes > 0;
     request->order_keys = std::move(keys);
@@ -74,10 +73,21 @@ TEST_CASE_FIXTURE(TurnsFixture, "reading goes past a limited tenant, but not pas
   CHECK(turns.limited_requests() == 3);
   CHECK(requests["b"]->record.payload.empty());
   CHECK(requests["c"]->record.payload.empty());
+  CHECK(requests["b"]->record.payload.capacity() < 1000);
   CHECK(after("a") == "b");
   CHECK(after("b") == "c");
   CHECK(after("c") == "");
   CHECK(turns.limited_requests() == 0);
+}
+
+TEST_CASE_FIXTURE(TurnsFixture, "only the first requests that wait keep their payload") {
+  for (const char* name : {"a", "b", "c", "d"}) add(name, {});
+  CHECK(ready() == "a");
+  CHECK(requests["c"]->is_loaded);
+  CHECK_FALSE(requests["d"]->is_loaded);
+  CHECK_FALSE(turns.wants_more(2));
+  CHECK(after("a") == "b");
+  CHECK(turns.wants_more(2));
 }
 
 TEST_CASE_FIXTURE(TurnsFixture, "a request waits for those that have one of its series") {
