@@ -147,6 +147,25 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.scrape spaces samples exactly by the inte
   CHECK(is_exact);
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.scrape wakes up at most fifty times in 10 s") {
+  std::string targets;
+  for (int i = 0; i < 20; ++i)
+    targets += fmt::format(R"({{__address__ = "memory:1", n = "{}"}},)", i);
+  REQUIRE(update("[" + targets + "]"));
+  scrape.start();
+  // The clock only moves when nothing is left to do, so a step of no length waits for that.
+  const auto requests_after = [&](Duration time) {
+    scrape.clock().advance(time);
+    scrape.clock().advance(0s);
+    return http.requests.load();
+  };
+  for (int i = 0; i < 100; ++i) {
+    const int before = requests_after(i == 0 ? 0ms : 1ms);
+    CHECK(requests_after(199ms) == before);
+  }
+  CHECK(http.requests >= 20);
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.scrape marks series stale when a target fails") {
   REQUIRE(update(one_target).has_value());
   scrape.start();

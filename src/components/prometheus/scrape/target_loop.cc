@@ -27,6 +27,10 @@ size_t count_reports(const LoopSettings& settings) {
 // Clocks are not read at exactly the same time.
 constexpr Duration place_tolerance = 50ms;
 
+// An interval has at least so many places, so about 2 % of the targets are due at once.
+constexpr int places_min = 50;
+constexpr Duration place_step_max = 250ms;
+
 // The limit of net::Request if there is no other.
 constexpr size_t body_size_max = size_t{512} << 20;
 
@@ -40,8 +44,12 @@ size_t room_for(const std::string& body, MemoryBudget* memory) {
 double in_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
 // The place of a target in the interval: spread over all of it, and the same on every machine.
+// Places are rounded, because waking up with cold caches costs as much as scraping a small target.
 int64_t place_of(const ScrapeTarget& target) {
-  return static_cast<int64_t>(target.key() % static_cast<uint64_t>(target.interval.count()));
+  const auto interval = static_cast<uint64_t>(target.interval.count());
+  const auto step = static_cast<uint64_t>(
+      std::clamp<Duration>(target.interval / places_min, 1ns, place_step_max).count());
+  return static_cast<int64_t>(target.key() % interval / step * step);
 }
 
 // The first moment at or after `when` that is the target's.
