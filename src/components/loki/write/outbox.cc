@@ -114,7 +114,10 @@ PushRequest& Outbox::request_of(const Stream& stream) {
   if (stream.tenant->lanes.empty()) {  // Its first one: from now on it is counted.
     for (const Member& member : members_) member.metrics->tenant(stream.tenant->name);
   }
-  return static_cast<PushRequest&>(find(stream.tenant, stream.hash));
+  // Numbers fill the lanes evenly, and the fullest lane sets the rate. A configured number of lanes
+  // goes on after a restart, when only the hash still leads to the same lane.
+  const uint64_t key = settings_.lanes == 0 ? stream.number : stream.hash;
+  return static_cast<PushRequest&>(find(stream.tenant, key));
 }
 
 void Outbox::refuse(const LogBatch& batch, Stream& stream) {
@@ -171,6 +174,8 @@ void Outbox::count_dropped(const Stream& stream, std::string_view reason, const 
 }
 
 void Outbox::sweep() {
+  // A stream that is forgotten may come back with another number.
+  if (settings_.lanes == 0) begin_generation();
   // Requests know their streams.
   for (const auto& request : open_requests()) seal(*request);
   streams_.sweep();

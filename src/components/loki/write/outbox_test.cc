@@ -270,6 +270,31 @@ TEST_CASE_FIXTURE(Fixture, "a backlog is spread over lanes, and everyday load is
   CHECK(lanes_of_last() == 1);
 }
 
+TEST_CASE_FIXTURE(Fixture, "lanes get equally many streams, until forgotten ones may come back") {
+  settings.batch_bytes = 10;
+  std::vector<std::string> names;
+  for (int i = 0; i < 160; ++i) names.push_back(std::to_string(i));
+  std::vector<Line> lines;
+  for (const std::string& name : names) lines.push_back({{{"s", name}}, "x"});
+  receive(lines);
+  const auto reader = log->reader("e");
+  const auto new_requests = [&] {
+    outbox->seal();
+    std::vector<queue::RecordInfo> infos;
+    while (const auto record = *reader->next()) infos.push_back(record->header.info);
+    return infos;
+  };
+  for (int i = 0; i < 10; ++i) receive(lines);
+  new_requests();
+  receive(lines);
+  const auto before = new_requests();
+  REQUIRE(before.size() == LaneChoice::lanes_max);
+  for (const queue::RecordInfo& info : before) CHECK(info.counts[entries_count] == 10);
+  outbox->give_back();
+  receive({lines.front()});
+  CHECK(new_requests().at(0).kind != before.front().kind);
+}
+
 TEST_CASE_FIXTURE(Fixture, "streams that come side by side are whole and in order") {
   constexpr int threads = 4;
   constexpr int lines = 3000;

@@ -53,6 +53,7 @@ Stream& Streams::make(const Series& series) {
   if (!stream) {
     stream = std::make_unique<Stream>();
     stream->hash = queue::checksum(key);
+    stream->number = made_++;
     stream->refusal = refusal;
     stream->tenant = nobody_;
     if (refusal.empty()) {

@@ -24,8 +24,9 @@ struct Stream {
   outgoing::TenantPointer tenant;
   std::string_view refusal;  // The reason why its entries can't be sent, or empty.
   bool is_refusal_told = false;
-  std::string labels;  // {job="x"}
-  uint64_t hash = 0;   // The hash of both.
+  std::string labels;   // {job="x"}
+  uint64_t hash = 0;    // The hash of both.
+  uint64_t number = 0;  // The number of streams that were made before it.
   // Scratch of the outbox: which open request it is in already, as which of its streams, and its
   // entries in the batch at hand as a list.
   uint64_t in_request = 0;
@@ -73,6 +74,7 @@ class Streams {
   Stream& make(const Series& series);
   std::string_view admit(const std::string& tenant) const;
 
+  uint64_t made_ = 0;
   const SeriesStore& store_;
   std::map<std::string, std::string> external_labels_;
   std::string tenant_id_;

@@ -173,7 +173,7 @@ void Outbox::set_lanes(size_t lanes) {
   for (const auto& request : open_) close(*request);
   open_.clear();
   lane_count_ = lanes;
-  ++generation_;
+  begin_generation();
 }
 
 bool Outbox::has_room_for_lanes() const { return 2 * open_.size() <= open_requests_max; }

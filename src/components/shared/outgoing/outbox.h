@@ -81,6 +81,8 @@ class Outbox {
   const std::vector<std::unique_ptr<OpenRequest>>& open_requests() const { return open_; }
   // Distributes new data over this many requests per tenant.
   void set_lanes(size_t lanes);
+  // Requests that begin from now on wait for all earlier ones, whatever their lanes.
+  void begin_generation() { ++generation_; }
   // Tells whether the tenants could have twice as many open requests.
   bool has_room_for_lanes() const;
 
