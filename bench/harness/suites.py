@@ -28,7 +28,7 @@ SUITES = {
             Work("metrics-steady --series 100000 --interval 5 --warm 2 --duration 10",
                  {"cpu_s_per_M": "CPU seconds per million samples", "rss_avg": "memory"})],
         "Logs": [
-            Work("logs-max --log-mib 256",
+            Work("logs-max --log-mib 1024",
                  {"cpu_s_per_GiB": "CPU seconds per GiB", "MiB_per_s": "MiB per second",
                   "rss_peak": "peak memory"})],
         "OpenTelemetry": [
