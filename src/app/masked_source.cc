@@ -47,6 +47,13 @@ struct StringFinder {
     for (const auto* step : chain) walk(*step->right);
   }
   void operator()(const syntax::ParenExpression& paren) { walk(*paren.inner); }
+  void operator()(const syntax::ConditionalExpression& node) {
+    for (const auto* part : {node.condition, node.when_true, node.when_false}) walk(*part);
+  }
+  void operator()(const syntax::LoopExpression& node) {
+    for (const auto* part : {node.collection, node.key, node.value, node.condition})
+      if (part != nullptr) walk(*part);
+  }
 };
 
 bool may_be_secret(const MemberType& type);

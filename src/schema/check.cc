@@ -9,6 +9,7 @@
 #include "schema/check_expression.h"
 #include "schema/find_field.h"
 #include "schema/hints.h"
+#include "syntax/dynamic_block.h"
 
 namespace alloy {
 namespace {
@@ -54,6 +55,8 @@ void BlockChecker::check(const Schema& schema, const syntax::BlockStatement& blo
   Seen seen;
   for (const syntax::Statement* statement : block.body) {
     if (const auto* inner = syntax::as<syntax::BlockStatement>(*statement)) {
+      // Only an evaluation tells how many blocks are generated.
+      if (syntax::is_dynamic(*inner)) seen.blocks.try_emplace(inner->label, 0);
       ++seen.blocks[inner->name];
     }
   }
@@ -78,6 +81,12 @@ void BlockChecker::check_content(const MemberType& type, const syntax::BlockStat
 
 void BlockChecker::check_block(const Schema& schema, const Seen& seen,
                                const syntax::BlockStatement& block) {
+  if (syntax::is_dynamic(block)) {
+    const auto dynamic = syntax::DynamicBlock::read(block);
+    if (!dynamic) return add(dynamic.error().span, dynamic.error().message);
+    if (!syntax::is_dynamic(dynamic->generated))
+      return check_block(schema, seen, dynamic->generated);
+  }
   FoundField found = find_field(schema, nullptr, block.name);
   if (!found) return add_unknown(schema, "block", block.name, block.span());
   switch (found.field->kind) {

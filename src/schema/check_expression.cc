@@ -32,6 +32,10 @@ class ExpressionChecker {
   void check_node(const MemberType& type, const syntax::ObjectExpression& node);
   void check_node(const MemberType& type, const syntax::UnaryExpression& node);
   void check_node(const MemberType& type, const syntax::BinaryExpression& node);
+  void check_node(const MemberType& type, const syntax::ConditionalExpression& node) {
+    check(type, *node.when_true);
+    check(type, *node.when_false);
+  }
   // Whatever else there is needs evaluating.
   void check_node(const MemberType&, const syntax::Expression&) {}
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "schema/check_rules.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -11,6 +12,7 @@
 #include "schema/text_place.h"
 #include "schema/unsupported.h"
 #include "schema/warnings.h"
+#include "syntax/dynamic_block.h"
 
 namespace alloy {
 namespace {
@@ -52,6 +54,11 @@ struct Children {
     return operands;
   }
   List operator()(const syntax::ParenExpression& node) { return {node.inner}; }
+  List operator()(const syntax::ConditionalExpression& node) {
+    return {node.condition, node.when_true, node.when_false};
+  }
+  // Its other parts may use its variables.
+  List operator()(const syntax::LoopExpression& node) { return {node.collection}; }
 };
 
 bool is_receiver_type(const MemberType& type) {
@@ -86,7 +93,9 @@ const syntax::AttributeStatement* find_attribute(const syntax::BlockStatement& b
 }  // namespace
 
 bool StrictChecker::is_known(const syntax::Expression& expression) const {
-  return std::ranges::all_of(references(expression), is_known_);
+  return std::ranges::all_of(references(expression), [&](const Reference& reference) {
+    return !contains(iterators_, reference.names.front().name) && is_known_(reference);
+  });
 }
 
 bool StrictChecker::has_mistake_in(syntax::Span span) const {
@@ -125,6 +134,10 @@ void StrictChecker::check_types(const MemberType& type, const syntax::Expression
     if (wanted.kind != MemberKind::list) return;
     for (const auto* element : array->elements) check_types(*wanted.element, *element);
     return;
+  }
+  if (const auto* conditional = syntax::as<syntax::ConditionalExpression>(expression)) {
+    check_types(type, *conditional->when_true);
+    return check_types(type, *conditional->when_false);
   }
   if (expression.kind != syntax::ExpressionKind::access) return;
   const auto found = references(expression);
@@ -183,8 +196,19 @@ void StrictChecker::check_map(const syntax::BlockStatement& block) {
   }
 }
 
+// The rules of a struct are left to a trial load, since a null may leave any attribute out.
+void StrictChecker::check_dynamic(const Schema& outer, const syntax::BlockStatement& block) {
+  const auto dynamic = syntax::DynamicBlock::read(block);
+  if (!dynamic || syntax::is_dynamic(dynamic->generated)) return;
+  check_parts(*dynamic->for_each);
+  iterators_.push_back(dynamic->iterator);
+  check_block(outer, dynamic->generated);
+  iterators_.pop_back();
+}
+
 // A block within another one.
 void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatement& block) {
+  if (syntax::is_dynamic(block)) return check_dynamic(outer, block);
   const FoundField found = find_field(outer, nullptr, block.name);
   if (!found || found.field->kind == FieldKind::attribute) return;
   const Field& field = found.alternative != nullptr ? *found.alternative : *found.field;
@@ -220,6 +244,7 @@ void StrictChecker::check_content(const Schema& schema, const syntax::BlockState
         (knowledge == Knowledge::unknown && !is_wiring(*found.field->type)))
       are_settings_known = false;
   }
+  if (!iterators_.empty() || syntax::has_dynamic_block(block.body)) return;
   if (are_settings_known) ask_strictly(schema, block, object.get());
   if (has_mistake_in(block.span())) return;
   const auto mistake =

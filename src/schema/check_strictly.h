@@ -43,6 +43,7 @@ class StrictChecker {
   // Checks the statements, and then the rules of the struct.
   void check_content(const Schema& schema, const syntax::BlockStatement& block);
   void check_block(const Schema& outer, const syntax::BlockStatement& block);
+  void check_dynamic(const Schema& outer, const syntax::BlockStatement& block);
   void check_map(const syntax::BlockStatement& block);
   Knowledge check_attribute(const FoundField& found, const syntax::AttributeStatement& attribute);
   void check_refused(const Schema& schema, const void* object,
@@ -61,6 +62,7 @@ class StrictChecker {
   std::string_view file_;
   IsKnown is_known_;
   TypeOf type_of_;
+  std::vector<std::string_view> iterators_;  // Those of the dynamic blocks around the current one.
   syntax::Diagnostics& found_;
 };
 

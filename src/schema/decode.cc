@@ -1,6 +1,7 @@
 #include "schema/decode.h"
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <vector>
 
@@ -8,6 +9,9 @@
 
 #include "schema/find_field.h"
 #include "schema/member_access.h"
+#include "syntax/dynamic_block.h"
+#include "values/budget.h"
+#include "values/elements.h"
 
 namespace alloy {
 namespace {
@@ -21,6 +25,8 @@ std::unexpected<EvaluationError> fail_at(const Evaluation& evaluation, syntax::S
 
 struct Decoding : Evaluation {
   const StandIn* stand_in = nullptr;
+  // In the content of a dynamic block, a null leaves the attribute out.
+  bool is_generated = false;
 
   Evaluated<Value> value_of(const syntax::AttributeStatement& attribute,
                             const MemberType& type) const {
@@ -34,14 +40,89 @@ struct Decoding : Evaluation {
 Evaluated<void> decode_labelled(const Schema& schema, const syntax::BlockStatement& block,
                                 const Decoding& decoding, void* into);
 
+// A statement, and what its expressions can see.
+struct ScopedStatement {
+  const syntax::Statement* statement;
+  const Decoding* decoding;
+};
+
+// The statements of a body, in which the generated blocks stand in place of each dynamic one.
+class ExpandedBody {
+ public:
+  Evaluated<void> expand(syntax::Body body, const Decoding& decoding) {
+    statements_.reserve(body.size());
+    for (const syntax::Statement* statement : body) {
+      const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+      if (block != nullptr && syntax::is_dynamic(*block)) {
+        if (auto generated = generate(*block, decoding); !generated) return generated;
+      } else {
+        statements_.push_back({statement, &decoding});
+      }
+    }
+    return {};
+  }
+  std::span<const ScopedStatement> statements() const { return statements_; }
+
+ private:
+  // A block takes the time and memory of about this many steps.
+  static constexpr uint64_t block_steps = 200;
+
+  struct Generated {
+    Generated(const syntax::BlockStatement& content, const Evaluation& outer)
+        : block(content),
+          scope(&outer.scope),
+          decoding{{scope, outer.file, outer.budget}, nullptr, true} {}
+
+    syntax::BlockStatement block;
+    std::string label;
+    Variables scope;
+    Decoding decoding;
+  };
+
+  Evaluated<void> generate(const syntax::BlockStatement& block, const Decoding& decoding) {
+    const Evaluation outer{decoding.scope, decoding.file,
+                           decoding.budget != nullptr ? decoding.budget : &own_budget_};
+    const auto dynamic = syntax::DynamicBlock::read(block);
+    if (!dynamic) return fail_at(outer, dynamic.error().span, dynamic.error().message);
+    const auto collection = evaluate(*dynamic->for_each, outer);
+    if (!collection) return std::unexpected(collection.error());
+    const auto elements = Elements::of(*collection);
+    if (!elements)
+      return std::unexpected(locate(*dynamic->for_each, *collection, elements.error(), outer));
+    if (!outer.budget->take_steps(elements->size() * block_steps))
+      return fail_at(outer, block.header_span(), outer.budget->refusal());
+    for (size_t i = 0; i < elements->size(); ++i) {
+      Generated& one = generated_.emplace_back(dynamic->generated, outer);
+      one.scope.set(std::string(dynamic->iterator),
+                    Value::object(Object::sorted(
+                        {{"key", elements->key(i)}, {"value", elements->value(i)}})));
+      if (dynamic->label != nullptr) {
+        const auto label = evaluate(*dynamic->label, one.decoding);
+        if (!label) return std::unexpected(label.error());
+        const auto decoded = decode_value(member_type<std::string>, *label, &one.label);
+        if (!decoded)
+          return std::unexpected(locate(*dynamic->label, *label, decoded.error(), outer));
+        one.block.label = one.label;
+      }
+      statements_.push_back({&one.block, &one.decoding});
+    }
+    return {};
+  }
+
+  std::vector<ScopedStatement> statements_;
+  std::list<Generated> generated_;
+  EvaluationBudget own_budget_;
+};
+
 // The statements of one body on their way into one struct.
 class BodyDecoder {
  public:
-  BodyDecoder(const Schema& schema, syntax::Body body, const Decoding& decoding, void* into)
-      : schema_(schema), body_(body), decoding_(decoding), into_(into) {}
+  BodyDecoder(const Schema& schema, const ExpandedBody& body, void* into)
+      : schema_(schema), body_(body.statements()), into_(into) {}
 
   Evaluated<void> run() {
-    for (const syntax::Statement* statement : body_) {
+    for (const auto& [statement, decoding] : body_) {
+      decoding_ = decoding;
       auto decoded =
           syntax::visit(*statement, [this](const auto& node) { return decode_statement(node); });
       if (!decoded) return decoded;
@@ -60,8 +141,8 @@ class BodyDecoder {
   bool is_seen(const Field& field) const { return std::ranges::find(seen_, &field) != seen_.end(); }
 
   const Schema& schema_;
-  syntax::Body body_;
-  const Decoding& decoding_;
+  std::span<const ScopedStatement> body_;  // The ExpandedBody owns them.
+  const Decoding* decoding_ = nullptr;     // That of the current statement.
   void* into_;
   std::vector<const Field*> seen_;
   std::vector<std::string_view> attributes_;
@@ -71,25 +152,26 @@ class BodyDecoder {
 Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& attribute) {
   std::string_view name = attribute.name.name;
   if (std::ranges::find(attributes_, name) != attributes_.end()) {
-    return fail_at(decoding_, attribute.span(),
+    return fail_at(*decoding_, attribute.span(),
                    fmt::format("attribute \"{}\" may only be provided once", name));
   }
   attributes_.push_back(name);
   FoundField found = find_field(schema_, into_, name);
   if (!found) {
-    return fail_at(decoding_, attribute.span(),
+    return fail_at(*decoding_, attribute.span(),
                    fmt::format("unrecognized attribute name \"{}\"", name));
   }
   if (found.field->kind != FieldKind::attribute) {
-    return fail_at(decoding_, attribute.span(),
+    return fail_at(*decoding_, attribute.span(),
                    fmt::format("\"{}\" must be a block, but is used as an attribute", name));
   }
-  seen_.push_back(found.field);
-  auto value = decoding_.value_of(attribute, *found.field->type);
+  auto value = decoding_->value_of(attribute, *found.field->type);
   if (!value) return std::unexpected(std::move(value).error());
+  if (decoding_->is_generated && value->is_null() && !found.field->is_guard) return {};
+  seen_.push_back(found.field);
   auto decoded = decode_value(*found.field->type, *value, found.member());
   if (!decoded) {
-    return std::unexpected(locate(*attribute.value, *value, decoded.error(), decoding_));
+    return std::unexpected(locate(*attribute.value, *value, decoded.error(), *decoding_));
   }
   // A guard that is written as null is written all the same.
   if (found.field->is_guard && value->is_null() && found.field->type->kind == MemberKind::optional)
@@ -98,8 +180,8 @@ Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& 
 }
 
 size_t BodyDecoder::count_blocks(const Field& field) const {
-  return static_cast<size_t>(std::ranges::count_if(body_, [&](const syntax::Statement* statement) {
-    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+  return static_cast<size_t>(std::ranges::count_if(body_, [&](const ScopedStatement& each) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*each.statement);
     return block != nullptr && find_field(schema_, into_, block->name).field == &field;
   }));
 }
@@ -107,13 +189,13 @@ size_t BodyDecoder::count_blocks(const Field& field) const {
 Evaluated<void> BodyDecoder::decode_statement(const syntax::BlockStatement& block) {
   FoundField found = find_field(schema_, into_, block.name);
   if (!found) {
-    return fail_at(decoding_, block.span(),
+    return fail_at(*decoding_, block.span(),
                    fmt::format("unrecognized block name \"{}\"", block.name));
   }
   switch (found.field->kind) {
     case FieldKind::attribute:
       return fail_at(
-          decoding_, block.span(),
+          *decoding_, block.span(),
           fmt::format("\"{}\" must be an attribute, but is used as a block", block.name));
     case FieldKind::block:
       return decode_single(found, block);
@@ -161,11 +243,11 @@ Evaluated<void> decode_block(const MemberType& type, const syntax::BlockStatemen
 Evaluated<void> BodyDecoder::decode_single(const FoundField& found,
                                            const syntax::BlockStatement& block) {
   if (count_blocks(*found.field) > 1) {
-    return fail_at(decoding_, block.span(),
+    return fail_at(*decoding_, block.span(),
                    fmt::format("block \"{}\" may only be specified once", block.name));
   }
   seen_.push_back(found.field);
-  return decode_block(*found.field->type, block, decoding_, found.member());
+  return decode_block(*found.field->type, block, *decoding_, found.member());
 }
 
 Evaluated<void> BodyDecoder::decode_next(const FoundField& found,
@@ -178,9 +260,9 @@ Evaluated<void> BodyDecoder::decode_next(const FoundField& found,
   }
   void* element = list.element(found.member(), next->second++);
   if (found.alternative == nullptr) {
-    return decode_block(*found.field->type->element, block, decoding_, element);
+    return decode_block(*found.field->type->element, block, *decoding_, element);
   }
-  return decode_block(*found.alternative->type, block, decoding_,
+  return decode_block(*found.alternative->type, block, *decoding_,
                       found.alternative->member(element));
 }
 
@@ -216,7 +298,9 @@ Evaluated<void> decode_label(const Schema& schema, const syntax::BlockStatement&
 
 Evaluated<void> decode_body(const Schema& schema, syntax::Body body, const Decoding& decoding,
                             void* into) {
-  auto decoded = BodyDecoder(schema, body, decoding, into).run();
+  ExpandedBody expanded;
+  if (auto done = expanded.expand(body, decoding); !done) return done;
+  auto decoded = BodyDecoder(schema, expanded, into).run();
   if (!decoded || schema.validate == nullptr) return decoded;
   if (auto valid = schema.validate(into); !valid) {
     return std::unexpected(EvaluationError::whole(valid.error().message()));

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "schema/find_field.h"
 #include "schema/unsupported.h"
+#include "syntax/dynamic_block.h"
 
 namespace alloy {
 namespace {
@@ -58,6 +59,11 @@ class WarningFinder {
   }
 
   void visit(const Schema& schema, const syntax::BlockStatement& block) {
+    if (syntax::is_dynamic(block)) {
+      const auto dynamic = syntax::DynamicBlock::read(block);
+      if (dynamic) visit(schema, dynamic->generated);
+      return;
+    }
     const FoundField found = find_field(schema, nullptr, block.name);
     if (!found) return;
     const Field& field = found.alternative != nullptr ? *found.alternative : *found.field;

@@ -35,6 +35,8 @@ enum class ExpressionKind : uint8_t {
   unary,
   binary,
   paren,
+  conditional,
+  loop,
 };
 
 struct Expression {
@@ -125,6 +127,33 @@ struct BinaryExpression : Expression {
 struct ParenExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::paren;
   const Expression* inner;
+};
+
+// if condition then when_true else when_false
+struct ConditionalExpression : Expression {
+  static constexpr auto node_kind = ExpressionKind::conditional;
+  const Expression* condition = nullptr;
+  const Expression* when_true = nullptr;
+  const Expression* when_false = nullptr;
+  Position then_position = {};
+  Position else_position = {};
+};
+
+// [for key_name, value_name in collection : value if condition]
+// {for key_name, value_name in collection : key => value if condition}
+struct LoopExpression : Expression {
+  static constexpr auto node_kind = ExpressionKind::loop;
+  Identifier key_name = {};  // Empty if there is only one name.
+  Identifier value_name = {};
+  const Expression* collection = nullptr;
+  const Expression* key = nullptr;  // Null if the loop makes a list.
+  const Expression* value = nullptr;
+  const Expression* condition = nullptr;  // May be null.
+  Position for_position = {};
+  Position in_position = {};
+  Position colon_position = {};
+  Position arrow_position = {};
+  Position if_position = {};
 };
 
 enum class StatementKind : uint8_t { attribute, block };
@@ -231,6 +260,10 @@ decltype(auto) visit(const Expression& node, Visitor&& visitor) {
       return visitor(static_cast<const UnaryExpression&>(node));
     case ExpressionKind::binary:
       return visitor(static_cast<const BinaryExpression&>(node));
+    case ExpressionKind::conditional:
+      return visitor(static_cast<const ConditionalExpression&>(node));
+    case ExpressionKind::loop:
+      return visitor(static_cast<const LoopExpression&>(node));
     case ExpressionKind::paren:
       break;
   }

@@ -246,7 +246,10 @@ void Parser::parse_label(StatementName& name) {
   }
   if (text.size() > 2) {
     name.label = text.substr(1, text.size() - 2);
-    if (!is_identifier(name.label)) {
+    // The label of a dynamic block is the name of another block, such as stage.json.
+    const bool is_block_name = name.name == "dynamic" && depth_ > 1 &&
+                               std::ranges::all_of(split(name.label, '.'), is_identifier);
+    if (!is_block_name && !is_identifier(name.label)) {
       report(fmt::format("expected block label to be a valid identifier, but got {}",
                          quote(name.label)),
              fmt::format("a label consists of letters, digits and _: write {}",

@@ -1,6 +1,7 @@
 // The parser's rules for expressions.
 #include <algorithm>
 
+#include "syntax/lookahead.h"
 #include "syntax/parser_state.h"
 
 namespace alloy::syntax {
@@ -128,6 +129,8 @@ bool Parser::reject_block_as_expression(const Expression* value) {
 const Expression* Parser::parse_primary() {
   switch (token_.kind) {
     case TokenKind::identifier:
+      if (token_.is_word("if") && begins_conditional(*file_.source(), token_.position))
+        return parse_conditional();
       return parse_identifier();
     case TokenKind::string:
     case TokenKind::number:
@@ -175,6 +178,7 @@ const Expression* Parser::parse_paren() {
 
 const Expression* Parser::parse_array() {
   const Position left = expect(TokenKind::left_bracket);
+  if (is_at_loop()) return parse_loop(left, TokenKind::right_bracket);
   uint16_t height = 0;
   const auto elements = parse_expressions(TokenKind::right_bracket, height);
   const Position right = expect(TokenKind::right_bracket);
@@ -183,11 +187,107 @@ const Expression* Parser::parse_array() {
 
 const Expression* Parser::parse_object() {
   const Position left = expect(TokenKind::left_curly);
+  if (is_at_loop()) return parse_loop(left, TokenKind::right_curly);
   uint16_t height = 0;
   std::span<const ObjectField> fields;
   if (token_.kind != TokenKind::right_bracket) fields = parse_fields(height);
   const Position right = expect(TokenKind::right_curly);
   return make_expression(ObjectExpression{{}, fields}, left, right, height);
+}
+
+// Conditional = "if" Expression "then" Expression "else" Expression
+const Expression* Parser::parse_conditional() {
+  const Position start = token_.position;
+  next();
+  ConditionalExpression node{{}, parse_expression()};
+  node.then_position = expect_word("then");
+  node.when_true = parse_expression();
+  node.else_position = expect_word("else");
+  node.when_false = parse_expression();
+  return make_expression(
+      node, start, node.when_false->end,
+      std::max({node.condition->height, node.when_true->height, node.when_false->height}));
+}
+
+bool Parser::is_at_loop() const {
+  return token_.is_word("for") && begins_loop(*file_.source(), token_.position);
+}
+
+// Loop = LoopHead [ Expression "=>" ] Expression [ "if" Expression ], and the closing bracket.
+const Expression* Parser::parse_loop(Position left, TokenKind closing) {
+  LoopExpression loop{{}};
+  parse_loop_head(loop);
+  if (closing == TokenKind::right_curly) {
+    loop.key = parse_expression();
+    loop.arrow_position = expect_arrow();
+  }
+  loop.value = parse_expression();
+  skip_line_end();
+  if (token_.is_word("if")) {
+    loop.if_position = expect_word("if");
+    loop.condition = parse_expression();
+    skip_line_end();
+  }
+  uint16_t height = 0;
+  for (const Expression* part : {loop.collection, loop.key, loop.value, loop.condition})
+    if (part != nullptr) height = std::max(height, part->height);
+  return make_expression(loop, left, expect(closing), height);
+}
+
+// LoopHead = "for" identifier [ "," identifier ] "in" Expression ":"
+void Parser::parse_loop_head(LoopExpression& loop) {
+  loop.for_position = expect_word("for");
+  loop.value_name = parse_loop_name();
+  if (token_.kind == TokenKind::comma) {
+    next();
+    if (token_.is_word(loop.value_name.name)) report("the two names of a loop must differ");
+    loop.key_name = std::exchange(loop.value_name, parse_loop_name());
+  }
+  scanner_.begin_colons();
+  loop.in_position = expect_word("in");
+  loop.collection = parse_expression();
+  skip_line_end();
+  scanner_.end_colons();
+  loop.colon_position = expect(TokenKind::colon);
+}
+
+Identifier Parser::parse_loop_name() {
+  const std::string_view name = token_.text;
+  return {name, expect(TokenKind::identifier)};
+}
+
+// The scanner reads "=>" as two tokens, as it did before there were loops.
+Position Parser::expect_arrow() {
+  skip_line_end();
+  const Position place = token_.position;
+  if (token_.kind == TokenKind::assign && file_.source()->text[place.offset + 1] == '>') {
+    next();
+    expect(TokenKind::greater);
+  } else {
+    report(fmt::format("expected =>, got {}", name_of(token_.kind)),
+           "a loop makes an object like this: {for k, v in object : k => v}");
+  }
+  return place;
+}
+
+// The expression can't end at such a word, so a line may end before and behind it.
+Position Parser::expect_word(std::string_view word) {
+  const Token line_end = token_;
+  skip_line_end();
+  const Position place = token_.position;
+  if (token_.is_word(word)) {
+    next();
+    skip_line_end();
+  } else if (reported_line_ < line_end.position.line) {
+    diagnostics_.add_error({file_.name(), line_end.position, {}},
+                           fmt::format("expected {}, got {}", word, name_of(line_end.kind)));
+    reported_line_ = place.line;
+  }
+  return place;
+}
+
+void Parser::skip_line_end() {
+  if (token_.kind == TokenKind::terminator) next();
 }
 
 // Stands in where an expression should be; the rest of the line is skipped.

@@ -69,6 +69,14 @@ class Parser {
   const Expression* parse_paren();
   const Expression* parse_array();
   const Expression* parse_object();
+  const Expression* parse_conditional();
+  bool is_at_loop() const;
+  const Expression* parse_loop(Position left, TokenKind closing);
+  void parse_loop_head(LoopExpression& loop);
+  Identifier parse_loop_name();
+  Position expect_arrow();
+  Position expect_word(std::string_view word);
+  void skip_line_end();
   const Expression* missing_expression();
   std::span<const Expression* const> parse_expressions(TokenKind until, uint16_t& height);
   std::span<const ObjectField> parse_fields(uint16_t& height);

@@ -141,6 +141,77 @@ class Printer {
     writer_.token(TokenKind::right_paren);
   }
 
+  // The parts of a condition or a loop keep their line breaks, and further lines are indented.
+  struct Continuation {
+    uint32_t line = 0;  // Where the last part ended in the source.
+    bool is_indented = false;
+  };
+
+  void separate(Continuation& lines, Position next, Space within_line = Space::blank) {
+    if (std::exchange(lines.line, next.line) == next.line) {
+      if (within_line != Space::nothing) writer_.space(within_line);
+      return;
+    }
+    if (!std::exchange(lines.is_indented, true)) writer_.space(Space::indent);
+    writer_.space(Space::new_run);
+  }
+
+  void print_part(Continuation& lines, const Expression& part) {
+    separate(lines, part.start);
+    writer_.at(part.start);
+    print(part);
+    lines.line = part.end.line;
+  }
+
+  void print_word(Continuation& lines, Identifier word, Space within_line = Space::blank) {
+    separate(lines, word.position, within_line);
+    writer_.at(word.position);
+    writer_.identifier(word.name);
+  }
+
+  // A chain of `else if` is indented only once.
+  void print(const ConditionalExpression& first) {
+    Continuation lines{first.start.line};
+    const Expression* rest = &first;
+    while (const auto* node = as<ConditionalExpression>(*rest)) {
+      print_word(lines, {"if", node->start}, node == &first ? Space::nothing : Space::blank);
+      print_part(lines, *node->condition);
+      print_word(lines, {"then", node->then_position});
+      print_part(lines, *node->when_true);
+      print_word(lines, {"else", node->else_position});
+      rest = node->when_false;
+    }
+    print_part(lines, *rest);
+    if (lines.is_indented) writer_.space(Space::unindent);
+  }
+
+  void print(const LoopExpression& node) {
+    const bool is_object = node.key != nullptr;
+    token(node.start, is_object ? TokenKind::left_curly : TokenKind::left_bracket);
+    Continuation lines{node.start.line};
+    print_word(lines, {"for", node.for_position}, Space::nothing);
+    if (!node.key_name.name.empty()) {
+      print_word(lines, node.key_name);
+      writer_.token(TokenKind::comma);
+    }
+    print_word(lines, node.value_name);
+    print_word(lines, {"in", node.in_position});
+    print_part(lines, *node.collection);
+    print_word(lines, {":", node.colon_position});
+    if (is_object) {
+      print_part(lines, *node.key);
+      print_word(lines, {"=>", node.arrow_position});
+    }
+    print_part(lines, *node.value);
+    if (node.condition != nullptr) {
+      print_word(lines, {"if", node.if_position});
+      print_part(lines, *node.condition);
+    }
+    separate(lines, node.end, Space::nothing);
+    if (lines.is_indented) writer_.space(Space::unindent);
+    token(node.end, is_object ? TokenKind::right_curly : TokenKind::right_bracket);
+  }
+
   // Elements that start a line are indented, and their columns are their own.
   void print(const ArrayExpression& node) {
     token(node.start, TokenKind::left_bracket);

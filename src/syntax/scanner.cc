@@ -437,6 +437,8 @@ std::optional<TokenKind> Scanner::scan_operator(char32_t c) {
       return TokenKind::comma;
     case '.':
       return TokenKind::dot;
+    case ':':
+      return expected_colons_ > 0 ? std::optional(TokenKind::colon) : std::nullopt;
     default:
       return std::nullopt;
   }

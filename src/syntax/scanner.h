@@ -25,6 +25,9 @@ class Scanner {
 
   // Replaces `token` by the next one; at the end of the text that is end_of_file, again and again.
   void next(Token& token);
+  // A colon is an illegal character, except between these calls, which may be nested.
+  void begin_colons() { ++expected_colons_; }
+  void end_colons() { --expected_colons_; }
 
  private:
   void advance();
@@ -60,6 +63,7 @@ class Scanner {
   uint32_t next_offset_ = 0;  // The start of the character after the current one.
   uint32_t line_ = 1;
   uint32_t line_start_ = 0;
+  int expected_colons_ = 0;
   bool line_end_counts_ = false;  // Tells whether the next line end is a terminator.
 };
 

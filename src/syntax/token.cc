@@ -5,11 +5,11 @@
 namespace alloy::syntax {
 
 std::string_view name_of(TokenKind kind) {
-  static constexpr std::array<std::string_view, 34> names = {
-      "ILLEGAL", "EOF", "COMMENT", "IDENT", "NUMBER", "FLOAT", "STRING",    "BOOL", "NULL",
-      "||",      "&&",  "!",       "=",     "==",     "!=",    "<",         "<=",   ">",
-      ">=",      "+",   "-",       "*",     "/",      "%",     "^",         "{",    "}",
-      "(",       ")",   "[",       "]",     ",",      ".",     "TERMINATOR"};
+  static constexpr std::array<std::string_view, 35> names = {
+      "ILLEGAL", "EOF", "COMMENT", "IDENT", "NUMBER", "FLOAT", "STRING", "BOOL",      "NULL",
+      "||",      "&&",  "!",       "=",     "==",     "!=",    "<",      "<=",        ">",
+      ">=",      "+",   "-",       "*",     "/",      "%",     "^",      "{",         "}",
+      "(",       ")",   "[",       "]",     ",",      ".",     ":",      "TERMINATOR"};
   static_assert(names.size() == static_cast<size_t>(TokenKind::terminator) + 1);
   return names[static_cast<size_t>(kind)];
 }

@@ -42,6 +42,7 @@ enum class TokenKind : uint8_t {
   right_bracket,  // ]
   comma,          // ,
   dot,            // .
+  colon,          // Only in a loop: [for x in xs : x]
   terminator,     // The line end that closes a statement.
 };
 
@@ -56,6 +57,10 @@ struct Token {
   std::string_view text;
   Position position;
   TokenKind kind = TokenKind::illegal;
+
+  bool is_word(std::string_view word) const {
+    return kind == TokenKind::identifier && text == word;
+  }
 };
 
 }  // namespace alloy::syntax

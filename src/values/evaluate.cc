@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <span>
+#include <unordered_set>
 #include <vector>
 
 #include <fmt/format.h>
@@ -10,6 +11,9 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "syntax/literal.h"
+#include "values/budget.h"
+#include "values/convert.h"
+#include "values/elements.h"
 #include "values/function.h"
 #include "values/operators.h"
 #include "values/stdlib.h"
@@ -68,6 +72,30 @@ bool are_confused(const Value& left, const Value& right) {
   return a.kind() == NumberKind::integer && b.kind() == a.kind() && a == b && a.as_unsigned() < 256;
 }
 
+// The names of a loop, for one element after the other.
+class LoopScope final : public Scope {
+ public:
+  LoopScope(const syntax::LoopExpression& loop, const Elements& elements, const Scope& outer)
+      : loop_(loop), elements_(elements), outer_(outer) {}
+
+  void move_to(size_t index) {
+    index_ = index;
+    value_ = elements_.value(index);
+  }
+  Found resolve(std::span<const std::string_view> path) const override {
+    if (path.front() == loop_.value_name.name) return {value_, 1};
+    if (path.front() == loop_.key_name.name) return {elements_.key(index_), 1};
+    return outer_.resolve(path);
+  }
+
+ private:
+  const syntax::LoopExpression& loop_;
+  const Elements& elements_;
+  const Scope& outer_;
+  size_t index_ = 0;
+  Value value_;
+};
+
 class Evaluator {
  public:
   explicit Evaluator(const Evaluation& evaluation) : evaluation_(evaluation) {}
@@ -82,10 +110,29 @@ class Evaluator {
   Evaluated<Value> operator()(const syntax::CallExpression& node);
   Evaluated<Value> operator()(const syntax::UnaryExpression& node);
   Evaluated<Value> operator()(const syntax::BinaryExpression& node);
+  Evaluated<Value> operator()(const syntax::ConditionalExpression& node) {
+    const auto holds = run_condition(*node.condition);
+    if (!holds) return std::unexpected(holds.error());
+    return run(*holds ? *node.when_true : *node.when_false);
+  }
+  Evaluated<Value> operator()(const syntax::LoopExpression& node);
 
-  Evaluated<Value> run(const Expression& node) { return syntax::visit(node, *this); }
+  Evaluated<Value> run(const Expression& node) {
+    if (evaluation_.budget != nullptr && !evaluation_.budget->take_steps(1)) return refuse(node);
+    return syntax::visit(node, *this);
+  }
 
  private:
+  Evaluated<bool> run_condition(const Expression& node);
+  Evaluated<std::string> run_key(const Expression& node, std::unordered_set<std::string>& seen);
+  // Counts a result of an operator or function.
+  Evaluated<Value> counted(Value value, const Expression& node) {
+    if (evaluation_.budget == nullptr || evaluation_.budget->take_outermost(value)) return value;
+    return refuse(node);
+  }
+  std::unexpected<EvaluationError> refuse(const Expression& node) {
+    return fail_in(node.span(), evaluation_.budget->refusal());
+  }
   std::unexpected<EvaluationError> fail_at(const Expression& node, const ValueError& error) {
     return std::unexpected(locate(node, error.part, error, evaluation_));
   }
@@ -233,10 +280,12 @@ Evaluated<Value> Evaluator::operator()(const syntax::CallExpression& node) {
   for (const Expression* argument : node.arguments) {
     auto value = run(*argument);
     if (!value) return value;
+    if (evaluation_.budget != nullptr && !evaluation_.budget->take_argument(*value))
+      return refuse(node);
     arguments.push_back(*std::move(value));
   }
   CallResult result = function->as_function()->call(arguments);
-  if (result) return *std::move(result);
+  if (result) return counted(*std::move(result), node);
   CallError& error = result.error();
   if (error.is_plain) {
     return std::unexpected(EvaluationError::whole(std::move(error.error.message)));
@@ -270,9 +319,66 @@ Evaluated<Value> Evaluator::operator()(const syntax::BinaryExpression& node) {
           result.error().operand == OperandError::Operand::left && !are_confused(*left, *right);
       return fail_at(is_left ? *step->left : *step->right, result.error().error);
     }
-    left = *std::move(result);
+    left = counted(*std::move(result), *step);
   }
   return left;
+}
+
+// Null is no condition: it mostly comes from a misspelt key.
+Evaluated<bool> Evaluator::run_condition(const Expression& node) {
+  const auto value = run(node);
+  if (!value) return std::unexpected(value.error());
+  if (value->is_boolean()) return value->as_boolean();
+  return fail_in(node.span(),
+                 fmt::format("a condition should be bool, got {}", name_of(value->type())));
+}
+
+Evaluated<std::string> Evaluator::run_key(const Expression& node,
+                                          std::unordered_set<std::string>& seen) {
+  const auto value = run(node);
+  if (!value) return std::unexpected(value.error());
+  if (value->is_null()) return fail_in(node.span(), "a key should be string, got null");
+  auto key = to_text(*value);
+  if (!key) return fail_at(node, key.error());
+  if (!evaluation_.budget->take_outermost(*value)) return refuse(node);
+  if (seen.insert(*key).second) return *std::move(key);
+  return fail_in(node.span(), fmt::format("the loop makes the key {} twice", quote(*key)));
+}
+
+Evaluated<Value> Evaluator::operator()(const syntax::LoopExpression& node) {
+  auto collection = run(*node.collection);
+  if (!collection) return collection;
+  const auto elements = Elements::of(*collection);
+  if (!elements) return fail_at(*node.collection, elements.error());
+  EvaluationBudget own_budget;
+  LoopScope scope(node, *elements, evaluation_.scope);
+  const Evaluation inside{scope, evaluation_.file,
+                          evaluation_.budget != nullptr ? evaluation_.budget : &own_budget};
+  Evaluator body(inside);
+  std::vector<Value> list;
+  std::vector<Object::Member> members;
+  std::unordered_set<std::string> keys;
+  for (size_t i = 0; i < elements->size(); ++i) {
+    scope.move_to(i);
+    if (node.condition != nullptr) {
+      const auto holds = body.run_condition(*node.condition);
+      if (!holds) return std::unexpected(holds.error());
+      if (!*holds) continue;
+    }
+    auto value = body.run(*node.value);
+    if (!value) return value;
+    if (!inside.budget->take_whole(*value)) return body.refuse(node);
+    if (node.key == nullptr) {
+      list.push_back(*std::move(value));
+      continue;
+    }
+    auto key = body.run_key(*node.key, keys);
+    if (!key) return std::unexpected(key.error());
+    members.push_back({*std::move(key), *std::move(value)});
+  }
+  return body.counted(node.key == nullptr ? Value::array(std::move(list))
+                                          : Value::object(Object::sorted(std::move(members))),
+                      node);
 }
 
 }  // namespace

@@ -13,10 +13,14 @@
 
 namespace alloy {
 
+class EvaluationBudget;
+
 // The context of an evaluation.
 struct Evaluation {
   const Scope& scope;
   std::string_view file;  // The name of the text, for ranges.
+  // Null outside of loops, generated blocks and local values: the text limits the work there.
+  EvaluationBudget* budget = nullptr;
 };
 
 // The reason why a block or expression could not be evaluated: a mistake with a position, or one

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "syntax/dynamic_block.h"
+
 namespace alloy {
 namespace {
 
@@ -17,6 +19,13 @@ bool collect_path(const syntax::Expression& expression, Reference& reference) {
   if (access == nullptr || !collect_path(*access->value, reference)) return false;
   reference.names.push_back(access->name);
   return true;
+}
+
+// Removes the references from `first` on that mean the variable of a loop or dynamic block.
+void remove_bound(std::string_view name, size_t first, std::vector<Reference>& found) {
+  const auto is_bound = [&](const Reference& each) { return each.names.front().name == name; };
+  found.erase(std::remove_if(found.begin() + static_cast<ptrdiff_t>(first), found.end(), is_bound),
+              found.end());
 }
 
 struct Collector {
@@ -55,10 +64,38 @@ struct Collector {
     for (const auto* step : chain) collect(*step->right, found);
   }
   void operator()(const syntax::ParenExpression& node) { collect(*node.inner, found); }
+  void operator()(const syntax::ConditionalExpression& node) {
+    for (const auto* part : {node.condition, node.when_true, node.when_false})
+      collect(*part, found);
+  }
+  void operator()(const syntax::LoopExpression& node) {
+    collect(*node.collection, found);
+    const size_t inside = found.size();
+    for (const auto* part : {node.key, node.value, node.condition})
+      if (part != nullptr) collect(*part, found);
+    remove_bound(node.key_name.name, inside, found);
+    remove_bound(node.value_name.name, inside, found);
+  }
 };
 
 void collect(const syntax::Expression& expression, std::vector<Reference>& found) {
   syntax::visit(expression, Collector{found});
+}
+
+void collect(syntax::Body body, std::vector<Reference>& found);
+
+void collect_dynamic(const syntax::BlockStatement& block, std::vector<Reference>& found) {
+  const auto dynamic = syntax::DynamicBlock::read(block);
+  if (dynamic) {
+    collect(*dynamic->for_each, found);
+    const size_t inside = found.size();
+    if (dynamic->label != nullptr) collect(*dynamic->label, found);
+    collect(dynamic->generated.body, found);
+    return remove_bound(dynamic->iterator, inside, found);
+  }
+  // A custom component may have this name. A malformed block is reported when it is decoded.
+  const auto is_block = [](const auto* each) { return each->kind == syntax::StatementKind::block; };
+  if (std::ranges::none_of(block.body, is_block)) collect(block.body, found);
 }
 
 void collect(syntax::Body body, std::vector<Reference>& found) {
@@ -66,7 +103,11 @@ void collect(syntax::Body body, std::vector<Reference>& found) {
     if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
       collect(*attribute->value, found);
     } else if (const auto* block = syntax::as<syntax::BlockStatement>(*statement)) {
-      collect(block->body, found);
+      if (syntax::is_dynamic(*block)) {
+        collect_dynamic(*block, found);
+      } else {
+        collect(block->body, found);
+      }
     }
   }
 }

@@ -17,7 +17,7 @@ struct Reference {
   std::string to_string() const;  // "a.b.c"
 };
 
-// All references below, in the order of the text.
+// All references below, in the order of the text. Variables of loops and dynamic blocks are none.
 std::vector<Reference> references(const syntax::Expression& expression);
 std::vector<Reference> references(syntax::Body body);
 

@@ -81,6 +81,19 @@ class TreeDump {
     add(*node.inner);
   }
 
+  void add(const ConditionalExpression& node) {
+    out_ += "if ";
+    for (const Expression* part : {node.condition, node.when_true, node.when_false}) add(*part);
+  }
+  void add(const LoopExpression& node) {
+    word("for", node.key_name.name);
+    word(",", node.value_name.name);
+    for (const Expression* part : {node.collection, node.key, node.value, node.condition}) {
+      if (part != nullptr) add(*part);
+      out_ += ';';
+    }
+  }
+
   void word(std::string_view kind, std::string_view text) {
     out_ += kind;
     append_quoted(out_, text);

@@ -1,0 +1,80 @@
+#include "syntax/lookahead.h"
+
+#include <memory_resource>
+
+#include "syntax/scanner.h"
+
+namespace alloy::syntax {
+namespace {
+
+// The tokens behind a word, without comments. The parser reports their mistakes when it gets there.
+class TokensBehind {
+ public:
+  TokensBehind(const Source& source, Position word)
+      : scanner_(source, memory_, ignored_,
+                 {word, {.offset = static_cast<uint32_t>(source.text.size() - 1)}}) {
+    scanner_.begin_colons();
+    next();
+  }
+
+  Token next() {
+    Token token;
+    do scanner_.next(token);
+    while (token.kind == TokenKind::comment);
+    return token;
+  }
+
+ private:
+  std::pmr::monotonic_buffer_resource memory_;
+  Diagnostics ignored_;
+  Scanner scanner_;
+};
+
+bool is_operand(TokenKind kind) {
+  using enum TokenKind;
+  return kind == identifier || kind == number || kind == floating || kind == string ||
+         kind == boolean || kind == null;
+}
+
+bool is_opening(TokenKind kind) {
+  using enum TokenKind;
+  return kind == left_paren || kind == left_bracket || kind == left_curly;
+}
+
+bool is_closing(TokenKind kind) {
+  using enum TokenKind;
+  return kind == right_paren || kind == right_bracket || kind == right_curly;
+}
+
+// Tells whether `then` follows the expression that begins with `token`.
+bool is_followed_by_then(Token token, TokensBehind& tokens) {
+  bool is_behind_operand = false;
+  for (int depth = 0; token.kind != TokenKind::end_of_file; token = tokens.next()) {
+    if (is_opening(token.kind)) ++depth;
+    if (is_closing(token.kind) && --depth < 0) return false;
+    if (depth > 0) continue;
+    if (token.kind == TokenKind::terminator)
+      return tokens.next().is_word("then") && tokens.next().kind != TokenKind::assign;
+    if (token.kind == TokenKind::comma || token.is_word("if")) return false;
+    if (is_behind_operand && token.kind == TokenKind::identifier) return token.is_word("then");
+    is_behind_operand = is_operand(token.kind) || is_closing(token.kind);
+  }
+  return false;
+}
+
+}  // namespace
+
+bool begins_conditional(const Source& source, Position word) {
+  TokensBehind tokens(source, word);
+  const Token first = tokens.next();
+  if (is_operand(first.kind) || first.kind == TokenKind::logical_not) return true;
+  // These could also call or index a value with the name `if`, or subtract from it.
+  return (is_opening(first.kind) || first.kind == TokenKind::minus) &&
+         is_followed_by_then(first, tokens);
+}
+
+bool begins_loop(const Source& source, Position word) {
+  return TokensBehind(source, word).next().kind == TokenKind::identifier;
+}
+
+}  // namespace alloy::syntax
