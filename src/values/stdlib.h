@@ -19,6 +19,10 @@ const Value* find_standard(std::string_view name);
 
 // Tells whether the top-level name is the old name of a function that is now in a namespace.
 bool is_deprecated_standard(std::string_view name);
+// Tells whether the top-level name is one that Grafana Alloy doesn't have.
+bool is_added_standard(std::string_view name);
+// Tells whether a component that begins with this name is warned of, as Grafana Alloy does.
+bool warns_of_shadowing(std::string_view name);
 // Tells whether the dotted name ("array.group_by") requires the experimental stability level.
 bool is_experimental_standard(std::string_view path);
 

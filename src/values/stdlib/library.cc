@@ -81,6 +81,10 @@ CallError too_few(size_t expected, size_t actual) {
   return CallError::failed(fmt::format("expected at least {} args, got {}", expected, actual));
 }
 
+CallError wrong_argument(size_t argument, const Value& value, std::string predicate) {
+  return CallError::in_argument(argument, ValueError::failed(value, std::move(predicate)));
+}
+
 CallError wrong_type(size_t argument, const Value& value, ValueType expected) {
   return CallError::in_argument(argument, ValueError::wrong_type(value, expected));
 }
@@ -114,18 +118,29 @@ constexpr std::array<OldName, 16> old_names = {{{"env", "sys", "env"},
 
 using Library = std::map<std::string_view, Value>;
 
+// The names that Grafana Alloy doesn't have.
+const Library& added_names() {
+  static const Library added = [] {
+    Library names = {{"regex", stdlib::regex_namespace()}};
+    static const std::array groups = {stdlib::collection_functions(),
+                                      stdlib::conversion_functions()};
+    for (const Value& group : groups)
+      for (const auto& [name, function] : group.as_object()->members())
+        names.emplace(name, function);
+    return names;
+  }();
+  return added;
+}
+
 Library make_library() {
   Library library = {
-      {"array", stdlib::array_namespace()},
-      {"coalesce", stdlib::coalesce_function()},
-      {"constants", stdlib::constants_namespace()},
-      {"convert", stdlib::convert_namespace()},
-      {"encoding", stdlib::encoding_namespace()},
-      {"file", stdlib::file_namespace()},
-      {"json_path", stdlib::json_path_function()},
-      {"string", stdlib::string_namespace()},
-      {"sys", stdlib::sys_namespace()},
+      {"array", stdlib::array_namespace()},         {"coalesce", stdlib::coalesce_function()},
+      {"constants", stdlib::constants_namespace()}, {"convert", stdlib::convert_namespace()},
+      {"encoding", stdlib::encoding_namespace()},   {"file", stdlib::file_namespace()},
+      {"json_path", stdlib::json_path_function()},  {"regex", stdlib::regex_namespace()},
+      {"string", stdlib::string_namespace()},       {"sys", stdlib::sys_namespace()},
   };
+  library.insert(added_names().begin(), added_names().end());
   for (const OldName& old : old_names) {
     library.emplace(old.name, *library.at(old.scope).as_object()->find(old.member));
   }
@@ -142,6 +157,13 @@ const Value* find_standard(std::string_view name) {
 
 bool is_deprecated_standard(std::string_view name) {
   return std::ranges::find(old_names, name, &OldName::name) != old_names.end();
+}
+
+bool is_added_standard(std::string_view name) { return added_names().contains(name); }
+
+bool warns_of_shadowing(std::string_view name) {
+  return find_standard(name) != nullptr && !is_deprecated_standard(name) &&
+         !is_added_standard(name);
 }
 
 bool is_experimental_standard(std::string_view path) {
