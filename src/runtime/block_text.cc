@@ -4,10 +4,18 @@
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
+namespace {
+
+BlockText::Tree tree_of(syntax::FilePointer file, const syntax::Statement& statement) {
+  return {std::move(file), syntax::as<syntax::BlockStatement>(statement),
+          syntax::as<syntax::AttributeStatement>(statement)};
+}
+
+}  // namespace
 
 BlockText::Tree BlockText::tree() const {
   if (block_ == nullptr) return {};
-  if (auto file = file_.lock()) return {std::move(file), block_};
+  if (auto file = file_.lock()) return tree_of(std::move(file), *block_);
   return own_tree();
 }
 
@@ -15,9 +23,7 @@ BlockText::Tree BlockText::own_tree() const {
   if (block_ == nullptr) return {};
   auto parsed = syntax::parse_block(source_, span_);
   ASSERT(parsed.has_value() && (*parsed)->body().size() == 1);  // It was parsed before.
-  const auto* block = syntax::as<syntax::BlockStatement>(*(*parsed)->body().front());
-  ASSERT(block != nullptr);
-  return {*std::move(parsed), block};
+  return tree_of(*parsed, *(*parsed)->body().front());
 }
 
 syntax::Range BlockText::range() const {

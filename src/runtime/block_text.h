@@ -15,7 +15,8 @@ class BlockText {
  public:
   // No block: defaults apply.
   BlockText() = default;
-  BlockText(const syntax::BlockStatement& block, const syntax::FilePointer& file)
+  // The statement is a block, or the attribute of a local value.
+  BlockText(const syntax::Statement& block, const syntax::FilePointer& file)
       : source_(file->source()), span_(block.span()), file_(file), block_(&block) {}
 
   explicit operator bool() const { return block_ != nullptr; }
@@ -24,8 +25,9 @@ class BlockText {
   struct Tree {
     syntax::FilePointer file;
     const syntax::BlockStatement* block = nullptr;
+    const syntax::AttributeStatement* attribute = nullptr;
   };
-  // Both null if there is no block.
+  // All null if there is no block.
   Tree tree() const;
   // A tree of its own, which keeps no other alive.
   Tree own_tree() const;
@@ -36,7 +38,7 @@ class BlockText {
   syntax::SourcePointer source_;
   syntax::Span span_;
   std::weak_ptr<const syntax::File> file_;  // The file from the last load.
-  const syntax::BlockStatement* block_ = nullptr;
+  const syntax::Statement* block_ = nullptr;
 };
 
 }  // namespace alloy::runtime

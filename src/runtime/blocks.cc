@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/ranges.h>
+
 namespace alloy::runtime {
 namespace {
 
@@ -47,6 +49,41 @@ syntax::Diagnostic stray_attribute_error(const syntax::AttributeStatement& attri
                                          std::string_view file) {
   return {.range = {std::string(file), attribute.name.position, attribute.name.end()},
           .message = fmt::format("unrecognized attribute {}", attribute.name.name)};
+}
+
+const syntax::Expression* find_attribute(syntax::Body body, std::string_view name) {
+  for (const auto* statement : body) {
+    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    if (attribute != nullptr && attribute->name.name == name) return attribute->value;
+  }
+  return nullptr;
+}
+
+const syntax::LiteralExpression* literal_of(const syntax::BlockStatement& block,
+                                            std::string_view name, syntax::TokenKind kind) {
+  const auto* value = find_attribute(block.body, name);
+  if (value == nullptr) return nullptr;
+  const auto* literal = syntax::as<syntax::LiteralExpression>(*value);
+  return literal != nullptr && literal->literal_kind == kind ? literal : nullptr;
+}
+
+syntax::Diagnostics check_locals_block(const syntax::BlockStatement& block, std::string_view file) {
+  syntax::Diagnostics found;
+  if (!block.label.empty())
+    found.add_error({std::string(file), block.start, block.left_curly}, "locals takes no label");
+  for (const auto* statement : block.body) {
+    if (statement->kind != syntax::StatementKind::block) continue;
+    found.add_error({std::string(file), statement->start, statement->end},
+                    "locals takes only attributes");
+  }
+  return found;
+}
+
+std::string describe_way_round(std::span<const std::string_view> ids) {
+  constexpr size_t shown_max = 20;
+  if (ids.size() <= shown_max) return fmt::format("cycle: {}", fmt::join(ids, " -> "));
+  return fmt::format("cycle: {} -> ({} more) -> {}", fmt::join(ids.first(shown_max - 2), " -> "),
+                     ids.size() - shown_max + 1, ids.back());
 }
 
 bool is_config_block(std::string_view name) { return config_block_schema(name) != nullptr; }

@@ -26,6 +26,21 @@ const syntax::AttributeStatement* find_stray_attribute(syntax::Body body);
 syntax::Diagnostic stray_attribute_error(const syntax::AttributeStatement& attribute,
                                          std::string_view file);
 
+// Returns the expression of an attribute, or null.
+const syntax::Expression* find_attribute(syntax::Body body, std::string_view name);
+// The same if the expression is a literal of this kind.
+const syntax::LiteralExpression* literal_of(const syntax::BlockStatement& block,
+                                            std::string_view name, syntax::TokenKind kind);
+
+// Each attribute of a block with this name is a node of its own, unless a declare or import has
+// taken the name.
+inline constexpr std::string_view locals_name = "locals";
+// Returns what is wrong with the form of such a block.
+syntax::Diagnostics check_locals_block(const syntax::BlockStatement& block, std::string_view file);
+
+// Returns "cycle: a -> b -> a" for these ids, with few of them if they are many.
+std::string describe_way_round(std::span<const std::string_view> ids);
+
 // Tells whether the block belongs to the configuration itself: logging, tracing, argument, export,
 // foreach, import.*. (declare is handled separately.)
 bool is_config_block(std::string_view name);

@@ -184,6 +184,23 @@ void ComponentNode::ended(std::string_view error, WallTime now) {
   health_.ended(error, now);
 }
 
+void ComponentNode::discard(WallTime now) {
+  {
+    // These end outside of the lock, because a component may report while it ends.
+    std::shared_ptr<Instance> instance;
+    Arguments arguments;
+    std::shared_ptr<const void> exports;
+    std::optional<Value> exports_value;
+    std::lock_guard lock(mutex_);
+    instance.swap(instance_);
+    arguments.swap(arguments_);
+    exports.swap(exports_);
+    exports_value.swap(exports_value_);
+    update_failed_ = false;
+  }
+  health_.switched_off(now);
+}
+
 void ComponentNode::set_exports(std::shared_ptr<const void> exports) {
   {
     std::lock_guard lock(mutex_);

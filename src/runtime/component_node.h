@@ -32,6 +32,7 @@ class ComponentNode final : public Node, private ComponentHost {
   bool is_ready() const override { return instance() != nullptr; }
   bool has_task() const override;
   Task<> run(StopToken stop) override;
+  void discard(WallTime now) override;
   AnyExecutor strand() const override { return strand_; }
 
   Health health() const override { return health_.get(); }

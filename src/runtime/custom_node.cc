@@ -1,10 +1,33 @@
 #include "runtime/custom_node.h"
 
 #include "base/text.h"
+#include "runtime/argument_type.h"
+#include "runtime/blocks.h"
 #include "runtime/value_nodes.h"
 #include "schema/json.h"
 
 namespace alloy::runtime {
+namespace {
+
+// Checks the arguments before the module gets them, so that a mistake is shown at the caller.
+Evaluated<ObjectPointer> with_declared_types(const Object& arguments, syntax::Body declared,
+                                             const BlockContext& caller) {
+  std::vector<Object::Member> members(arguments.members().begin(), arguments.members().end());
+  for (const auto* statement : declared) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+    if (block == nullptr || block->name != "argument") continue;
+    const auto given = std::ranges::find(members, block->label, &Object::Member::key);
+    if (given == members.end()) continue;
+    auto accepted = ArgumentType::written_in(*block).accept(
+        *find_attribute(caller.block->body, block->label), given->value,
+        {.scope = *caller.scope, .file = caller.file->name()});
+    if (!accepted) return std::unexpected(std::move(accepted).error());
+    given->value = *std::move(accepted);
+  }
+  return Object::ordered(std::move(members));
+}
+
+}  // namespace
 
 CustomNode::CustomNode(Environment& environment, std::string_view name, std::string_view label,
                        std::string module_id, std::weak_ptr<NodeOwner> owner)
@@ -15,13 +38,15 @@ CustomNode::CustomNode(Environment& environment, std::string_view name, std::str
       exports_(Object::sorted({})) {}
 
 Task<Outcome> CustomNode::evaluate(BlockContext context) {
+  const Template source = context.declares->find(name(), context.occasion);
   auto arguments = evaluate_attributes(context);
+  if (arguments && source.block != nullptr)
+    arguments = with_declared_types(**arguments, source.block->body, context);
   if (!arguments) co_return std::unexpected(Failure::decoding(arguments.error()));
   {
     std::lock_guard lock(mutex_);
     arguments_ = *arguments;
   }
-  const Template source = context.declares->find(name(), context.occasion);
   if (source.block == nullptr || source.block->body.empty()) {
     const auto [space, declared] = split_namespace(name());
     co_return failed(
@@ -100,6 +125,15 @@ Task<> CustomNode::run(StopToken stop) {
 
 Task<> CustomNode::close() {
   if (const auto inner = module()) co_await inner->stop();
+}
+
+void CustomNode::discard(WallTime now) {
+  const auto ended = module();  // It is destroyed outside of the lock.
+  health_.switched_off(now);
+  std::lock_guard lock(mutex_);
+  module_.reset();
+  arguments_.reset();
+  exports_ = Object::sorted({});
 }
 
 void CustomNode::describe(ComponentInfo& info, syntax::Body) const {

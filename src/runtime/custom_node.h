@@ -28,6 +28,7 @@ class CustomNode final : public Node {
   bool is_ready() const override { return module() != nullptr; }
   Task<> run(StopToken stop) override;
   Task<> close() override;
+  void discard(WallTime now) override;
   AnyExecutor strand() const override { return environment_.options.executor.strand(); }
 
   Health health() const override { return health_.get(); }

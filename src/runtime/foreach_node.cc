@@ -167,6 +167,15 @@ Task<> ForeachNode::close() {
   co_await stop_all(&environment_.options.executor, modules());
 }
 
+void ForeachNode::discard(WallTime now) {
+  const auto ended = modules();  // They are destroyed outside of the lock.
+  health_.switched_off(now);
+  std::lock_guard lock(mutex_);
+  children_.clear();
+  arguments_.reset();
+  is_running_ = is_stopping_ = false;
+}
+
 void ForeachNode::describe(ComponentInfo& info, syntax::Body written) const {
   std::lock_guard lock(mutex_);
   std::string json;

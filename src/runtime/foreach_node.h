@@ -30,6 +30,7 @@ class ForeachNode final : public Node {
   bool has_task() const override { return true; }
   Task<> run(StopToken stop) override;
   Task<> close() override;
+  void discard(WallTime now) override;
   AnyExecutor strand() const override { return environment_.options.executor.strand(); }
 
   Health health() const override { return health_.get(); }

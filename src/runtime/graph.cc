@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <unordered_map>
 
 namespace alloy::runtime {
 namespace {
@@ -106,6 +107,20 @@ std::vector<std::vector<uint32_t>> Graph::cycles() const {
     if (component.size() > 1 || is_loop) result.push_back(std::move(component));
   });
   return result;
+}
+
+std::vector<uint32_t> Graph::way_round(uint32_t node) const {
+  // The search goes against the edges, so that it finds each node's next step towards the end.
+  std::unordered_map<uint32_t, uint32_t> next_steps;
+  std::vector<uint32_t> reached = {node};
+  for (size_t i = 0; i < reached.size() && !next_steps.contains(node); ++i) {
+    for (const uint32_t user : dependants_[reached[i]])
+      if (next_steps.try_emplace(user, reached[i]).second) reached.push_back(user);
+  }
+  std::vector<uint32_t> way = {node};
+  do way.push_back(next_steps.at(way.back()));
+  while (way.back() != node);
+  return way;
 }
 
 std::vector<uint32_t> Graph::heights(std::span<const uint32_t> order) const {

@@ -24,6 +24,8 @@ class Graph {
   std::vector<uint32_t> order() const;
   // The sets of nodes that depend on each other, and the single ones that depend on themselves.
   std::vector<std::vector<uint32_t>> cycles() const;
+  // Returns a shortest way from the node, which has to be in a cycle, back to itself.
+  std::vector<uint32_t> way_round(uint32_t node) const;
   // For each node of `order`, how many nodes stand on each other above it: nodes of one height do
   // not depend on each other, and all that depend on a node have a smaller height.
   std::vector<uint32_t> heights(std::span<const uint32_t> order) const;

@@ -3,6 +3,8 @@
 #include <random>
 
 #include "base/backoff.h"
+#include "base/text.h"
+#include "runtime/lifecycle.h"
 #include "runtime/value_nodes.h"
 #include "services/tracer.h"
 #include "text/hex.h"
@@ -29,6 +31,8 @@ std::string_view failure_prefix(Node::Kind kind) {
       return "Failed to evaluate node for config block";
     case Node::Kind::service:
       return "Failed to evaluate service";
+    case Node::Kind::local:
+      return "Failed to evaluate local value";
   }
   return "";
 }
@@ -87,17 +91,11 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   log_warnings(*next);
 
   bool may_pass = false;
-  syntax::Diagnostics diagnostics = co_await evaluate_all(next, &may_pass);
+  syntax::Diagnostics diagnostics = co_await evaluate_all(next, next->content.occasion, &may_pass);
   trees = {};
   replace_structure(next);
   publish_exports();
-
-  std::vector<uint32_t> removed;
-  if (previous != nullptr)
-    for (uint32_t i = 0; i < previous->members.size(); ++i)
-      if (next->find(*previous->members[i].node) == nullptr) removed.push_back(i);
-  co_await stop_nodes(previous, std::move(removed));
-  start_nodes(*next);
+  co_await run_instead(previous, next);
 
   if (diagnostics.empty()) co_return std::expected<void, ModuleFailure>();
   co_return std::unexpected(
@@ -122,7 +120,8 @@ Span Module::start_span(std::string_view name, const TraceContext* parent) const
   return tracer != nullptr ? tracer->start(name, SpanKind::internal, parent) : Span();
 }
 
-Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, bool* may_pass) {
+Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occasion occasion,
+                                               bool* may_pass) {
   const SteadyTime began = environment_.options.clock.steady();
   Span whole = start_span("GraphEvaluate", nullptr);
   const std::string trace_id =
@@ -135,7 +134,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, bool*
     const Member& member = structure->members[index];
     const SteadyTime node_began = environment_.options.clock.steady();
     Span span = start_span("EvaluateNode", &whole.context());
-    const Outcome outcome = co_await evaluate(structure, index, structure->content.occasion);
+    const Outcome outcome = co_await evaluate(structure, index, occasion, Extent::all_nodes);
     end_span(std::move(span), *member.node, outcome);
     if (!outcome) {
       report(member, outcome.error(), diagnostics);
@@ -156,30 +155,93 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, bool*
 }
 
 // Evaluates one node. Never twice at a time for the same one.
-Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occasion occasion) {
+Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occasion occasion,
+                               Extent extent) {
   const Member& member = structure->members[index];
   {
     std::lock_guard lock(mutex_);
     member.node->schedule.evaluated_at = ++time_;
     member.node->schedule.is_retried_at_start = false;
   }
-  auto [file, block] = member.binding->text.tree();
+  auto [file, block, attribute] = member.binding->text.tree();
   const auto scope = std::make_shared<NodeScope>(member.binding, structure->content.variables);
   BlockContext context{.block = block,
+                       .attribute = attribute,
                        .file = std::move(file),
                        .scope = scope,
                        .declares = structure->declares,
                        .arguments = structure->content.arguments,
                        .occasion = occasion};
-  Outcome outcome = co_await member.node->evaluate(std::move(context));
+  const bool has_lifecycle =
+      member.node->is_component() && std::ranges::any_of(block->body, is_lifecycle);
+  Outcome outcome = co_await (has_lifecycle || member.node->is_switched_off()
+                                  ? evaluate_with_lifecycle(member.node, std::move(context), extent)
+                                  : member.node->evaluate(std::move(context)));
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
-  if (!lacking.empty()) outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
+  const bool lacks_switched_off = !lacking.empty() && scope->is_switched_off(split(lacking, '.'));
+  if (lacks_switched_off && extent == Extent::one_node) {
+    // The same change may be about to switch that component on.
+    request_evaluation_of_all();
+    co_return Outcome();
+  }
+  if (lacks_switched_off) {
+    outcome = failed(fmt::format(
+        "{} is of a component that is switched off; refer to it under the same condition",
+        lacking));
+  } else if (!lacking.empty()) {
+    outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
+  }
   {
     std::lock_guard lock(mutex_);
-    member.node->schedule.is_waiting = !lacking.empty();
+    member.node->schedule.is_waiting = !lacking.empty() && !lacks_switched_off;
   }
-  member.node->evaluated(outcome, environment_.options.clock.wall());
+  if (!outcome || !member.node->is_switched_off()) {
+    member.node->evaluated(outcome, environment_.options.clock.wall());
+  } else if (extent == Extent::one_node) {
+    discard_if_ended(*member.node);
+  }
   co_return outcome;
+}
+
+// The arguments of a component that is switched off aren't evaluated.
+Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext context,
+                                              Extent extent) {
+  const auto lifecycle = decode_lifecycle(context.block->body,
+                                          {.scope = *context.scope, .file = context.file->name()});
+  if (!lifecycle) co_return std::unexpected(Failure::decoding(lifecycle.error()));
+  if (lifecycle->is_enabled == node->is_switched_off()) {
+    if (extent == Extent::one_node) {
+      request_evaluation_of_all();
+      co_return Outcome();
+    }
+    node->toggle_switch();
+  }
+  if (!lifecycle->is_enabled) co_return Outcome();
+  const auto own_statements = without_lifecycle(context.block->body);
+  syntax::BlockStatement block = *context.block;
+  block.body = own_statements;
+  context.block = &block;
+  co_return co_await node->evaluate(std::move(context));
+}
+
+void Module::request_evaluation_of_all() {
+  std::lock_guard lock(mutex_);
+  if (is_stopping_ || std::exchange(is_evaluation_of_all_due_, true)) return;
+  tasks_.spawn(evaluate_all_again(shared_from_this()));
+}
+
+Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
+  const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
+  {
+    std::lock_guard lock(self->mutex_);
+    self->is_evaluation_of_all_due_ = false;
+    if (self->is_stopping_) co_return;
+  }
+  const StructurePointer present = self->structure();
+  bool may_pass = false;
+  co_await self->evaluate_all(present, Occasion::change, &may_pass);
+  self->publish_exports();
+  co_await self->run_instead(present, present);
 }
 
 // Components and services show the place of a mistake, config blocks put it into their own message.
@@ -189,8 +251,7 @@ void Module::report(const Member& member, const Failure& failure, syntax::Diagno
     std::lock_guard lock(mutex_);
     if (member.node->schedule.is_waiting) return;
   }
-  const bool shows_place =
-      member.node->kind() == Node::Kind::component || member.node->kind() == Node::Kind::service;
+  const bool shows_place = member.node->kind() != Node::Kind::config_block;
   if (shows_place && !failure.diagnostics.empty()) {
     into.merge(failure.diagnostics);
     return;
@@ -309,7 +370,8 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
     const SteadyTime began = clock.steady();
     self->metrics_.dependencies_wait_seconds.observe(seconds(began - self->requested_at(*node)));
     Span span = self->start_span("EvaluateNode", nullptr);
-    const Outcome outcome = co_await self->evaluate(structure, index, Occasion::change);
+    const Outcome outcome =
+        co_await self->evaluate(structure, index, Occasion::change, Extent::one_node);
     end_span(std::move(span), *node, outcome);
     const Duration duration = clock.steady() - began;
     self->metrics_.evaluation_seconds.observe(seconds(duration));
@@ -340,7 +402,8 @@ bool Module::finish_evaluation(const StructurePointer& structure, uint32_t index
     NodeSchedule& schedule = node->schedule;
     again = std::exchange(schedule.is_pending, false);
     if (!again) schedule.is_busy = false;
-    may_start = outcome.has_value() && is_running_ && !is_stopping_ && schedule.task == nullptr;
+    may_start = outcome.has_value() && is_running_ && !is_stopping_ && !is_evaluation_of_all_due_ &&
+                schedule.task == nullptr;
     may_retry = !outcome && outcome.error().may_pass;
     if (outcome) schedule.retry_delay = Duration::zero();
   }

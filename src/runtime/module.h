@@ -5,6 +5,9 @@
 // nodes are evaluated in order, and it takes over. A change of a node's value makes those that
 // directly depend on it be evaluated again, each with at most one evaluation running and one
 // waiting. A load waits for such evaluations and keeps them waiting meanwhile.
+//
+// A change that switches a component on or off is treated like a load of the same structure. Its
+// users then let go of it before it stops, and only ask for it once it is there.
 #pragma once
 
 #include <atomic>
@@ -79,8 +82,12 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Module(Environment& environment, ModuleOptions options);
 
   // Loading.
-  Task<syntax::Diagnostics> evaluate_all(StructurePointer structure, bool* may_pass);
-  Task<Outcome> evaluate(StructurePointer structure, uint32_t index, Occasion occasion);
+  enum class Extent : unsigned char { all_nodes, one_node };
+  Task<syntax::Diagnostics> evaluate_all(StructurePointer structure, Occasion occasion,
+                                         bool* may_pass);
+  Task<Outcome> evaluate(StructurePointer structure, uint32_t index, Occasion occasion,
+                         Extent extent);
+  Task<Outcome> evaluate_with_lifecycle(NodePointer node, BlockContext context, Extent extent);
   Span start_span(std::string_view name, const TraceContext* parent) const;
   void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;
   void log_warnings(const Structure& structure) const;
@@ -101,8 +108,12 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   void retry_later(const NodePointer& node);
   static Task<> retry(std::shared_ptr<Module> self, NodePointer node, Duration delay);
   void wake_propagation();
+  void request_evaluation_of_all();
+  static Task<> evaluate_all_again(std::shared_ptr<Module> self);
 
   // Running.
+  Task<> run_instead(StructurePointer previous, StructurePointer next);
+  void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);
   void node_ended(Node& node, NodeTask& task, const std::exception_ptr& thrown);
@@ -125,6 +136,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   std::vector<NodePointer> changed_;
   std::vector<NodePointer> overdue_;  // To be evaluated themselves.
   bool is_propagating_ = false;
+  bool is_evaluation_of_all_due_ = false;
   bool is_running_ = false;
   bool is_stopping_ = false;
   ObjectPointer exports_;

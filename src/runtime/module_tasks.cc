@@ -29,6 +29,31 @@ Task<> Module::start() {
   }
 }
 
+// Stops what the next structure lacks or has switched off, and starts what is new in it.
+Task<> Module::run_instead(StructurePointer previous, StructurePointer next) {
+  std::vector<uint32_t> ending;
+  for (uint32_t i = 0; previous != nullptr && i < previous->members.size(); ++i) {
+    const Node& node = *previous->members[i].node;
+    if (node.is_switched_off() || next->find(node) == nullptr) ending.push_back(i);
+  }
+  co_await stop_nodes(previous, std::move(ending));
+  for (const Member& member : next->members)
+    if (member.node->is_switched_off()) discard_if_ended(*member.node);
+  start_nodes(*next);
+}
+
+// A task that didn't stop in time still uses what its node has built.
+void Module::discard_if_ended(Node& node) {
+  const bool has_task = node.has_task();
+  {
+    std::lock_guard lock(mutex_);
+    std::shared_ptr<NodeTask>& task = node.schedule.task;
+    if (has_task && task != nullptr && !task->is_done) return;
+    task.reset();
+  }
+  node.discard(environment_.options.clock.wall());
+}
+
 // Starts what is not running, dependencies first.
 void Module::start_nodes(const Structure& structure) {
   {
@@ -49,6 +74,7 @@ void Module::start_nodes(const Structure& structure) {
 }
 
 void Module::start_node(const NodePointer& node) {
+  if (node->is_switched_off()) return;
   if (!node->is_ready()) {
     logger_.error("node exited with error",
                   {{"node", node->id()}, {"err", "managed component not built"}});

@@ -4,6 +4,7 @@
 // (its text, its references) is its Binding.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,7 @@ class NodeOwner {
 // The context of an evaluation.
 struct BlockContext {
   const syntax::BlockStatement* block;  // Null: the configuration has none, defaults apply.
+  const syntax::AttributeStatement* attribute = nullptr;  // A local value has this instead.
   syntax::FilePointer file;
   std::shared_ptr<const SearchableScope> scope;
   DeclareScopePointer declares;
@@ -70,7 +72,7 @@ struct NodeSchedule {
 class Node : public std::enable_shared_from_this<Node> {
  public:
   // Determines the words in which a failure is reported.
-  enum class Kind : unsigned char { component, config_block, service };
+  enum class Kind : unsigned char { component, config_block, service, local };
 
   Node(Kind kind, std::string_view name, std::string_view label, std::weak_ptr<NodeOwner> owner);
   virtual ~Node() = default;
@@ -112,8 +114,16 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual Task<> run(StopToken stop);
   // Tells whether run() has anything to do.
   virtual bool has_task() const { return false; }
-  // Ends what evaluations have left behind; called once, after run() has ended if it began.
+  // Ends what evaluations have left behind; called after run() has ended if it began.
   virtual Task<> close();
+  // Tells whether its lifecycle block says that it mustn't run. Thread-safe.
+  bool is_switched_off() const { return is_switched_off_; }
+  void toggle_switch() {
+    is_switched_off_ = !is_switched_off_;
+    notify_changed();
+  }
+  // Forgets what evaluations have built, because it is switched off and has been closed.
+  virtual void discard(WallTime) {}
   // Returns the strand on which run() is started.
   virtual AnyExecutor strand() const = 0;
 
@@ -141,6 +151,7 @@ class Node : public std::enable_shared_from_this<Node> {
 
  private:
   const Kind kind_;
+  std::atomic<bool> is_switched_off_ = false;
   const std::string id_;  // There may be tens of thousands: its parts are not kept besides.
   const size_t name_size_;
   std::weak_ptr<NodeOwner> owner_;

@@ -1,4 +1,5 @@
 // Creates the right kind of node for each part of a configuration.
+#include "runtime/blocks.h"
 #include "runtime/component_node.h"
 #include "runtime/config_nodes.h"
 #include "runtime/custom_node.h"
@@ -55,6 +56,11 @@ NodePointer NodeFactory::argument(const Structure* previous, const std::string& 
 NodePointer NodeFactory::export_(const Structure* previous, const std::string& label) const {
   if (auto node = find_previous<ExportNode>(previous, "export", label)) return node;
   return std::make_shared<ExportNode>(environment_, "export", label, owner_);
+}
+
+NodePointer NodeFactory::local(const Structure* previous, std::string_view name) const {
+  if (auto node = find_previous<LocalNode>(previous, locals_name, name)) return node;
+  return std::make_shared<LocalNode>(environment_, locals_name, name, owner_, Node::Kind::local);
 }
 
 NodePointer NodeFactory::logging(const Structure* previous) const {

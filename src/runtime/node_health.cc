@@ -27,6 +27,7 @@ void NodeHealth::evaluated(const Outcome& outcome, WallTime now) {
   }
   std::lock_guard lock(mutex_);
   evaluation_ = std::move(report);
+  if (run_.words == switched_off_words) run_ = {HealthState::unknown, now, words_.created};
   remember(now);
 }
 
@@ -49,6 +50,15 @@ void NodeHealth::ended(std::string_view error, WallTime now) {
     report.error = std::make_unique<const std::string>(reported_->message);
   }
   run_ = std::move(report);
+  remember(now);
+}
+
+void NodeHealth::switched_off(WallTime now) {
+  std::lock_guard lock(mutex_);
+  if (run_.words == switched_off_words) return;
+  run_ = {HealthState::exited, now, switched_off_words};
+  evaluation_ = {HealthState::healthy, now, words_.evaluated};
+  reported_.reset();
   remember(now);
 }
 

@@ -40,6 +40,8 @@ inline constexpr HealthWords import_words = {
     "import created", "source evaluated",         "source evaluation failed",
     "started import", "import shut down cleanly", "import shut down with error"};
 
+inline constexpr std::string_view switched_off_words = "switched off by its lifecycle block";
+
 // From any thread.
 class NodeHealth {
  public:
@@ -48,6 +50,8 @@ class NodeHealth {
   void evaluated(const Outcome& outcome, WallTime now);
   void started(WallTime now);
   void ended(std::string_view error, WallTime now);
+  // The next evaluation ends this state.
+  void switched_off(WallTime now);
   // Stores the health that the node reports.
   void report(HealthState state, std::string message, WallTime now);
   // Forgets the reported health, because the node is created again.

@@ -4,6 +4,8 @@
 
 #include <fmt/ranges.h>
 
+#include "runtime/blocks.h"
+
 namespace alloy::runtime {
 namespace {
 
@@ -71,9 +73,12 @@ NodeScope::Match NodeScope::find(Path path) const {
 
 Scope::Found NodeScope::resolve(Path path) const {
   if (const Match match = find(path); match.node != nullptr) {
-    if (match.node->lacks_export(match.size < path.size() ? path[match.size] : ""))
+    if (match.node->is_switched_off() ||
+        match.node->lacks_export(match.size < path.size() ? path[match.size] : ""))
       return lacking(path);
     if (auto value = match.node->value()) return {*std::move(value), match.size};
+  } else if (path.front() == locals_name && outer_ != nullptr && outer_->knows(path)) {
+    // The local values of a template don't hide those around it that have other names.
   } else if (Value value = siblings(path.front()); !value.is_null()) {
     // A component's namespace hides what else has its name, such as functions.
     return {std::move(value), 1};
@@ -100,11 +105,16 @@ Value NodeScope::siblings(std::string_view first) const {
   for (auto at = std::ranges::lower_bound(nodes, first, {}, &Node::id); at != nodes.end(); ++at) {
     if (!(*at)->id().starts_with(first)) break;
     const auto names = (*at)->path();
-    if (names.front() != first || (*at)->lacks_export("")) continue;
+    if (names.front() != first || (*at)->is_switched_off() || (*at)->lacks_export("")) continue;
     if (auto value = (*at)->value())
       object = insert(object, Path(names).subspan(1), *std::move(value));
   }
   return object;
+}
+
+bool NodeScope::is_switched_off(Path path) const {
+  if (const Node* node = find(path).node) return node->is_switched_off();
+  return outer_ != nullptr && outer_->is_switched_off(path);
 }
 
 bool NodeScope::knows(Path path) const {

@@ -13,6 +13,8 @@ using Path = std::span<const std::string_view>;
 class SearchableScope : public Scope {
  public:
   virtual bool knows(Path path) const = 0;
+  // Tells whether the path begins with a component that is switched off.
+  virtual bool is_switched_off(Path path) const = 0;
 };
 
 }  // namespace alloy::runtime

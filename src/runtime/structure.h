@@ -94,6 +94,7 @@ class NodeFactory {
   NodePointer declare(const Structure* previous, const std::string& label) const;
   NodePointer argument(const Structure* previous, const std::string& label) const;
   NodePointer export_(const Structure* previous, const std::string& label) const;
+  NodePointer local(const Structure* previous, std::string_view name) const;
   NodePointer logging(const Structure* previous) const;
   NodePointer tracing(const Structure* previous) const;
   NodePointer service(const Structure* previous, ConfiguredService& service) const;

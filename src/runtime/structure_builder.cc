@@ -1,7 +1,10 @@
 #include "runtime/structure_builder.h"
 
+#include <set>
+
 #include "base/text.h"
 #include "runtime/blocks.h"
+#include "runtime/lifecycle.h"
 #include "values/stdlib.h"
 
 namespace alloy::runtime {
@@ -72,6 +75,7 @@ std::expected<StructurePointer, syntax::Diagnostics> StructureBuilder::build() {
   if (diagnostics_.has_errors()) return std::unexpected(std::move(diagnostics_));
 
   structure_->order = structure_->graph.order();
+  follow_locals();
   structure_->by_id = std::move(by_id_);
   structure_->declares = std::move(declares_);
   structure_->content = std::move(content_);
@@ -84,7 +88,7 @@ std::expected<StructurePointer, syntax::Diagnostics> StructureBuilder::build() {
 }
 
 void StructureBuilder::error(const Block& block, std::string message) {
-  diagnostics_.add_error(range_of(block.file, block.statement->span()), std::move(message));
+  diagnostics_.add_error(range_of(block.file, block.text().span()), std::move(message));
 }
 
 void StructureBuilder::warn(std::string_view message, StructureWarning::Fields fields) {
@@ -128,11 +132,12 @@ bool StructureBuilder::is_new(const Block& block, std::string_view id) {
   if (found == by_id_.end()) return true;
   const Block& other = drafts_[found->second].block;
   diagnostics_.add_error(
-      range_of(block.file, id_span(*block.statement)),
-      fmt::format("block {} already declared at {}", id,
+      range_of(block.file,
+               block.local != nullptr ? block.local->span() : id_span(*block.statement)),
+      fmt::format("{}{} already declared at {}", block.local != nullptr ? "" : "block ", id,
                   other.statement == nullptr
                       ? "-"
-                      : syntax::to_string(other.file->name(), other.statement->start)));
+                      : syntax::to_string(other.file->name(), other.text().start)));
   return false;
 }
 
@@ -141,7 +146,7 @@ void StructureBuilder::add(NodePointer node, const Block& block) {
   const auto names = static_cast<size_t>(std::ranges::count(node->id(), '.')) + 1;
   id_sizes_.set(std::min(names, id_sizes_.size() - 1));
   auto binding = std::make_shared<Binding>();
-  if (block.statement != nullptr) binding->text = BlockText(*block.statement, block.file);
+  if (block.statement != nullptr) binding->text = BlockText(block.text(), block.file);
   drafts_.push_back({std::move(node), std::move(binding), block});
 }
 
@@ -260,6 +265,7 @@ void StructureBuilder::add_component(const Block& block) {
   };
   const auto [space, rest] = split_namespace(name);
   const bool is_custom = declares_->is_custom_prefix(space.empty() ? rest : space);
+  if (!is_custom && name == locals_name) return add_locals(block);
   const auto type = factory_.environment().components.find(name);
   if (!is_custom) {
     const auto* found = type == factory_.environment().components.end() ? nullptr : type->second;
@@ -274,6 +280,38 @@ void StructureBuilder::add_component(const Block& block) {
   add(is_custom ? factory_.custom_component(previous_, name, label)
                 : factory_.component(previous_, *type->second, label),
       block);
+}
+
+void StructureBuilder::add_locals(const Block& block) {
+  diagnostics_.merge(check_locals_block(*block.statement, block.file->name()));
+  for (const auto* statement : block.statement->body) {
+    const Block part{block.statement, block.file,
+                     syntax::as<syntax::AttributeStatement>(*statement)};
+    if (part.local == nullptr) continue;
+    NodePointer node = factory_.local(previous_, part.local->name.name);
+    if (is_new(part, node->id())) add(std::move(node), part);
+  }
+}
+
+// Data flows between the components on both sides of a local value.
+void StructureBuilder::follow_locals() {
+  const auto is_local = [](const Binding::Use& use) {
+    return use.node->kind() == Node::Kind::local;
+  };
+  const auto identity = [](const Binding::Use& use) { return std::pair(use.node, use.field); };
+  for (const uint32_t index : structure_->order) {
+    std::vector<Binding::Use>& uses = drafts_[index].binding->uses;
+    if (std::ranges::none_of(uses, is_local)) continue;
+    std::set<std::pair<const Node*, std::string_view>> seen;
+    for (const Binding::Use& use : std::exchange(uses, {})) {
+      if (!is_local(use)) {
+        uses.push_back(use);
+        continue;
+      }
+      for (const Binding::Use& behind : drafts_[by_id_.at(use.node->id())].binding->uses)
+        if (seen.insert(identity(behind)).second) uses.push_back(behind);
+    }
+  }
 }
 
 void StructureBuilder::connect() {
@@ -305,7 +343,10 @@ void StructureBuilder::connect_declares(uint32_t from, std::string_view componen
 void StructureBuilder::connect_references(uint32_t from) {
   const auto& block = *drafts_[from].block.statement;
   if (block.name != "foreach") {
-    for (const auto& reference : references(block.body)) connect_reference(from, reference, true);
+    const auto* local = drafts_[from].block.local;
+    for (const auto& reference :
+         local != nullptr ? references(*local->value) : references(block.body))
+      connect_reference(from, reference, true);
     return;
   }
   // A template can also refer to nodes inside it, which each child checks.
@@ -316,7 +357,7 @@ void StructureBuilder::connect_references(uint32_t from) {
     } else {
       const auto& inner = static_cast<const BlockStatement&>(*statement);
       for (const auto& reference : references(inner.body))
-        connect_reference(from, reference, false);
+        connect_reference(from, reference, is_lifecycle(statement));
     }
   }
 }
@@ -343,7 +384,7 @@ void StructureBuilder::connect_reference(uint32_t from, const Reference& referen
     if (!node->is_visible()) return;  // The missing value is reported when the node is evaluated.
     if (is_new) binding.references.push_back(node);
     binding.uses.push_back({node.get(), names < path.size() ? path[names] : std::string_view()});
-    if (find_standard(path.front()) != nullptr && !is_deprecated_standard(path.front()))
+    if (warns_of_shadowing(path.front()))
       warn("a component is shadowing an existing stdlib name",
            {{"component", node->id()}, {"stdlib_name", std::string(path.front())}});
     return;
@@ -387,6 +428,14 @@ void StructureBuilder::check_standard(const Block& block, const Reference& refer
 void StructureBuilder::check_cycles() {
   constexpr size_t members_shown = 10;
   for (const auto& cycle : structure_->graph.cycles()) {
+    const auto is_local = [&](uint32_t index) { return drafts_[index].block.local != nullptr; };
+    if (const auto local = std::ranges::find_if(cycle, is_local); local != cycle.end()) {
+      std::vector<std::string_view> ids;
+      for (const uint32_t step : structure_->graph.way_round(*local))
+        ids.push_back(drafts_[step].node->id());
+      error(drafts_[*local].block, describe_way_round(ids));
+      continue;
+    }
     std::string message = cycle.size() == 1 ? "self reference: " : "cycle: ";
     const size_t shown = std::min(cycle.size(), members_shown);
     for (const uint32_t index : std::span(cycle).first(shown)) {

@@ -24,6 +24,11 @@ class StructureBuilder {
   struct Block {
     const syntax::BlockStatement* statement;
     syntax::FilePointer file;
+    const syntax::AttributeStatement* local = nullptr;  // The part of a locals block that is meant.
+
+    const syntax::Statement& text() const {
+      return local != nullptr ? static_cast<const syntax::Statement&>(*local) : *statement;
+    }
   };
   // A node that is to become a member.
   struct Draft {
@@ -40,6 +45,7 @@ class StructureBuilder {
   void check_arguments();
   void add_components();
   void add_component(const Block& block);
+  void add_locals(const Block& block);
   // False, with a diagnostic, if there is a block of that id already.
   bool is_new(const Block& block, std::string_view id);
   void add(NodePointer node, const Block& block);
@@ -51,6 +57,7 @@ class StructureBuilder {
   void connect_declares(uint32_t from, std::string_view component_name);
   void check_standard(const Block& block, const Reference& reference);
   void check_cycles();
+  void follow_locals();
 
   void error(const Block& block, std::string message);
   void warn(std::string_view message, StructureWarning::Fields fields);

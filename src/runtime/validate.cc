@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "runtime/blocks.h"
 #include "runtime/graph.h"
+#include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
 #include "runtime/validate_strict.h"
 #include "runtime/validated_module.h"
@@ -94,7 +95,9 @@ class Validator {
  private:
   void check(ValidatedModule& module);
   void check_component_block(const ValidatedModule& module, ValidatedNode& node);
-  void check_schema(const Schema& schema, const ValidatedNode& node);
+  void check_schema(const Schema& schema, const ValidatedNode& node, syntax::Body body);
+  void check_argument(const CustomArgument& argument, const syntax::Expression& given,
+                      const ValidatedNode& node);
   void check_custom(const std::vector<CustomArgument>& arguments, const ValidatedNode& node);
   void check_reference(const ValidatedModule& module, size_t from, const Reference& reference,
                        Graph& graph);
@@ -126,10 +129,11 @@ void Validator::check(ValidatedModule& module) {
       check_component_block(module, node);
     } else {
       found_.merge(std::move(node.diagnostics));
-      if (node.schema != nullptr) check_schema(*node.schema, node);
+      if (node.schema != nullptr) check_schema(*node.schema, node, node.body);
     }
+    if (!node.lifecycle.empty()) check_schema(lifecycle_holder_schema(), node, node.lifecycle);
     if (node.module != nullptr) check(*node.module);
-    for (const Reference& reference : references(syntax::Body(node.body)))
+    for (const Reference& reference : node.references())
       check_reference(module, i, reference, graph);
   }
   check_cycles(module, graph);
@@ -156,7 +160,7 @@ void Validator::check_component_block(const ValidatedModule& module, ValidatedNo
                                  : "";
     return error(node, block.name_span(), allowed.error().message(), note);
   }
-  check_schema(*found->arguments, node);
+  check_schema(*found->arguments, node, node.body);
 }
 
 std::vector<std::string_view> Validator::names_of_components(const ValidatedModule& module) const {
@@ -168,10 +172,23 @@ std::vector<std::string_view> Validator::names_of_components(const ValidatedModu
   return names;
 }
 
-void Validator::check_schema(const Schema& schema, const ValidatedNode& node) {
+void Validator::check_schema(const Schema& schema, const ValidatedNode& node, syntax::Body body) {
   BlockStatement block = *node.block.statement;
-  block.body = node.body;
+  block.body = body;
   found_.merge(check_block(schema, block, node.block.file->name()));
+}
+
+// Only a value that refers to nothing is known here.
+void Validator::check_argument(const CustomArgument& argument, const syntax::Expression& given,
+                               const ValidatedNode& node) {
+  check_expression(member_type<Value>, given, node.block.file->name(), found_);
+  if (!references(given).empty()) return;
+  const Variables none;
+  const Evaluation evaluation{.scope = none, .file = node.block.file->name()};
+  const auto value = evaluate(given, evaluation);
+  if (!value) return;
+  const auto accepted = argument.type.accept(given, *value, evaluation);
+  if (!accepted) found_.add(accepted.error().diagnostic());
 }
 
 // Checks the arguments of a declare, for which there is no schema.
@@ -183,9 +200,8 @@ void Validator::check_custom(const std::vector<CustomArgument>& arguments,
     const std::string_view name =
         is_block ? static_cast<const BlockStatement&>(*statement).name
                  : static_cast<const syntax::AttributeStatement&>(*statement).name.name;
-    const bool is_known =
-        std::ranges::find(arguments, name, &CustomArgument::name) != arguments.end();
-    if (!is_known) {
+    const auto argument = std::ranges::find(arguments, name, &CustomArgument::name);
+    if (argument == arguments.end()) {
       error(node, statement->span(),
             fmt::format("unrecognized {} name \"{}\"", is_block ? "block" : "attribute", name));
     } else if (is_block) {
@@ -195,9 +211,8 @@ void Validator::check_custom(const std::vector<CustomArgument>& arguments,
       error(node, statement->span(),
             fmt::format("attribute \"{}\" may only be provided once", name));
     } else {
-      check_expression(member_type<Value>,
-                       *static_cast<const syntax::AttributeStatement&>(*statement).value,
-                       node.block.file->name(), found_);
+      check_argument(*argument, *static_cast<const syntax::AttributeStatement&>(*statement).value,
+                     node);
     }
   }
   for (const CustomArgument& argument : arguments) {
@@ -217,7 +232,7 @@ void Validator::check_reference(const ValidatedModule& module, size_t from,
     id += name.name;
     const auto target = module.find_node(id);
     if (!target) continue;
-    if (find_standard(first.name) != nullptr && !is_deprecated_standard(first.name)) {
+    if (warns_of_shadowing(first.name)) {
       warning(node, {first.position, first.end()},
               "a component is shadowing an existing stdlib name");
     }
@@ -250,6 +265,14 @@ void Validator::check_standard(const ValidatedNode& node, const Reference& refer
 void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) {
   std::vector<size_t> selfish;
   for (const auto& cycle : graph.cycles()) {
+    const auto is_local = [&](uint32_t index) { return module.nodes[index].is_local; };
+    if (const auto local = std::ranges::find_if(cycle, is_local); local != cycle.end()) {
+      std::vector<std::string_view> ids;
+      for (const uint32_t step : graph.way_round(*local)) ids.push_back(module.nodes[step].id);
+      const ValidatedNode& node = module.nodes[*local];
+      error(node, node.body.front()->span(), describe_way_round(ids));
+      continue;
+    }
     if (cycle.size() == 1) {
       selfish.push_back(cycle.front());
       continue;

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/closest_name.h"
+#include "runtime/lifecycle.h"
 #include "schema/check_strictly.h"
 #include "values/references.h"
 #include "values/stdlib.h"
@@ -96,6 +97,8 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
   const auto type_of = [&](const Reference& reference) { return referent_of(module, reference); };
   StrictChecker checker(node.block.file->name(), is_known, type_of, found_);
   syntax::BlockStatement block = *node.block.statement;
+  block.body = node.lifecycle;
+  if (!node.lifecycle.empty()) checker.check(lifecycle_holder_schema(), block);
   block.body = node.body;
   const ComponentType* type = find_type(module, node);
   if (const Schema* schema = type != nullptr ? type->arguments : node.schema) {
@@ -175,7 +178,7 @@ void StrictValidator::mark_used(const ValidatedModule& module, const ValidatedNo
 
 void StrictValidator::mark_used(const ValidatedModule& module) {
   for (const ValidatedNode& node : module.nodes) {
-    for (const Reference& reference : references(syntax::Body(node.body))) {
+    for (const Reference& reference : node.references()) {
       mark_used(module, node, reference);
     }
     if (node.module != nullptr) mark_used(*node.module);

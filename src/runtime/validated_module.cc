@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/blocks.h"
+#include "runtime/lifecycle.h"
 #include "syntax/literal.h"
 
 namespace alloy::runtime {
@@ -19,23 +20,18 @@ void report_name(ValidatedNode& node, std::string message) {
   report(node, node.block.statement->name_span(), std::move(message));
 }
 
-const syntax::Expression* find_attribute(syntax::Body body, std::string_view name) {
-  for (const auto* statement : body) {
-    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
-    if (attribute != nullptr && attribute->name.name == name) return attribute->value;
-  }
-  return nullptr;
-}
-
-const syntax::LiteralExpression* literal_of(const BlockStatement& block, std::string_view name,
-                                            syntax::TokenKind kind) {
-  const auto* value = find_attribute(block.body, name);
-  if (value == nullptr) return nullptr;
-  const auto* literal = syntax::as<syntax::LiteralExpression>(*value);
-  return literal != nullptr && literal->literal_kind == kind ? literal : nullptr;
+void set_lifecycle_apart(ValidatedNode& node) {
+  std::ranges::copy_if(node.body, std::back_inserter(node.lifecycle), is_lifecycle);
+  std::erase_if(node.body, is_lifecycle);
 }
 
 }  // namespace
+
+std::vector<Reference> ValidatedNode::references() const {
+  std::vector<Reference> found = alloy::references(syntax::Body(body));
+  std::ranges::move(alloy::references(syntax::Body(lifecycle)), std::back_inserter(found));
+  return found;
+}
 
 const CustomComponent* ValidatedModule::find_custom(std::string_view name) const {
   if (const auto found = custom.find(name); found != custom.end()) return &found->second;
@@ -170,7 +166,8 @@ void ModuleBuilder::add_argument_or_export(ValidatedModule& module, ValidatedNod
   }
   if (!check_label(node) || !is_first || block.name != "argument") return;
   const auto* optional = literal_of(block, "optional", syntax::TokenKind::boolean);
-  module.arguments.push_back({block.label, optional != nullptr && optional->text == "true"});
+  module.arguments.push_back({block.label, optional != nullptr && optional->text == "true",
+                              ArgumentType::written_in(block)});
 }
 
 void ModuleBuilder::add_import(ValidatedModule& module, ValidatedNode& node, bool is_first) {
@@ -184,6 +181,7 @@ void ModuleBuilder::add_foreach(ValidatedModule& module, ValidatedNode& node) {
       check_stability("foreach block \"foreach\"", Stability::experimental, options_.stability_min);
   if (!allowed) report_name(node, allowed.error().message());
   check_label(node);
+  set_lifecycle_apart(node);
 
   const BlockStatement* body = nullptr;
   std::erase_if(node.body, [&](const syntax::Statement* statement) {
@@ -203,13 +201,41 @@ void ModuleBuilder::add_foreach(ValidatedModule& module, ValidatedNode& node) {
 }
 
 void ModuleBuilder::add_component(ValidatedModule& module, const FileBlock& block) {
+  if (block.statement->name == locals_name && module.find_custom(locals_name) == nullptr)
+    return add_locals(module, block);
   ValidatedNode node = make_node(block);
   node.is_component = true;
+  set_lifecycle_apart(node);
   if (block.statement->label.empty()) {
     report_name(node, fmt::format("component \"{}\" must have a label", block.statement->name));
   }
   check_unique(module, node);
   add(module, std::move(node));
+}
+
+void ModuleBuilder::add_locals(ValidatedModule& module, const FileBlock& block) {
+  // This node only carries the mistakes of the block as a whole.
+  ValidatedNode whole = make_node(block);
+  whole.id += fmt::format("-{}", module.nodes.size());
+  whole.body.clear();
+  whole.diagnostics = check_locals_block(*block.statement, block.file->name());
+  add(module, std::move(whole));
+  for (const auto* statement : block.statement->body) {
+    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    if (attribute == nullptr) continue;
+    ValidatedNode node;
+    node.id = fmt::format("{}.{}", locals_name, attribute->name.name);
+    node.block = block;
+    node.body = {attribute};
+    node.is_local = true;
+    if (const auto found = module.by_id.find(node.id); found != module.by_id.end()) {
+      const ValidatedNode& first = module.nodes[found->second];
+      report(node, attribute->span(),
+             fmt::format("{} already declared at {}", node.id,
+                         syntax::to_string(first.block.file->name(), first.body.front()->start)));
+    }
+    add(module, std::move(node));
+  }
 }
 
 void ModuleBuilder::add_service(ValidatedModule& module, const FileBlock& block) {

@@ -10,8 +10,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "runtime/argument_type.h"
 #include "runtime/validate.h"
 #include "syntax/ast.h"
+#include "values/references.h"
 
 namespace alloy::runtime {
 
@@ -27,6 +29,7 @@ struct FileBlock {
 struct CustomArgument {
   std::string_view name;
   bool is_optional = false;
+  ArgumentType type = {};
 };
 
 // The meaning of a name that isn't a built-in component: a declare with its arguments, or an
@@ -42,10 +45,15 @@ struct ValidatedNode {
   FileBlock block;
   // The statements of the block that don't belong to an inner module or template.
   std::vector<const syntax::Statement*> body;
+  std::vector<const syntax::Statement*> lifecycle =
+      {};                          // These blocks aren't part of `body` either.
   const Schema* schema = nullptr;  // Null: nothing to check, or a component.
   bool is_component = false;
+  bool is_local = false;            // Its body is one attribute of a locals block.
   syntax::Diagnostics diagnostics;  // Mistakes that were found before checking the arguments.
   std::unique_ptr<ValidatedModule> module;
+
+  std::vector<Reference> references() const;
 };
 
 struct ValidatedModule {
@@ -102,6 +110,7 @@ class ModuleBuilder {
   void add_import(ValidatedModule& module, ValidatedNode& node, bool is_first);
   void add_foreach(ValidatedModule& module, ValidatedNode& node);
   void add_component(ValidatedModule& module, const FileBlock& block);
+  void add_locals(ValidatedModule& module, const FileBlock& block);
   void add_service(ValidatedModule& module, const FileBlock& block);
 
   ValidatedNode make_node(const FileBlock& block) const;

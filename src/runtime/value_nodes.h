@@ -1,5 +1,5 @@
-// The nodes through which a module is given values and gives them: argument and export blocks; and
-// declare blocks, which only stand for the imports and declares they use.
+// The nodes through which a module is given values and gives them: argument and export blocks; its
+// local values; and declare blocks, which only stand for the imports and declares they use.
 #pragma once
 
 #include <mutex>
@@ -15,9 +15,8 @@ namespace alloy::runtime {
 class PassiveNode : public Node {
  public:
   PassiveNode(Environment& environment, std::string_view name, std::string_view label,
-              std::weak_ptr<NodeOwner> owner)
-      : Node(Kind::config_block, name, label, std::move(owner)),
-        executor_(environment.options.executor) {}
+              std::weak_ptr<NodeOwner> owner, Kind kind = Kind::config_block)
+      : Node(kind, name, label, std::move(owner)), executor_(environment.options.executor) {}
   AnyExecutor strand() const override { return executor_.any(); }
 
  private:
@@ -43,6 +42,20 @@ class ExportNode final : public PassiveNode {
   using PassiveNode::PassiveNode;
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
+
+ private:
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::optional<Value> value_;
+};
+
+// One attribute of a locals block: locals.name to expressions.
+class LocalNode final : public PassiveNode {
+ public:
+  using PassiveNode::PassiveNode;
+  Task<Outcome> evaluate(BlockContext context) override;
+  std::optional<Value> value() const override;
+  bool lacks_export(std::string_view) const override { return !value(); }
+  bool is_visible() const override { return true; }
 
  private:
   mutable std::mutex mutex_;  // Guards everything below.

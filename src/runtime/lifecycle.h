@@ -1,0 +1,31 @@
+// The block that any component, custom component or foreach may have beside its own arguments:
+//
+//   lifecycle { enabled = locals.sends_logs }
+#pragma once
+
+#include <vector>
+
+#include "schema/fields.h"
+#include "syntax/ast.h"
+#include "values/evaluate.h"
+
+namespace alloy::runtime {
+
+struct Lifecycle {
+  bool is_enabled = true;
+
+  static constexpr auto schema() {
+    return fields(optional<&Lifecycle::is_enabled>("enabled", "Whether the component runs."));
+  }
+};
+
+bool is_lifecycle(const syntax::Statement* statement);
+// Returns the statements that are the component's own.
+std::vector<const syntax::Statement*> without_lifecycle(syntax::Body body);
+// Takes the body of a component. Without such a block, the defaults apply.
+Evaluated<Lifecycle> decode_lifecycle(syntax::Body body, const Evaluation& evaluation);
+
+// Describes a body that has nothing but such a block, for checks without evaluation.
+const Schema& lifecycle_holder_schema();
+
+}  // namespace alloy::runtime
