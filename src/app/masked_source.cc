@@ -6,6 +6,7 @@
 
 #include "base/url_credentials.h"
 #include "syntax/parser.h"
+#include "syntax/parts.h"
 #include "syntax/printer.h"
 #include "values/credential_header.h"
 
@@ -17,44 +18,12 @@ using syntax::Expression;
 using syntax::Span;
 
 // Finds the string literals of an expression.
-struct StringFinder {
-  std::vector<Span>& found;
-
-  void walk(const Expression& expression) { syntax::visit(expression, *this); }
-
-  void operator()(const syntax::LiteralExpression& literal) {
-    if (literal.literal_kind == syntax::TokenKind::string) found.push_back(literal.span());
-  }
-  void operator()(const syntax::ArrayExpression& array) {
-    for (const auto* element : array.elements) walk(*element);
-  }
-  void operator()(const syntax::ObjectExpression& object) {
-    for (const auto& field : object.fields) walk(*field.value);
-  }
-  void operator()(const syntax::IdentifierExpression&) {}
-  void operator()(const syntax::AccessExpression& access) { walk(*access.value); }
-  void operator()(const syntax::IndexExpression& index) {
-    walk(*index.value);
-    walk(*index.index);
-  }
-  void operator()(const syntax::CallExpression& call) {
-    for (const auto* argument : call.arguments) walk(*argument);
-  }
-  void operator()(const syntax::UnaryExpression& unary) { walk(*unary.value); }
-  void operator()(const syntax::BinaryExpression& binary) {
-    const auto chain = syntax::chain_of(binary);
-    walk(*chain.front()->left);
-    for (const auto* step : chain) walk(*step->right);
-  }
-  void operator()(const syntax::ParenExpression& paren) { walk(*paren.inner); }
-  void operator()(const syntax::ConditionalExpression& node) {
-    for (const auto* part : {node.condition, node.when_true, node.when_false}) walk(*part);
-  }
-  void operator()(const syntax::LoopExpression& node) {
-    for (const auto* part : {node.collection, node.key, node.value, node.condition})
-      if (part != nullptr) walk(*part);
-  }
-};
+void find_strings(const Expression& expression, std::vector<Span>& found) {
+  const auto* literal = syntax::as<syntax::LiteralExpression>(expression);
+  if (literal != nullptr && literal->literal_kind == syntax::TokenKind::string)
+    found.push_back(literal->span());
+  for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
+}
 
 bool may_be_secret(const MemberType& type);
 
@@ -176,12 +145,12 @@ class Masker {
     }
   }
 
-  void mask(const Expression& expression) { StringFinder{found_}.walk(expression); }
+  void mask(const Expression& expression) { find_strings(expression, found_); }
 
   // Any part of a URL that is put together may be its password or key.
   void mask_url(const Expression& expression) {
     std::vector<Span> parts;
-    StringFinder{parts}.walk(expression);
+    find_strings(expression, parts);
     const bool is_whole =
         parts.size() <= 1 || syntax::as<syntax::ArrayExpression>(expression) != nullptr;
     std::ranges::copy(parts, std::back_inserter(is_whole ? urls_ : found_));

@@ -13,6 +13,7 @@
 #include "schema/unsupported.h"
 #include "schema/warnings.h"
 #include "syntax/dynamic_block.h"
+#include "syntax/parts.h"
 
 namespace alloy {
 namespace {
@@ -23,43 +24,16 @@ const Variables& no_variables() {
   return none;
 }
 
-// The expressions directly below one.
-struct Children {
-  using List = std::vector<const syntax::Expression*>;
-
-  List operator()(const syntax::LiteralExpression&) { return {}; }
-  List operator()(const syntax::IdentifierExpression&) { return {}; }
-  List operator()(const syntax::AccessExpression& node) { return {node.value}; }
-  List operator()(const syntax::ArrayExpression& node) {
-    return {node.elements.begin(), node.elements.end()};
-  }
-  List operator()(const syntax::ObjectExpression& node) {
-    List values;
-    for (const auto& field : node.fields) values.push_back(field.value);
-    return values;
-  }
-  List operator()(const syntax::IndexExpression& node) { return {node.value, node.index}; }
-  List operator()(const syntax::CallExpression& node) {
-    List parts = {node.value};
-    parts.insert(parts.end(), node.arguments.begin(), node.arguments.end());
-    return parts;
-  }
-  List operator()(const syntax::UnaryExpression& node) { return {node.value}; }
-  List operator()(const syntax::BinaryExpression& node) {
-    constexpr size_t steps_max = 100;  // Code that needs the parts of a part does so recursively.
-    const auto chain = syntax::chain_of(node);
-    if (chain.size() <= steps_max) return {node.left, node.right};
-    List operands = {chain.front()->left};
-    for (const auto* step : chain) operands.push_back(step->right);
-    return operands;
-  }
-  List operator()(const syntax::ParenExpression& node) { return {node.inner}; }
-  List operator()(const syntax::ConditionalExpression& node) {
-    return {node.condition, node.when_true, node.when_false};
-  }
-  // Its other parts may use its variables.
-  List operator()(const syntax::LoopExpression& node) { return {node.collection}; }
-};
+// Returns the largest parts that can be evaluated by themselves.
+std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& expression) {
+  // The other parts of a loop may use its variables.
+  if (const auto* loop = syntax::as<syntax::LoopExpression>(expression)) return {loop->collection};
+  constexpr size_t steps_max = 100;  // Code that needs the parts of a part does so recursively.
+  const auto* binary = syntax::as<syntax::BinaryExpression>(expression);
+  if (binary != nullptr && syntax::chain_of(*binary).size() <= steps_max)
+    return {binary->left, binary->right};
+  return syntax::parts_of(expression);
+}
 
 bool is_receiver_type(const MemberType& type) {
   return is_capsule_type(type) && type.element == nullptr;
@@ -124,7 +98,7 @@ bool StrictChecker::check_parts(const syntax::Expression& expression) {
     if (!value) add(expression.span(), value.error());
     return value.has_value();
   }
-  for (const auto* part : syntax::visit(expression, Children{})) check_parts(*part);
+  for (const auto* part : separate_parts(expression)) check_parts(*part);
   return false;
 }
 
