@@ -11,6 +11,7 @@
 #include "app/trial_load.h"
 #include "component/registry.h"
 #include "runtime/validate.h"
+#include "runtime/validate_portable.h"
 
 namespace alloy::app {
 namespace {
@@ -19,6 +20,7 @@ struct ValidateCommandOptions {
   SourceOptions source;
   std::string format = "text";
   bool is_strict = false;
+  bool is_portable = false;
 };
 
 Result<int> validate(const ValidateCommandOptions& options, const Invocation& call) {
@@ -35,6 +37,7 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
   syntax::Diagnostics diagnostics = runtime::validate(source, rules);
   if (options.is_strict && !diagnostics.has_errors())
     diagnostics.merge(find_mistakes_by_loading(source, rules));
+  if (options.is_portable) diagnostics.merge(runtime::find_unportable(source));
   if (format != DiagnosticsFormat::text) {
     call.console.out(format_diagnostics(diagnostics, format));
   } else if (!diagnostics.empty()) {
@@ -51,6 +54,8 @@ Command validate_command() {
   FlagSet flags = source_flags(options->source);
   flags.add({"format", &options->format,
              "How mistakes are printed. Supported formats: text, json, sarif, github."});
+  flags.add(
+      {"portable", &options->is_portable, "Also name everything that Grafana Alloy would refuse."});
   flags.add(
       {"strict", &options->is_strict,
        "Also evaluate what is known without running anything, and warn of what has no effect."});
