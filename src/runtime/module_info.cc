@@ -1,5 +1,6 @@
 // Provides information about a module for the API.
 #include <array>
+#include <set>
 #include <unordered_map>
 
 #include "runtime/component_node.h"
@@ -81,6 +82,20 @@ static void describe_edges(const Structure& structure, uint32_t index, const Tak
                        [&](const auto& id) { return std::ranges::find(own, id) == own.end(); });
 }
 
+// Returns the nodes that refer to this one, directly or through local values.
+static std::set<uint32_t> users_of(const Structure& structure, uint32_t index) {
+  std::set<uint32_t> users;
+  for (std::vector<uint32_t> open = {index}; !open.empty();) {
+    const uint32_t used = open.back();
+    open.pop_back();
+    for (const uint32_t user : structure.graph.dependants(used)) {
+      const bool is_local = structure.members[user].node->kind() == Node::Kind::local;
+      if (users.insert(user).second && is_local) open.push_back(user);
+    }
+  }
+  return users;
+}
+
 std::vector<std::string> Module::unhealthy_components() const {
   std::vector<std::string> names;
   const auto present = structure();
@@ -132,7 +147,7 @@ std::optional<ComponentInfo> Module::component(std::string_view local_id) const 
   info.supports_live_debugging = supports_live_debugging(node);
   for (const auto& module : node.modules()) info.created_module_ids.push_back(module->id());
   Takers takers;
-  for (const uint32_t other : present->graph.dependants(found->second)) {
+  for (const uint32_t other : users_of(*present, found->second)) {
     const Member& user = present->members[other];
     if (user.node->is_component()) takers.add(*user.node, user);
   }

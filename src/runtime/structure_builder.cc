@@ -1,5 +1,6 @@
 #include "runtime/structure_builder.h"
 
+#include <ranges>
 #include <set>
 
 #include "base/text.h"
@@ -428,8 +429,10 @@ void StructureBuilder::check_standard(const Block& block, const Reference& refer
 void StructureBuilder::check_cycles() {
   constexpr size_t members_shown = 10;
   for (const auto& cycle : structure_->graph.cycles()) {
-    const auto is_local = [&](uint32_t index) { return drafts_[index].block.local != nullptr; };
-    if (const auto local = std::ranges::find_if(cycle, is_local); local != cycle.end()) {
+    auto locals = cycle | std::views::filter([&](uint32_t index) {
+                    return drafts_[index].block.local != nullptr;
+                  });
+    if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
       for (const uint32_t step : structure_->graph.way_round(*local))
         ids.push_back(drafts_[step].node->id());

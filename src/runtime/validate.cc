@@ -265,8 +265,9 @@ void Validator::check_standard(const ValidatedNode& node, const Reference& refer
 void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) {
   std::vector<size_t> selfish;
   for (const auto& cycle : graph.cycles()) {
-    const auto is_local = [&](uint32_t index) { return module.nodes[index].is_local; };
-    if (const auto local = std::ranges::find_if(cycle, is_local); local != cycle.end()) {
+    auto locals =
+        cycle | std::views::filter([&](uint32_t index) { return module.nodes[index].is_local; });
+    if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
       for (const uint32_t step : graph.way_round(*local)) ids.push_back(module.nodes[step].id);
       const ValidatedNode& node = module.nodes[*local];
