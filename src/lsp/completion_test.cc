@@ -44,6 +44,14 @@ std::string completed(std::string text, std::string_view label) {
   return "not offered";
 }
 
+TEST_CASE("local values are offered, and the content of a dynamic block has that block's fields") {
+  CHECK(offered(
+            "locals {\n a = if true\n then \"x\"\n else \"y\"\n b = 2\n}\nlocals { c = locals.| }",
+            2) == "locals.a locals.b");
+  CHECK(offered("test.sink \"a\" {\n dynamic \"endpoint\" {\n content {\n |\n }\n }\n}", 1) ==
+        "url");
+}
+
 }  // namespace
 
 TEST_CASE("between blocks components are offered, with what they can't do without") {
@@ -59,8 +67,9 @@ TEST_CASE("between blocks components are offered, with what they can't do withou
 }
 
 TEST_CASE("in a block what is still missing is offered, the necessary first") {
-  CHECK(offered("test.sink \"a\" {\n\t|\n}") == "endpoint mode");
-  CHECK(offered("test.sink \"a\" {\n\tmode = \"fast\"\n\tendpoint { }\n\t|\n}") == "endpoint");
+  CHECK(offered("test.sink \"a\" {\n\t|\n}") == "endpoint mode dynamic lifecycle");
+  CHECK(offered("test.sink \"a\" {\n\tmode = \"fast\"\n\tendpoint { }\n\t|\n}") ==
+        "endpoint dynamic lifecycle");
   CHECK(offered("test.sink \"a\" {\n\tendpoint { | }\n}") == "url timeout");
   CHECK(offered("test.sink \"a\" {\n\tendpoint {\n\t\turl = \"x\"\n\t\ttim|\n") == "timeout");
   CHECK(completed("test.sink \"a\" {\n\tmo|\n}", "mode") ==
@@ -93,7 +102,7 @@ TEST_CASE("an enumeration offers its values, in quotes or for them") {
 
 TEST_CASE("the user's own components are offered with their arguments and exports") {
   CHECK(offered(own + "|", 1) == "own");
-  CHECK(offered(own + "own \"a\" {\n\t|\n}") == "name");
+  CHECK(offered(own + "own \"a\" {\n\t|\n}") == "name lifecycle");
   CHECK(completed(own + "o|", "own") == own + "own \"${1:default}\" {\n\tname = $2\n}$0");
   CHECK(offered(own + "own \"a\" {\n\tname = 1\n}\nlogging {\n\tlevel = |\n}")
             .contains("own.a.text"));

@@ -112,6 +112,10 @@ Explanation Explainer::explain_use(const NameUse& use, size_t offset) const {
   const auto path = path_of(*text_, use);
   if (const auto found = meanings_.names().find(text_, use)) {
     const Extent id{use.names.front().begin, use.names[found->names - 1].end};
+    if (is_local_value(found->place)) {
+      const StatementPlace& local = found->place;
+      return {fmt::format("```alloy\n{}\n```", local.text->text(local.statement().extent)), id};
+    }
     if (!found->place.statement().is_block()) {
       return {fmt::format("the current item of the `foreach`: `{}`", path.front()), id};
     }

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "runtime/blocks.h"
+#include "runtime/lifecycle.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "syntax/parser.h"
@@ -122,8 +123,14 @@ BlockMeaning Meanings::meaning_of(const StatementPlace& block) const {
   }
   BlockMeaning meaning = meaning_in_module(way.back());
   for (size_t i = way.size() - 1; i-- > 0;) {
-    if (meaning.schema == nullptr) return {};
-    meaning = meaning_in_schema(*meaning.schema, way[i].statement().name);
+    const OutlineStatement& inner = way[i].statement();
+    const Schema* around =
+        inner.name == "lifecycle" ? &runtime::lifecycle_holder_schema() : meaning.schema;
+    if (around == nullptr) return {};
+    // The content of a dynamic block is that of the block which its label names.
+    const bool is_dynamic = inner.name == "dynamic";
+    if (is_dynamic && (i == 0 || way[--i].statement().name != "content")) return {};
+    meaning = meaning_in_schema(*around, is_dynamic ? inner.label : inner.name);
   }
   return meaning;
 }

@@ -38,7 +38,8 @@ void MentionFinder::add_statement(const StatementPlace& place) {
   const OutlineStatement& statement = place.statement();
   const bool is_outermost = statement.parent == no_statement;
   const StatementPlace parent{text_, statement.parent};
-  if (!is_outermost && statement.name == "var" && parent.statement().name == "foreach")
+  if (is_local_value(place) ||
+      (!is_outermost && statement.name == "var" && parent.statement().name == "foreach"))
     return add(name_of_target(place), place, true);
   if (!is_outermost && names_.module_inside(parent) == no_module) return;
   if (!statement.is_block()) return;
@@ -91,6 +92,7 @@ Extent name_of_target(const StatementPlace& target) {
   const OutlineStatement& statement = target.statement();
   if (statement.is_block())
     return statement.has_label ? statement.label_extent : statement.name_extent;
+  if (is_local_value(target)) return statement.name_extent;
   // var = "item"
   const std::string_view value = target.text->text(statement.inside);
   const size_t open = value.find('"');

@@ -26,6 +26,12 @@ std::optional<std::string> text_attribute(const StatementPlace& block, std::stri
   return syntax::unquote(value.substr(begin, value.find_last_not_of(" \t") + 1 - begin));
 }
 
+bool is_local_value(const StatementPlace& place) {
+  const OutlineStatement& statement = place.statement();
+  return statement.kind == OutlineStatement::Kind::attribute && statement.parent != no_statement &&
+         place.text->outline.statements[statement.parent].id() == "locals";
+}
+
 std::vector<std::string_view> path_of(const OpenText& text, const NameUse& use) {
   std::vector<std::string_view> path;
   for (const Extent& name : use.names) path.push_back(text.text(name));
@@ -68,6 +74,8 @@ void Names::add(const TextPointer& text) {
     const Modules parent = is_outermost ? Modules{0, 0} : modules[statement.parent];
     const bool is_direct = parent.inside != no_module;
     modules[i].around = is_direct ? parent.inside : parent.around;
+    if (is_local_value(place))
+      modules_[modules[i].around].blocks.emplace("locals." + statement.name, place);
     if (!statement.is_block()) continue;
     // A template is no direct part of a module, but its foreach is.
     const bool is_template = statement.name == "template" && !is_outermost &&
@@ -75,7 +83,7 @@ void Names::add(const TextPointer& text) {
     if (is_direct || is_template) modules[i].inside = open_module(place, modules[i].around);
     if (!is_direct) continue;
     Module& module = modules_[modules[i].around];
-    module.blocks.emplace(statement.id(), place);
+    if (statement.id() != "locals") module.blocks.emplace(statement.id(), place);
     if (statement.has_label &&
         (statement.name == "declare" || statement.name.starts_with("import.")))
       module.custom.emplace(statement.label, place);

@@ -33,6 +33,8 @@ std::optional<std::string> text_attribute(const StatementPlace& block, std::stri
 // The attribute or block of the name right in the block.
 std::optional<StatementPlace> find_in_block(const StatementPlace& block, std::string_view name);
 
+bool is_local_value(const StatementPlace& place);
+
 inline constexpr size_t no_module = static_cast<size_t>(-1);
 
 class Names {
@@ -43,7 +45,8 @@ class Names {
     ModuleKind kind = ModuleKind::root;
     size_t outer = no_module;
     std::optional<StatementPlace> block;  // The declare or foreach.
-    // The key is the id. If several are equal, the first one counts.
+    // The key is the id; a local value counts as a block. If several are equal, the first one
+    // counts.
     std::map<std::string, StatementPlace, std::less<>> blocks;
     std::map<std::string, StatementPlace, std::less<>> custom;  // Declares and imports, by label.
     // The name of the item in a template of foreach, and the attribute that defines it.

@@ -137,12 +137,14 @@ Answer rename(Session& session, const JsonValue& parameters, Scratch& scratch) {
   if (!mention) return refuse(ErrorCode::request_failed, "there is nothing here to be renamed");
   const OutlineStatement& target = mention->target.statement();
   const size_t module = meanings.names().module_around(mention->target);
+  const bool is_local = is_local_value(mention->target);
+  const std::string kind = is_local ? "locals" : target.name;
   const bool is_taken =
-      target.is_block() && target.label != name &&
-      meanings.names().module(module).blocks.contains(fmt::format("{}.{}", target.name, name));
+      (is_local || target.is_block()) && (is_local ? target.name : target.label) != name &&
+      meanings.names().module(module).blocks.contains(fmt::format("{}.{}", kind, name));
   if (is_taken)
     return refuse(ErrorCode::request_failed,
-                  fmt::format("there is a {} \"{}\" already", target.name, name));
+                  fmt::format("there is a {} \"{}\" already", kind, name));
   std::map<std::string, std::vector<JsonValue>> edits;
   for (const Occurrence& occurrence : find_occurrences(session, meanings, mention->target)) {
     const JsonValue range =

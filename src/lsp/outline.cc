@@ -60,6 +60,7 @@ class OutlineReader {
   void read_name_in_value(size_t statement, bool is_in_object);
   bool close_bracket();
   bool at_next_statement() const;
+  bool is_continuing_word(size_t index) const;
 
   std::string_view text_;
   Outline outline_;
@@ -165,10 +166,18 @@ void OutlineReader::read_statement() {
   }
 }
 
+// A condition may have a line end before and behind `then` and `else`.
+bool OutlineReader::is_continuing_word(size_t index) const {
+  if (index + 1 >= outline_.tokens.size()) return false;
+  const std::string_view word = outline_.tokens[index].extent.of(text_);
+  return (word == "then" || word == "else") && outline_.tokens[index + 1].kind != TokenKind::assign;
+}
+
 // Tells whether a line begins here with something that can only be a statement. In an expression, a
 // name is never followed by a string or a curly bracket, and only in an object by an equals sign.
 bool OutlineReader::at_next_statement() const {
   if (kind() != TokenKind::identifier || !token().starts_line) return false;
+  if (is_continuing_word(at_)) return false;
   size_t ahead = 1;
   while (kind(ahead) == TokenKind::dot && kind(ahead + 1) == TokenKind::identifier) ahead += 2;
   if (kind(ahead) == TokenKind::assign)
@@ -197,7 +206,9 @@ void OutlineReader::read_value(size_t statement) {
   open_.clear();
   const size_t first = at_;
   while (kind() != TokenKind::end_of_file && !at_next_statement()) {
-    if (kind() == TokenKind::terminator && open_.empty()) break;
+    if (kind() == TokenKind::terminator && open_.empty() && !is_continuing_word(at_ - 1) &&
+        !is_continuing_word(at_ + 1))
+      break;
     if (closes(kind()) && !close_bracket()) break;
     if (kind() == TokenKind::identifier) {
       read_name_in_value(statement, !open_.empty() && open_.back() == TokenKind::left_curly);

@@ -28,6 +28,7 @@ constexpr std::array blocks = {
                  "Brings what a text declares: as `name.component`."},
     ProgramBlock{"labelstore", Where::root, "", "Accepted for compatibility; it has no settings."},
     ProgramBlock{"livedebugging", Where::root, "", "Whether data may be looked at while it flows."},
+    ProgramBlock{"locals", Where::module, "", "Named values of this module: `locals.name`."},
     ProgramBlock{"logging", Where::root, "", "What the program logs, how, and where to."},
     ProgramBlock{"remotecfg", Where::root, "", "Gets further configuration from a server."},
     ProgramBlock{"tracing", Where::root, "", "Where the program sends traces of its own work."},

@@ -54,10 +54,12 @@ class StatementProposer {
     if (meaning.custom) propose_arguments(*meaning.custom);
     if (block.statement().name == "foreach" && !present_.contains("template"))
       add_block("template", "What there is one of for each item.", first, {}, "");
+    propose_language_blocks(block, meaning);
     return std::move(list_);
   }
 
  private:
+  void propose_language_blocks(const StatementPlace& block, const BlockMeaning& meaning);
   void propose_blocks();
   void propose_components();
   void propose_custom(size_t module);
@@ -173,7 +175,8 @@ void StatementProposer::propose_blocks() {
     const bool is_service = service != meanings_.language().services.end();
     const Schema* schema =
         is_service ? service->arguments : runtime::config_block_schema(block.name);
-    const bool is_known = is_service || schema != nullptr || block.name == "declare";
+    const bool is_known = is_service || schema != nullptr || block.name == "declare" ||
+                          block.name == runtime::locals_name;
     const bool is_allowed =
         block.name != "foreach" || meanings_.language().stability_min == Stability::experimental;
     const bool fits = block.where == Where::module ||
@@ -182,6 +185,24 @@ void StatementProposer::propose_blocks() {
     if (is_known && is_allowed && fits)
       add_block(std::string(block.name), std::string(block.doc),
                 block.where == Where::declare ? first : usual, inside_of(schema), block.label);
+  }
+}
+
+// These blocks belong to the language, so no schema of a component lists them.
+void StatementProposer::propose_language_blocks(const StatementPlace& block,
+                                                const BlockMeaning& meaning) {
+  constexpr int last = 2;
+  const std::string& name = block.statement().name;
+  if ((meaning.component != nullptr || meaning.custom || name == "foreach") &&
+      !present_.contains("lifecycle"))
+    add_block("lifecycle", "Switches the component off by a condition.", last, "\tenabled = $2\n",
+              "");
+  const auto is_repeated = [](const Field& field) {
+    return field.kind == FieldKind::blocks || field.kind == FieldKind::one_of;
+  };
+  if (meaning.schema != nullptr && std::ranges::any_of(meaning.schema->fields, is_repeated)) {
+    add_block("dynamic", "Generates a block for each element of a list or object.", last,
+              "\tfor_each = $2\n\n\tcontent {\n\t\t$3\n\t}\n", "block");
   }
 }
 

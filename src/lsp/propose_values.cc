@@ -80,6 +80,8 @@ void ValueProposer::propose_block(const std::string& id, const StatementPlace& b
   const bool is_around = block.text->uri == attribute_.text->uri &&
                          block.statement().extent.touches(attribute_.statement().extent.begin);
   if (is_around) return;
+  if (is_local_value(block))
+    return add({.label = id, .kind = ProposalKind::variable, .rank = possible});
   if (block.statement().name == "argument") {
     add({.label = id + ".value",
          .kind = ProposalKind::variable,
@@ -110,6 +112,14 @@ void ValueProposer::propose_words() {
   for (const char* word : {"true", "false"})
     add({.label = word, .kind = ProposalKind::keyword, .rank = is_boolean ? fitting : general});
   add({.label = "null", .kind = ProposalKind::keyword, .rank = general});
+  add({.label = "if",
+       .kind = ProposalKind::keyword,
+       .snippet = "if $1 then $2 else $0",
+       .rank = general});
+  add({.label = "for",
+       .kind = ProposalKind::keyword,
+       .snippet = "for ${1:item} in $2 : $0",
+       .rank = general});
   for (Proposal& proposal : propose_enumerators(meanings_, attribute_)) {
     proposal.label = quote(proposal.label);
     add(std::move(proposal));
