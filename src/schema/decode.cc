@@ -33,7 +33,11 @@ struct Decoding : Evaluation {
     if (stand_in != nullptr) {
       if (std::optional<Value> value = (*stand_in)(attribute, type)) return *std::move(value);
     }
-    return evaluate(*attribute.value, *this);
+    auto value = evaluate(*attribute.value, *this);
+    // Each generated block gets a copy of its own.
+    if (value && is_generated && !budget->take_whole(*value))
+      return fail_at(*this, attribute.span(), budget->refusal());
+    return value;
   }
 };
 

@@ -4,6 +4,7 @@
 #include "schema/check.h"
 #include "schema/decode.h"
 #include "syntax/parser.h"
+#include "values/budget.h"
 #include "values/references.h"
 
 namespace alloy {
@@ -49,6 +50,18 @@ TEST_CASE("generated blocks stand where the dynamic one does, and a null keeps t
       }
     }
     step { name = "end" })") == "first:keep a:drop b:keep end:keep ");
+}
+
+TEST_CASE("the values in generated blocks count towards the limit of size") {
+  const auto file =
+      syntax::parse_file("f", "dynamic \"step\" {\nfor_each = range(200)\ncontent { name = \"" +
+                                  std::string(10'000, 'x') + "\" }\n}");
+  REQUIRE(file.has_value());
+  const Variables none;
+  EvaluationBudget budget({.bytes = 1 << 20});
+  const auto recipe = decode<Recipe>((*file)->body(), {none, "f", &budget});
+  REQUIRE(!recipe.has_value());
+  CHECK(recipe.error().message() == "the evaluation makes more than 1 MiB of values");
 }
 
 TEST_CASE("a single block can be generated once or not at all") {

@@ -13,6 +13,7 @@
 #include "services/pages/relabel_trace.h"
 #include "syntax/parser.h"
 #include "text/json_document.h"
+#include "values/budget.h"
 
 namespace alloy::app {
 namespace {
@@ -38,7 +39,9 @@ Result<T> decode_text(std::string text) {
   const auto file = syntax::parse_file("here", std::move(text));
   if (!file) return std::unexpected(file.error().to_error());
   const TrialScope scope;
-  auto decoded = decode<T>((*file)->body(), {.scope = scope, .file = "here"});
+  // Loops and dynamic blocks must not make much more than a client could have written out.
+  EvaluationBudget budget({.steps = 200'000, .bytes = 16 << 20});
+  auto decoded = decode<T>((*file)->body(), {.scope = scope, .file = "here", .budget = &budget});
   if (!decoded) return fail(decoded.error().to_string(), ErrorKind::invalid);
   return *std::move(decoded);
 }
