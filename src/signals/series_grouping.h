@@ -1,0 +1,51 @@
+// Selects series and says which of them belong together: in a result of aggregation, or as the
+// parts of one classic histogram.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "signals/labels.h"
+#include "signals/log_selector.h"
+
+namespace alloy {
+
+// A selector as in PromQL: http_requests_total{job="shop"}. Either part may be missing.
+class SeriesSelector {
+ public:
+  static Result<SeriesSelector> parse(std::string_view text);
+
+  bool matches(std::span<const Label> labels) const;
+
+ private:
+  std::vector<LogSelector::Matcher> matchers_;
+};
+
+// Says which labels a result keeps, like `by` and `without` in PromQL.
+struct Grouping {
+  std::optional<std::vector<std::string>> by;
+  std::optional<std::vector<std::string>> without;
+
+  Result<> validate() const;
+  // A result always keeps its name, its bucket, its type and its unit.
+  bool keeps(std::string_view label) const;
+};
+
+// Returns false for series whose sum means nothing: the quantiles of summaries and start times.
+bool can_be_added(std::span<const Label> labels);
+
+// Returns the value of a label, or an empty text.
+std::string_view value_of(std::span<const Label> labels, std::string_view name);
+
+// These hashes are the same in every process. They are stored, so they must never change.
+uint64_t stable_hash(std::span<const Label> labels, uint64_t seed = 0);
+// Is equal for the buckets or quantiles, the sum and the count of one histogram or summary.
+uint64_t histogram_hash(std::span<const Label> labels);
+// Tells whether a series looks like such a part.
+bool is_histogram_part(std::span<const Label> labels);
+
+}  // namespace alloy
