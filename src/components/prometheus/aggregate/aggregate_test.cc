@@ -1,0 +1,194 @@
+// prometheus.aggregate as its users see it.
+#include <doctest/doctest.h>
+
+#include "base/memory_budget.h"
+#include "components/prometheus/shared/testing/sample_text.h"
+
+namespace alloy {
+
+extern const ComponentType prometheus_aggregate;
+
+namespace prometheus::aggregate {
+namespace {
+
+using namespace sample_text;
+
+struct Fixture {
+  SeriesStore store;
+  std::atomic<uint64_t> used_bytes = 0;
+  ManualClock memory_clock;
+  MemoryBudget memory{1000, memory_clock, [this] { return used_bytes.load(); }};
+  std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
+  ComponentHarness harness{prometheus_aggregate};
+  int64_t time_ms = 1'000'000;
+
+  Fixture() {
+    harness.services().add<SeriesStore>(store);
+    harness.services().add<MemoryBudget>(memory);
+    harness.variables().set("next", encapsulate<MetricsReceiver>(next));
+  }
+  Result<> update(const std::string& rule, const std::string& more = "") {
+    return harness.update("forward_to = [next]\n" + more + "\nrule {\n" + rule + "\n}");
+  }
+  void start(const std::string& rule = "", const std::string& more = "") {
+    REQUIRE(update("match = `{pod!=\"\"}`\nwithout = [\"pod\"]\n" + rule, more).has_value());
+    harness.start();
+  }
+  void receive(const MetricBatch& batch) {
+    CHECK(receiver_of(harness)->receive(batch).has_value());
+  }
+  void scrape(const Values& values) {
+    CHECK(sample_text::send(*receiver_of(harness), store, time_ms += 1000, values).has_value());
+  }
+  // The counts are those of the buckets from index 1 on.
+  void scrape(std::string_view name, int32_t schema, const std::vector<int64_t>& counts) {
+    NativeHistogram histogram;
+    histogram.schema = schema;
+    histogram.positive_spans = {{1, static_cast<uint32_t>(counts.size())}};
+    int64_t last = 0;
+    for (const int64_t count : counts) {
+      histogram.positive_deltas.push_back(count - std::exchange(last, count));
+      histogram.count += static_cast<uint64_t>(count);
+    }
+    const SeriesRef series = series_named(store, name);
+    const HistogramSample sample{series.get(), time_ms += 1000, &histogram};
+    receive({.histograms = {&sample, 1}});
+  }
+  Texts next_interval() {
+    const auto sleeps = [this] { return harness.clock().sleepers() == 1; };
+    REQUIRE(harness.wait_until(sleeps));
+    harness.clock().advance(1min);
+    REQUIRE(harness.wait_until(sleeps));
+    return next->take();
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(Fixture,
+                  "prometheus.aggregate adds increases and last values, under their name") {
+  start();
+  scrape({{"c_total,pod=a", 100}, {"c_total,pod=b", 50}, {"g,pod=a", 1}, {"other", 7}});
+  CHECK(next->take() == Texts{{"other", "7"}});
+  scrape({{"c_total,pod=a", 110}, {"c_total,pod=b", 3}, {"g,pod=a", 2}, {"g,pod=b", 5}});
+  CHECK(next_interval() == Texts{{"c_total", "13"}, {"g", "7"}});
+  CHECK(harness.metric("alloy_prometheus_aggregate_replaced_samples_total") == 7);
+}
+
+TEST_CASE_FIXTURE(Fixture,
+                  "prometheus.aggregate sends the last increase, then a staleness marker") {
+  start();
+  scrape({{"c_total,pod=a", 1}, {"g,pod=a", 1}});
+  CHECK(next_interval() == Texts{{"c_total", "0"}, {"g", "1"}});
+  scrape({{"c_total,pod=a", 5}});
+  scrape({{"c_total,pod=a", stale_marker()}, {"g,pod=a", stale_marker()}});
+  CHECK(next_interval() == Texts{{"c_total", "4"}, {"g", "stale"}});
+  CHECK(next_interval() == Texts{{"c_total", "stale"}});
+  for (int i = 0; i < 5; ++i) CHECK(next_interval().empty());
+  CHECK(store.size() == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate computes other outputs, and can keep its input") {
+  start(R"(outputs = ["sum", "min", "max", "average", "count"]
+           quantiles = [0.75]
+           prefix = "all:"
+           keep_input = true)");
+  scrape({{"g,pod=a", 1}, {"g,pod=b", 2}, {"g,pod=c", 6}});
+  CHECK(next->take().size() == 3);
+  CHECK(next_interval() == Texts{{"all:g", "9"},
+                                 {"all:g:min", "1"},
+                                 {"all:g:max", "6"},
+                                 {"all:g:average", "3"},
+                                 {"all:g:count", "3"},
+                                 {"all:g:quantile,quantile=0.75", "4"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps buckets apart and passes quantiles on") {
+  REQUIRE(update("match = `{job=\"j\"}`\nby = []").has_value());
+  harness.start();
+  scrape({{"h_bucket,job=j,le=1", 1}, {"h_bucket,job=j,le=2", 1}});
+  scrape({{"h_bucket,job=j,le=1", 2}, {"h_bucket,job=j,le=2", 4}, {"s,job=j,quantile=0.5", 8}});
+  CHECK(next_interval() ==
+        Texts{{"h_bucket,le=1", "1"}, {"h_bucket,le=2", "3"}, {"s,job=j,quantile=0.5", "8"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate trusts metadata more than the name") {
+  start();
+  const SeriesRef series = series_named(store, "thread_count,pod=a");
+  const SeriesMetadata metadata{series.get(), {.type = FamilyType::gauge}};
+  receive({.metadata = {&metadata, 1}});
+  scrape({{"thread_count,pod=a", 9}, {"faults,__type__=counter,pod=a", 9}});
+  CHECK(next_interval() == Texts{{"thread_count", "9"}, {"faults,__type__=counter", "0"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate counts a first sample if its series just began") {
+  start();
+  for (const auto& [name, age_ms] :
+       {std::pair{"c_total,pod=new", 5'000},  //
+        std::pair{"c_total,pod=new", 6'000}, std::pair{"c_total,pod=old", 900'000}}) {
+    const SeriesRef series = series_named(store, name);
+    const Sample sample{series.get(), time_ms += 1000, 7};
+    const CreatedTimestamp created{series.get(), time_ms - age_ms, time_ms};
+    receive({.samples = {&sample, 1}, .created = {&created, 1}});
+  }
+  CHECK(next_interval() == Texts{{"c_total", "7"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate merges native histograms of different schemas") {
+  start();
+  scrape("h,pod=a", 1, {5, 5, 5});
+  scrape("h,pod=b", 0, {9});
+  scrape("h,pod=a", 1, {6, 7, 8});  // At schema 0, the increase is 3 and 3.
+  scrape("h,pod=b", 0, {2, 8});     // One bucket has fallen, so this is a reset.
+  CHECK(next_interval().empty());
+  const auto sent = next->take_histograms();
+  REQUIRE(sent.size() == 2);
+  CHECK(sent[0].count == 0);
+  CHECK(find_problem(sent[1]) == "");
+  CHECK(sent[1].schema == 0);
+  CHECK(sent[1].positive_spans == std::vector<BucketSpan>{{1, 2}});
+  CHECK(sent[1].positive_deltas == std::vector<int64_t>{5, 6});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate goes on with its totals when a rule is edited") {
+  start("outputs = [\"sum\", \"max\"]");
+  scrape({{"c_total,pod=a", 1}, {"g,pod=a", 1}});
+  scrape({{"c_total,pod=a", 3}});
+  CHECK(next_interval().at("c_total") == "2");
+  REQUIRE(update("match = \"c_total\"\nby = []").has_value());
+  scrape({{"c_total,pod=a", 4}});
+  CHECK(next_interval() ==
+        Texts{{"c_total", "3"}, {"c_total:max", "stale"}, {"g", "stale"}, {"g:max", "stale"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate refuses new series at its limits, and says so") {
+  SUBCASE("of series") { start("", "max_series = 2"); }
+  SUBCASE("of memory") { start(); }
+  scrape({{"g,pod=a", 1}, {"g,pod=b", 1}});
+  if (!harness.shown_arguments().contains("max_series")) used_bytes = 1000;
+  memory_clock.advance(1s);
+  scrape({{"g,pod=a", 2}, {"g,pod=c", 10}});
+  CHECK(next_interval() == Texts{{"g", "3"}});
+  CHECK(harness.health().state == HealthState::unhealthy);
+  CHECK(harness.health().message.contains("new series are dropped"));
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate names the mistakes in a rule") {
+  for (const auto& [rule, message] : std::vector<std::pair<std::string, std::string>>{
+           {"", "exactly one of by and without"},
+           {"by = []\nwithout = []", "exactly one of by and without"},
+           {"without = [\"le\"]", "results always keep it"},
+           {"by = []\noutputs = [\"mean\"]", "unknown output \"mean\""},
+           {"by = []\noutputs = []", "at least one output"},
+           {"by = []\nquantiles = [90]", "between 0 and 1"},
+           {"by = []\ntype = \"rate\"", "unknown type"},
+           {"by = []\nkeep_input = true", "needs a prefix"}}) {
+    const Result<> result = update("match = \"a\"\n" + rule);
+    REQUIRE_FALSE(result.has_value());
+    CHECK_MESSAGE(result.error().message().contains(message), result.error().message());
+  }
+  CHECK(update("match = \"a{b}\"\nby = []").error().message().contains("col 4"));
+}
+
+}  // namespace prometheus::aggregate
+}  // namespace alloy

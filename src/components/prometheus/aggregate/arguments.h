@@ -1,0 +1,59 @@
+// The arguments of prometheus.aggregate.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "components/shared/clustering_arguments.h"
+#include "signals/metrics_receiver.h"
+
+namespace alloy::prometheus::aggregate {
+
+struct RuleArguments {
+  std::string match;
+  std::optional<std::vector<std::string>> by;
+  std::optional<std::vector<std::string>> without;
+  std::string type = "auto";
+  std::vector<std::string> outputs = {"sum"};
+  std::vector<double> quantiles;
+  std::string prefix;
+  bool keep_input = false;
+
+  static constexpr auto schema() {
+    using T = RuleArguments;
+    return fields(
+        required<&T::match>("match", "Selector of the series to aggregate, as in PromQL."),
+        optional<&T::by>("by", "Labels that the results keep."),
+        optional<&T::without>("without", "Labels that the results lose."),
+        optional<&T::type>("type", "Type of the series: auto, counter or gauge."),
+        optional<&T::outputs>("outputs", "What to compute: sum, min, max, average or count."),
+        optional<&T::quantiles>("quantiles", "Quantiles to compute, between 0 and 1."),
+        optional<&T::prefix>("prefix", "Text in front of the names of the results."),
+        optional<&T::keep_input>("keep_input", "Whether the matched series are passed on too."));
+  }
+  Result<> validate() const;
+};
+
+struct Arguments {
+  std::vector<MetricsReceiverPointer> forward_to;
+  Duration interval = 1min;
+  Duration stale_after = 5min;
+  int64_t max_series = 5'000'000;
+  std::vector<RuleArguments> rules;
+  ClusteringArguments clustering;
+
+  static constexpr auto schema() {
+    using T = Arguments;
+    return fields(
+        required<&T::forward_to>("forward_to", "Components that receive the metrics."),
+        optional<&T::interval>("interval", "How often the results are sent."),
+        optional<&T::stale_after>("stale_after", "How long a series without samples counts."),
+        optional<&T::max_series>("max_series", "Number of matched series to remember."),
+        blocks<&T::rules>("rule", "What to aggregate. The first rule that matches applies."),
+        block<&T::clustering>("clustering", "Aggregates across the nodes of a cluster."));
+  }
+  Result<> validate() const;
+};
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,58 @@
+// Native histograms with different layouts are added and subtracted.
+#include "components/prometheus/aggregate/buckets.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+Buckets with_buckets(Buckets::Side positive, std::vector<double> bounds = {}) {
+  Buckets buckets;
+  for (const Buckets::Bucket& bucket : positive) buckets.count += bucket.count;
+  buckets.positive = std::move(positive);
+  if (!bounds.empty()) buckets.schema = NativeHistogram::custom_buckets_schema;
+  buckets.bounds = std::move(bounds);
+  return buckets;
+}
+
+}  // namespace
+
+TEST_CASE("histograms with different custom bounds are merged at the bounds that they share") {
+  Buckets sum = with_buckets({{0, 1}, {1, 2}, {2, 4}, {3, 8}}, {1, 2, 5});
+  REQUIRE(sum.add(with_buckets({{0, 16}, {1, 32}}, {2, 10})));
+  CHECK(sum.to_native() == with_buckets({{0, 19}, {1, 44}}, {2}).to_native());
+  CHECK_FALSE(sum.add(with_buckets({{0, 1}})));
+}
+
+TEST_CASE("a wider zero bucket takes in the buckets that it covers or cuts") {
+  Buckets sum = with_buckets({{0, 1}, {1, 2}, {2, 4}});  // Up to 1, 2 and 4.
+  Buckets wide = with_buckets({{3, 8}});
+  wide.zero_threshold = 1.5;
+  REQUIRE(sum.add(wide));
+  Buckets expected = with_buckets({{2, 4}, {3, 8}});
+  expected.zero_threshold = 2;
+  expected.zero_count = 3;
+  expected.count = 15;
+  CHECK(sum.to_native() == expected.to_native());
+}
+
+TEST_CASE("a histogram that has become coarser hasn't been reset") {
+  Buckets before = with_buckets({{-1, 1}, {0, 1}, {1, 1}});
+  before.schema = 1;
+  CHECK(with_buckets({{0, 2}, {1, 4}}).since(before).to_native() ==
+        with_buckets({{1, 3}}).to_native());
+}
+
+TEST_CASE(
+    "buckets survive the way to a native histogram and back, and malformed ones are refused") {
+  for (const double count : {2.0, 2.5}) {
+    NativeHistogram native = with_buckets({{-3, 7}, {-2, count}, {5, 1}}).to_native();
+    CHECK(native.is_float == (count == 2.5));
+    CHECK(find_problem(native) == "");
+    CHECK(Buckets::from(native).value().to_native() == native);
+    ++native.positive_spans.back().length;
+    CHECK_FALSE(Buckets::from(native).has_value());
+  }
+}
+
+}  // namespace alloy::prometheus::aggregate

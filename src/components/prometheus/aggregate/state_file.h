@@ -1,0 +1,19 @@
+// The file in which the totals survive a restart: a line with version and checksum, then records.
+// All functions block.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+
+namespace alloy::prometheus::aggregate {
+
+// Returns well-formed records, or an empty text if there is no file.
+Result<std::string> read_state(const std::string& folder);
+
+// Replaces the file in one step. If that fails, the former file is removed: totals that begin again
+// are harmless to queries, but totals from an older state would be counted twice.
+Result<> write_state(const std::string& folder, std::string records);
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,30 @@
+// Records of prometheus.aggregate from a damaged file or another node: whatever is accepted can be
+// counted, sent and written again.
+#include "components/prometheus/aggregate/results.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  using namespace alloy;
+  using namespace alloy::prometheus::aggregate;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  (void)SeriesSelector::parse(text);
+
+  SeriesStore store;
+  Table table(store);
+  const RuleArguments arguments{.match = "a", .by = std::vector<std::string>(), .quantiles = {0.5}};
+  const auto rule = std::make_shared<const Rule>(Rule::create(arguments).value());
+  table.configure({rule}, std::chrono::minutes(5));
+  (void)read_records(text, [&](const Record& record, std::string_view) {
+    if (record.progress) table.adopt(record);
+    for (const auto& [id, sample, histogram] : record.inputs) {
+      InputNumber input = table.find_input(id);
+      if (input == IdTable::none) input = table.add_input(id, record.labels, 0);
+      table.offer_rule(table.group_of(input), rule->key);
+      table.count(input, sample, histogram ? &*histogram : nullptr);
+    }
+  });
+  const Results results(table, 1000);
+  std::string written;
+  table.write([](uint64_t) { return true; }, 1000, written);
+  (void)read_records(written, [](const Record&, std::string_view) {});
+  return 0;
+}
