@@ -44,6 +44,7 @@
 #include "services/memory_watch.h"
 #include "services/own_logs.h"
 #include "services/pages/books_sink.h"
+#include "services/pages/cost_api.h"
 #include "services/pages/page_files.h"
 #include "services/pages/recent_log.h"
 #include "services/program_metrics.h"
@@ -97,6 +98,7 @@ class Program {
     services_.add<Identity>(identity_);
     services_.add<OwnLogs>(own_logs_);
     services_.add<ScrapedTargets>(scraped_targets_);
+    services_.add<CostMeter>(cost_meter_);
     services_.add<Tracer>(tracer_);
     metrics_.registry().function("alloy_labelstore_global_ids_count",
                                  "How many different series are known.", MetricType::gauge,
@@ -180,6 +182,7 @@ class Program {
   OwnLogs own_logs_{log_sink_, series_, metrics_.registry()};
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
+  CostMeter cost_meter_{series_, real_clock(), memory_};
   ConfigurationApi configuration_api_{
       real_clock(), executor_.blocking(),
       [this](std::string_view name) { return schema_of_block(name); },
@@ -213,6 +216,7 @@ class Program {
        .add_more_routes =
            [this](HttpRouter& router, const std::string& api) {
              configuration_api_.add_routes(router, api);
+             pages::CostApi{cost_meter_, series_, executor_}.add_routes(router, api);
              add_trial_routes(router, api, series_, real_clock(), executor_.blocking());
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};

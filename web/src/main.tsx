@@ -15,6 +15,7 @@ const pages = [
   { key: 'd', path: 'discovery', name: 'Discovery' },
   { key: 'l', path: 'logs', name: 'Logs' },
   { key: 'v', path: 'live', name: 'Live' },
+  { key: 's', path: 'cost', name: 'Cost' },
   { key: 'c', path: 'configuration', name: 'Configuration' },
   { key: 'n', path: 'clustering', name: 'Cluster' },
   { key: 'm', path: 'manual', name: 'Manual' },
@@ -48,6 +49,7 @@ const Targets = later(async () => (await import('./pages/targets')).Targets);
 const Discovery = later(async () => (await import('./pages/discovery')).Discovery);
 const Logs = later(async () => (await import('./pages/logs')).Logs);
 const Live = later(async () => (await import('./pages/live')).Live);
+const Cost = later(async () => (await import('./pages/cost')).Cost);
 const Configuration = later(async () => (await import('./pages/configuration')).Configuration);
 const Cluster = later(async () => (await import('./pages/cluster')).Cluster);
 const Manual = later(async () => (await import('./pages/manual')).Manual);
@@ -162,6 +164,8 @@ function Page({ path }: { path: string }) {
       return <Logs />;
     case 'live':
       return <Live id="" />;
+    case 'cost':
+      return <Cost />;
     case 'configuration':
       return <Configuration />;
     case 'clustering':

@@ -7,15 +7,17 @@
 #include "base/metrics.h"
 #include "components/loki/write/outbox.h"
 #include "components/shared/outgoing/intake.h"
+#include "services/cost_meter.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::loki::write {
 
 class Intake final : public outgoing::Intake<LogBatch, Outbox> {
  public:
-  Intake(std::string name, MemoryBudget* memory, MetricRegistry& metrics)
+  Intake(std::string name, MemoryBudget* memory, CostMeter* cost, MetricRegistry& metrics)
       : outgoing::Intake<LogBatch, Outbox>(std::move(name)),
         memory_(memory),
+        cost_(cost),
         metrics_(metrics),
         received_(metrics.counter("alloy_writer_received_entries_total",
                                   "Entries that were taken in.", flow::in(flow::logs))) {}
@@ -27,6 +29,7 @@ class Intake final : public outgoing::Intake<LogBatch, Outbox> {
   Result<> take(const LogBatch& batch) override;
 
   MemoryBudget* memory_;  // Null: never full.
+  CostMeter* cost_;       // May be null.
   MetricRegistry& metrics_;
   Counter& received_;
 };

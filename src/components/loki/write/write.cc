@@ -83,9 +83,9 @@ Duration drain_time_of(const Arguments& arguments) {
 Write::Write(Options options)
     : ComponentWith(std::move(options)),
       series_(series_store(this->options())),
-      intake_(std::make_shared<Intake>(this->options().global_id() + ".receiver",
-                                       this->options().services.find<MemoryBudget>(),
-                                       this->options().metrics)),
+      intake_(std::make_shared<Intake>(
+          this->options().global_id() + ".receiver", this->options().services.find<MemoryBudget>(),
+          this->options().services.find<CostMeter>(), this->options().metrics)),
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),

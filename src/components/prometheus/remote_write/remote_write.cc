@@ -16,6 +16,7 @@
 #include "components/shared/outgoing/fleet.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "net/url.h"
+#include "services/cost_meter.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -79,9 +80,12 @@ RemoteWrite::RemoteWrite(Options options)
       queue_metrics_(this->options().metrics, intake_),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
       fleet_(*this, intake_->outboxes(), this->options(), sending_.any()) {
-  intake_->set_observer([live = LiveMetrics(this->options(), series_)](const MetricBatch& batch) {
-    live.show(batch);
-  });
+  intake_->set_observer(
+      [live = LiveMetrics(this->options(), series_),
+       cost = this->options().services.find<CostMeter>()](const MetricBatch& batch) {
+        live.show(batch);
+        if (cost != nullptr) cost->count(batch);
+      });
   if (auto* memory = this->options().services.find<MemoryBudget>()) {
     relief_ = memory->on_tight([weak = std::weak_ptr(intake_)] {
       const auto intake = weak.lock();

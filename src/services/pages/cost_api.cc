@@ -1,0 +1,207 @@
+#include "services/pages/cost_api.h"
+
+#include <algorithm>
+#include <map>
+#include <unordered_map>
+#include <unordered_set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text.h"
+#include "services/pages/api_answers.h"
+#include "signals/series_grouping.h"
+
+namespace alloy::pages {
+namespace {
+
+// The default interval of prometheus.aggregate.
+constexpr double result_interval_seconds = 60;
+
+struct CostRow {
+  std::string_view name;  // The text belongs to the measured series.
+  int64_t series = 0;
+  int64_t growth = 0;
+  int64_t values = 0;
+  double bytes = 0;
+
+  void add(const SeriesCost& cost) {
+    series += cost.is_active ? 1 : 0;
+    growth += (cost.is_active ? 1 : 0) - (cost.was_active ? 1 : 0);
+    bytes += static_cast<double>(cost.bytes_per_second);
+  }
+};
+
+void write_cost_row(JsonWriter& json, const CostRow& row) {
+  json.open('{').key("name").text(row.name).key("series").raw(std::to_string(row.series));
+  json.key("growth").raw(std::to_string(row.growth)).key("values").raw(std::to_string(row.values));
+  json.key("bytes").number(row.bytes).close('}');
+}
+
+Result<SeriesSelector> selector_in(std::string_view query) {
+  const std::string text = query_parameter(query, "match").value_or("");
+  if (text.empty()) return SeriesSelector();
+  auto selector = SeriesSelector::parse(text);
+  if (!selector) return fail("match: " + selector.error().message());
+  return selector;
+}
+
+// Returns a row for each value of the label `by`, or for each name of a label if that is empty.
+std::vector<CostRow> cost_rows(const Costs& costs, const SeriesStore& store,
+                               const SeriesSelector& selector, std::string_view by,
+                               CostRow& total) {
+  std::unordered_map<LabelId, CostRow> pairs;
+  CostRow lacking;
+  std::vector<Label> labels;
+  for (const SeriesCost& cost : costs.series) {
+    store.labels_of(*cost.series, labels);
+    if (!selector.matches(labels)) continue;
+    total.add(cost);
+    auto label = labels.begin();
+    for (const LabelId id : cost.series->labels())
+      if ((label++)->name == by || by.empty()) pairs[id].add(cost);
+    if (!by.empty() && std::ranges::count(labels, by, &Label::name) == 0) lacking.add(cost);
+  }
+  std::vector<CostRow> rows;
+  if (lacking.series > 0) rows.push_back(lacking);
+  std::map<std::string_view, CostRow> names;
+  for (auto& [id, pair] : pairs) {
+    const Label label = store.pool().label(id);
+    if (!by.empty()) {
+      rows.emplace_back(pair).name = label.value;
+      continue;
+    }
+    CostRow& row = names[label.name];
+    row = {.name = label.name,
+           .series = row.series + pair.series,
+           .growth = row.growth + pair.growth,
+           .values = row.values + (pair.series > 0 ? 1 : 0),
+           .bytes = row.bytes + pair.bytes};
+  }
+  for (const auto& [name, row] : names) rows.push_back(row);
+  return rows;
+}
+
+Result<> sort_cost_rows(std::vector<CostRow>& rows, std::string_view order) {
+  const auto sort_by = [&](auto member) {
+    std::ranges::sort(rows, [member](const CostRow& a, const CostRow& b) {
+      return a.*member != b.*member ? a.*member > b.*member : a.name < b.name;
+    });
+    return Result<>();
+  };
+  if (order == "series") return sort_by(&CostRow::series);
+  if (order == "growth") return sort_by(&CostRow::growth);
+  if (order == "values") return sort_by(&CostRow::values);
+  if (order == "bytes") return sort_by(&CostRow::bytes);
+  return fail("sort must be series, growth, values or bytes");
+}
+
+std::optional<std::vector<std::string>> names_in(std::string_view query, std::string_view name) {
+  const auto text = query_parameter(query, name);
+  if (!text) return std::nullopt;
+  std::vector<std::string> names;
+  for (const std::string_view one : split(*text, ','))
+    if (!one.empty()) names.emplace_back(one);
+  return names;
+}
+
+std::string rule_text(std::string_view match, const Grouping& grouping) {
+  std::vector<std::string> names;
+  for (const std::string& name : grouping.by ? *grouping.by : *grouping.without)
+    names.push_back(quote(name));
+  return fmt::format("rule {{\n\t{} = {}\n\t{} = [{}]\n}}\n", grouping.by ? "match" : "match  ",
+                     quote(match), grouping.by ? "by   " : "without", fmt::join(names, ", "));
+}
+
+using CostAnswer = net::ServerResponse (CostApi::*)(std::string_view) const;
+
+// Requests take turns, since each needs memory for all series.
+Task<net::ServerResponse> answer_elsewhere(CostApi api, std::shared_ptr<Mutex> turn,
+                                           CostAnswer answer, std::string query) {
+  co_return co_await run_blocking(api.executor.blocking(), [&] {
+    const MutexLock lock(*turn);
+    return (api.*answer)(query);
+  });
+}
+
+}  // namespace
+
+void CostApi::add_routes(HttpRouter& router, const std::string& api) const {
+  const auto turn = std::make_shared<Mutex>();
+  const auto add = [&](const std::string& path, CostAnswer answer) {
+    router.add(path,
+               [self = *this, turn, answer](net::ServerRequest request) {
+                 return answer_elsewhere(self, turn, answer, std::move(request.query));
+               },
+               {"GET", "HEAD"});
+  };
+  add(api + "cost", &CostApi::list);
+  add(api + "cost/try", &CostApi::try_rule);
+}
+
+net::ServerResponse CostApi::list(std::string_view query) const {
+  const auto page = ListQuery::parse(query);
+  if (!page) return error_answer(400, page.error().message());
+  const auto selector = selector_in(query);
+  if (!selector) return error_answer(400, selector.error().message());
+  const std::string signal = query_parameter(query, "signal").value_or("metrics");
+  if (signal != "metrics" && signal != "logs")
+    return error_answer(400, "signal must be metrics or logs");
+
+  const Costs costs =
+      meter.look(signal == "logs" ? CostMeter::Signal::logs : CostMeter::Signal::metrics);
+  CostRow total;
+  auto rows = cost_rows(costs, store, *selector, query_parameter(query, "by").value_or(""), total);
+  const auto sorted = sort_cost_rows(rows, query_parameter(query, "sort").value_or("series"));
+  if (!sorted) return error_answer(400, sorted.error().message());
+
+  const auto seconds = [](Duration time) { return std::chrono::duration<double>(time).count(); };
+  JsonWriter json;
+  json.open('{').key("counted_seconds").number(seconds(costs.counted_time));
+  json.key("growth_seconds").number(seconds(costs.growth_time));
+  write_cost_row(json.key("total"), total);
+  write_list(
+      json.key("list"), rows, *page, [](const CostRow& row) { return row.name; }, write_cost_row);
+  return json_answer(json.close('}'));
+}
+
+net::ServerResponse CostApi::try_rule(std::string_view query) const {
+  const std::string match = query_parameter(query, "match").value_or("");
+  if (match.empty()) return error_answer(400, "match is missing");
+  const auto selector = selector_in(query);
+  if (!selector) return error_answer(400, selector.error().message());
+  const Grouping grouping{.by = names_in(query, "by"), .without = names_in(query, "without")};
+  if (const auto valid = grouping.validate(); !valid)
+    return error_answer(400, valid.error().message());
+
+  CostRow before;
+  CostRow after;
+  std::unordered_set<uint64_t> results;
+  std::vector<Label> labels;
+  const Costs costs = meter.look(CostMeter::Signal::metrics);
+  for (const SeriesCost& cost : costs.series) {
+    store.labels_of(*cost.series, labels);
+    if (!cost.is_active || !selector->matches(labels)) continue;
+    before.add(cost);
+    if (!can_be_added(labels)) {
+      after.add(cost);
+      continue;
+    }
+    std::erase_if(labels, [&](const Label& label) { return !grouping.keeps(label.name); });
+    if (!results.insert(stable_hash(labels)).second) continue;
+    size_t bytes = sample_bytes(*cost.series, store.pool());
+    for (const LabelId id : cost.series->labels())
+      if (!grouping.keeps(store.pool().name(id))) bytes -= store.pool().encoded(id).size();
+    ++after.series;
+    after.bytes += static_cast<double>(bytes) / result_interval_seconds;
+  }
+  JsonWriter json;
+  json.open('{');
+  for (const auto& [name, row] : {std::pair{"before", before}, std::pair{"after", after}}) {
+    json.key(name).open('{').key("series").raw(std::to_string(row.series));
+    json.key("bytes").number(row.bytes).close('}');
+  }
+  return json_answer(json.key("text").text(rule_text(match, grouping)).close('}'));
+}
+
+}  // namespace alloy::pages
