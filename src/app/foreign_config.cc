@@ -13,6 +13,7 @@ namespace alloy::app {
 
 Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, const std::string& path,
                                               const std::function<void(const std::string&)>& warn) {
+  if (options.read) return options.read(warn);
   std::error_code ignored;
   TRY(auto source, runtime::read_config(path));
   if (options.format == "alloy" || std::filesystem::is_directory(path, ignored)) return source;

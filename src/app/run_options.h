@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "base/duration.h"
 #include "base/error.h"
 #include "base/stability.h"
+#include "runtime/config_source.h"
 
 namespace alloy::app {
 
@@ -19,6 +21,9 @@ struct SourceOptions {
   std::string extra_args;
   Stability stability = Stability::generally_available;
   bool community_components = false;
+  // Takes the place of the path and the format if it is set. It passes on what it warns of.
+  std::function<Result<runtime::ConfigSource>(const std::function<void(const std::string&)>& warn)>
+      read = {};
 };
 
 struct ClusterOptions {
