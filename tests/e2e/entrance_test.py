@@ -69,6 +69,10 @@ ENTRANCES = [
     ("prometheus.receive_http", "http", "/api/v1/metrics/write", OWN_SERVER),
     ("pyroscope.receive_http", "http", "/ingest?name=app", OWN_SERVER),
 ]
+# These only answer questions, such as probes, which they must also do while memory is short.
+WITHOUT_BODIES = {"otelcol.exporter.prometheus_endpoint", "otelcol.extension.health_check",
+                  "otelcol.extension.own_metrics", "otelcol.extension.pprof",
+                  "otelcol.extension.zpages"}
 
 
 def field(number, content):
@@ -165,7 +169,7 @@ class Entrance(Story):
         for page in (DOCS / "components").glob("*.*.md"):
             if re.search(r"^\| .*(to listen on|Port for Catchpoint's)", page.read_text(), re.M):
                 listening.add(page.stem)
-        self.assertEqual(listening, {name for name, *_ in ENTRANCES})
+        self.assertEqual(listening, {name for name, *_ in ENTRANCES} | WITHOUT_BODIES)
         for page, heading in (("limits.md", "Input that others send"),
                               ("protection.md", "Servers of components")):
             section = (DOCS / page).read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
