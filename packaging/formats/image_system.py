@@ -60,6 +60,7 @@ def _made_at_installation(tree: Tree) -> Tree:
         "etc/ca-certificates.conf": File("".join(f"{name}\n" for name in authorities).encode()),
         "usr/local/share/ca-certificates": Folder(),
         "usr/bin/awk": Link("mawk"),
+        "usr/bin/otelcol": Link("alloy"),
         "var/run": Link("../run"),
         **{path: File(text.encode()) for path, text in TEXTS.items()}}
     if driver := tree.get("usr/share/tdsodbc/odbcinst.ini"):

@@ -7,6 +7,12 @@
 namespace alloy::app {
 
 Command root_command(std::string program) {
+  if (program == "otelcol") {
+    Command collector = otel_command(program);
+    collector.version = version_text(program);
+    add_built_in_commands(collector);
+    return collector;
+  }
   Command root = {
       .use = fmt::format("{} [global options] <subcommand>", program),
       .summary = "Grafana Alloy",
@@ -15,7 +21,8 @@ Command root_command(std::string program) {
         return 0;
       },
       .subcommands = {convert_command(), fmt_command(), graphql_command(), lsp_command(),
-                      run_command(), test_command(), tools_command(), validate_command()},
+                      otel_command("otel"), run_command(), test_command(), tools_command(),
+                      validate_command()},
       .version = version_text(program),
   };
   root.usage_on_error = true;

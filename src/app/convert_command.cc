@@ -74,8 +74,8 @@ Command convert_command() {
                  'o'},
                 {"report", &options->report, "Where to write a report about the conversion", 'r'},
                 {"source-format", &options->source.format,
-                 "The format of the source file. Supported formats: otelcol, prometheus, promtail, "
-                 "static.",
+                 "The format of the source file. Supported formats: otel, otelcol, prometheus, "
+                 "promtail, static.",
                  'f'},
                 {"bypass-errors", &options->source.bypass_conversion_errors,
                  "Go on when the conversion reports errors that are not critical", 'b'},

@@ -28,7 +28,8 @@ Conversion refuse(std::string what) {
 constexpr Format formats[] = {{"prometheus", &prometheus::convert},
                               {"promtail", &promtail::convert},
                               {"static", &agent::convert},
-                              {"otelcol", &otelcol::convert}};
+                              {"otelcol", &otelcol::convert},
+                              {"otel", &otelcol::convert_as_collector}};
 
 }  // namespace
 

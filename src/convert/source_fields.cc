@@ -91,8 +91,14 @@ void SourceReader::unknown_field(const YamlMember& member, std::string_view type
   mistake(member.line, fmt::format("field {} not found in type {}", member.key, type));
 }
 
-void SourceReader::refuse(std::string what) {
-  if (refusal_.empty()) refusal_ = std::move(what);
+void SourceReader::refuse(std::string what, size_t line) {
+  if (refusal_.second.empty()) refusal_ = {line, std::move(what)};
+}
+
+std::vector<SourceReader::Mistake> SourceReader::mistakes() const {
+  std::vector<Mistake> all = mistakes_;
+  if (!refusal_.second.empty()) all.push_back(refusal_);
+  return all;
 }
 
 Result<> SourceReader::result() const {
@@ -101,7 +107,7 @@ Result<> SourceReader::result() const {
     for (const auto& [line, what] : mistakes_) all += fmt::format("\n  line {}: {}", line, what);
     return fail(std::move(all), ErrorKind::invalid);
   }
-  if (!refusal_.empty()) return fail(refusal_, ErrorKind::invalid);
+  if (!refusal_.second.empty()) return fail(refusal_.second, ErrorKind::invalid);
   return {};
 }
 
@@ -189,7 +195,7 @@ Value SourceReader::value(const YamlNode& node, const MemberType& optional_type)
   if (type.kind == MemberKind::duration) {
     auto duration = parse_any_duration(node.text);
     if (!duration) {
-      refuse(duration.error().message());
+      refuse(duration.error().message(), node.line);
       return {};
     }
     return duration_value(*duration);

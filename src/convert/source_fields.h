@@ -45,10 +45,13 @@ class SourceReader {
   void mistake(size_t line, std::string what);
   void unknown_field(const YamlMember& member, std::string_view type);
   // A mistake that is the whole error, whatever else there is.
-  void refuse(std::string what);
+  void refuse(std::string what, size_t line = 0);
 
   // Nothing, or one error with all mistakes.
   Result<> result() const;
+  // Returns the same mistakes one by one, each with its line or 0.
+  using Mistake = std::pair<size_t, std::string>;
+  std::vector<Mistake> mistakes() const;
 
  private:
   void read_member(const YamlMember& member, const SourceMap& source, Draft& into);
@@ -58,9 +61,8 @@ class SourceReader {
   Value object_value(const YamlNode& node, const MemberType& type);
   void wrong_type(const YamlNode& node, std::string_view type);
 
-  using Mistake = std::pair<size_t, std::string>;
   std::vector<Mistake> mistakes_;  // In the order of their lines.
-  std::string refusal_;
+  Mistake refusal_;
 };
 
 // A duration with the units of Prometheus (ms, s, m, h, d, w, y) or of Go.

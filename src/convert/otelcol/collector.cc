@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/contains.h"
+#include "base/text.h"
+#include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
 #include "convert/outline.h"
 #include "syntax/literal.h"
@@ -43,7 +46,7 @@ constexpr Outline service_outlines[] = {
      "level encoding development disable_caller disable_stacktrace sampling output_paths "
      "error_output_paths initial_fields processors",
      "disable_zap_resource"},
-    {"service/telemetry/metrics", "telemetry.MetricsConfig", "level readers", "address views"},
+    {"service/telemetry/metrics", "telemetry.MetricsConfig", "level readers address", "views"},
     {"service/telemetry/traces", "telemetry.TracesConfig", "level processors propagators",
      "limits sampler"},
 };
@@ -61,6 +64,17 @@ bool CollectorConverter::is_connector(std::string_view id) const {
   return settings_of(Section::connector, id) != nullptr;
 }
 
+// Tells whether one component serves all groups, so that its label names none of them.
+bool CollectorConverter::is_shared(const Kind& kind) const {
+  return options_.wiring == Wiring::as_collector && kind.section != Section::processor;
+}
+
+// The program's own server does the job of these extensions, unless it stands in for a Collector.
+bool CollectorConverter::is_left_out(const Kind& kind) const {
+  return kind.component.empty() || (kind.section == Section::extension && kind.is_substitute &&
+                                    options_.wiring == Wiring::by_name);
+}
+
 std::string CollectorConverter::label_of(std::string_view group, std::string_view name) const {
   std::string label = options_.label_prefix.empty() ? "" : options_.label_prefix + "_";
   const auto or_default = [](std::string_view text) { return text.empty() ? "default" : text; };
@@ -75,12 +89,12 @@ std::string CollectorConverter::label_of(std::string_view group, std::string_vie
 std::string CollectorConverter::label_of(const Kind& kind, std::string_view group,
                                          std::string_view id) const {
   const bool shares_component = kind.is_substitute && !kind.component.ends_with(kind.type);
-  return label_of(group, shares_component ? id : name_of(id));
+  return label_of(is_shared(kind) ? "" : group, shares_component ? id : name_of(id));
 }
 
 std::string CollectorConverter::handler_of(std::string_view extension) const {
   const Kind* kind = find_kind(Section::extension, type_of(extension));
-  if (kind == nullptr || kind->component.empty() ||
+  if (kind == nullptr || is_left_out(*kind) ||
       std::ranges::find(extensions_, extension) == extensions_.end())
     return "";
   return fmt::format("{}.{}.handler", kind->component, label_of("", name_of(extension)));
@@ -100,7 +114,7 @@ std::string CollectorConverter::reference_to(std::string_view id, bool is_proces
 void CollectorConverter::add_outputs(const Instance& instance, const Kind& kind,
                                      Draft& arguments) const {
   const bool serves_all =
-      instance.section == Section::receiver ||
+      instance.section == Section::receiver || is_shared(kind) ||
       (instance.section == Section::connector && options_.purpose == Purpose::run);
   Draft& output = arguments.block("output");
   for (size_t i = 0; i < signal_names.size(); ++i) {
@@ -115,6 +129,28 @@ void CollectorConverter::add_outputs(const Instance& instance, const Kind& kind,
     if (!references.empty())
       output.set(signal_names[i], Expression{fmt::format("[{}]", fmt::join(references, ", "))});
   }
+}
+
+void CollectorConverter::connect(std::string_view connector, std::span<const YamlNode> pipelines,
+                                 Draft& output) {
+  std::map<std::string_view, std::vector<std::string>> references;  // The keys are signals.
+  for (const YamlNode& id : pipelines) {
+    bool is_found = false;
+    for (const PipelineGroup& group : groups_) {
+      const auto pipeline = std::ranges::find(group.pipelines, id.text, &Pipeline::id);
+      if (pipeline == group.pipelines.end()) continue;
+      for (const std::string& next : pipeline->next(connector)) {
+        references[type_of(id.text)].push_back(
+            reference_to(next, pipeline->is_processor(next), group));
+        is_found = true;
+      }
+    }
+    if (is_found) continue;
+    reader_.mistake(id.line, fmt::format("connector/{}: no pipeline {} has it as a receiver",
+                                         connector, quote(id.text)));
+  }
+  for (const auto& [signal, inputs] : references)
+    output.set(signal, Expression{fmt::format("[{}]", fmt::join(inputs, ", "))});
 }
 
 void CollectorConverter::drop_lost(const Kind& kind, std::string_view what, YamlNode& settings) {
@@ -145,7 +181,7 @@ void CollectorConverter::add_token_file(YamlNode& settings, const std::string& l
 
 void CollectorConverter::report_substitute(const Kind& kind, std::string_view what, size_t line) {
   const std::string fate =
-      kind.component.empty()
+      is_left_out(kind)
           ? fmt::format(
                 "{} is left out: this program's own server has /-/healthy, /debug/pprof and a UI",
                 what)
@@ -181,15 +217,24 @@ void CollectorConverter::check_unused() {
 
 void CollectorConverter::convert_instance(const Instance& instance) {
   const Kind& kind = *find_kind(instance.section, type_of(instance.id));
-  converted_.emplace(instance.section, instance.id);
+  const bool is_first = converted_.emplace(instance.section, instance.id).second;
+  if (!is_first && (is_shared(kind) || instance.section == Section::receiver)) return;
+  const size_t before = components_->size();
+  write_instance(instance, kind);
+  for (const Component& made : std::span(*components_).subspan(before))
+    origins_[made.id()] = {instance.section, instance.id};
+}
+
+void CollectorConverter::write_instance(const Instance& instance, const Kind& kind) {
   const std::string group = instance.group == nullptr ? "" : instance.group->name;
   Component component{std::string(kind.component), {}};
   component.arguments.label = label_of(kind, group, instance.id);
   const std::string what = fmt::format("{}/{}", name_of(instance.section), instance.id);
   const Schema* schema = find_arguments(options_.catalogue, kind.component);
   const YamlNode* source = settings_of(instance.section, instance.id);
-  if (kind.is_substitute) report_substitute(kind, what, source->line);
-  if (kind.component.empty()) return;
+  if (kind.is_substitute && (options_.wiring == Wiring::by_name || is_left_out(kind)))
+    report_substitute(kind, what, source->line);
+  if (is_left_out(kind)) return;
   if (kind.type.starts_with('@')) {
     options_.fill(*source, component);
     if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
@@ -201,23 +246,32 @@ void CollectorConverter::convert_instance(const Instance& instance) {
                            fmt::format("{}: this program has no {}", what, kind.component));
   YamlNode settings = *source;
   flatten_authenticators(settings);
-  if (options_.purpose == Purpose::text) drop_lost(kind, what, settings);
+  if (options_.purpose == Purpose::text && options_.wiring == Wiring::by_name)
+    drop_lost(kind, what, settings);
   if (kind.reshape != nullptr) kind.reshape(Settings(settings));
+  if (kind.reshape_further != nullptr && options_.wiring == Wiring::as_collector)
+    kind.reshape_further(Settings(settings));
   const size_t before = components_->size();
   if (kind.component == "otelcol.auth.bearer") add_token_file(settings, component.arguments.label);
   const bool has_token_file = components_->size() > before;
   if (kind.build != nullptr) {
     kind.build({settings, options_.root, what, options_.catalogue, reader_, *diagnostics_,
-                component, *components_});
+                component, *components_, options_.wiring,
+                [&](std::span<const YamlNode> pipelines, Draft& output) {
+                  connect(instance.id, pipelines, output);
+                }});
   } else {
-    SettingsReader(reader_, *diagnostics_, what, [this](std::string_view id) {
-      return handler_of(id);
-    }).read(settings, *schema, component.arguments);
+    SettingsReader(
+        reader_, *diagnostics_, what, [this](std::string_view id) { return handler_of(id); },
+        options_.wiring)
+        .read(settings, *schema, component.arguments);
   }
   if (has_token_file)
     component.arguments.set("token",
                             Expression{fmt::format("{}.content", components_->back().id())});
-  if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
+  // A connector that chooses among the pipelines has connected them itself.
+  const bool is_connected = kind.section == Section::connector && kind.build != nullptr;
+  if (!kind.signals.empty() && !is_connected) add_outputs(instance, kind, component.arguments);
   diagnostics_->add(Severity::info, fmt::format("Converted {} into {}", what, component.id()));
   components_->push_back(std::move(component));
 }
@@ -235,40 +289,43 @@ void CollectorConverter::warn_of_missing_output(std::string_view connector,
       settings_of(Section::connector, connector)->line);
 }
 
+void CollectorConverter::convert_group(const PipelineGroup& group) {
+  for (const std::string& id : group.all(&Pipeline::receivers))
+    if (!is_connector(id)) convert_instance({Section::receiver, id, &group});
+  for (const std::string& id : group.all(&Pipeline::processors))
+    convert_instance({Section::processor, id, &group});
+  const auto exporters = group.all(&Pipeline::exporters);
+  for (const std::string& id : exporters)
+    if (!is_connector(id)) convert_instance({Section::exporter, id, &group});
+  std::set<std::string> connectors;
+  if (const YamlNode* all = options_.root.find("connectors"))
+    for (const YamlMember& connector : all->members) connectors.insert(connector.key);
+  for (const std::string& id : connectors) {
+    // Grafana Alloy's text has a copy of each connector in each group, whether it is fed or not.
+    const bool is_copied = options_.purpose == Purpose::text &&
+                           !is_shared(*find_kind(Section::connector, type_of(id)));
+    const bool is_fed = contains(exporters, id);
+    if (is_copied || is_fed) convert_instance({Section::connector, id, &group});
+    if (is_copied && is_fed) warn_of_missing_output(id, group);
+  }
+}
+
 Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnostics& diagnostics) {
-  if (const std::string unknown = find_unknown(options_.root); !unknown.empty())
+  if (const std::string unknown = find_unknown(options_.root, options_.wiring); !unknown.empty())
     return fail(unknown, ErrorKind::invalid);
   components_ = &components;
   diagnostics_ = &diagnostics;
   const YamlNode* service = options_.root.find("service");
   if (const YamlNode* list = service->find("extensions"))
     for (const YamlNode& extension : list->items) extensions_.push_back(extension.text);
-  TRY(groups_, read_pipelines(*service->find("pipelines")));
+  TRY(groups_, read_pipelines(*service->find("pipelines"), options_.wiring));
   for (const std::string& id : extensions_) convert_instance({Section::extension, id, nullptr});
-  std::vector<std::string> connectors;
-  if (const YamlNode* all = options_.root.find("connectors"))
-    for (const YamlMember& connector : all->members) connectors.push_back(connector.key);
-  std::ranges::sort(connectors);
-  std::set<std::string> seen;
-  for (const PipelineGroup& group : groups_) {
-    for (const std::string& id : group.all(&Pipeline::receivers))
-      if (!is_connector(id) && seen.insert(id).second)
-        convert_instance({Section::receiver, id, &group});
-    for (const std::string& id : group.all(&Pipeline::processors))
-      convert_instance({Section::processor, id, &group});
-    const auto exporters = group.all(&Pipeline::exporters);
-    for (const std::string& id : exporters)
-      if (!is_connector(id)) convert_instance({Section::exporter, id, &group});
-    for (const std::string& id : connectors) {
-      const bool is_fed = std::ranges::find(exporters, id) != exporters.end();
-      if (options_.purpose == Purpose::text || is_fed)
-        convert_instance({Section::connector, id, &group});
-      if (options_.purpose == Purpose::text && is_fed) warn_of_missing_output(id, group);
-    }
-  }
-  check_outlines(options_.root, service_outlines, options_.purpose, reader_, diagnostics);
+  for (const PipelineGroup& group : groups_) convert_group(group);
+  // The Collector refuses unknown keys, as a conversion to text does.
+  const Purpose purpose = options_.wiring == Wiring::by_name ? options_.purpose : Purpose::text;
+  check_outlines(options_.root, service_outlines, purpose, reader_, diagnostics);
   for (const YamlMember& pipeline : service->find("pipelines")->members)
-    check_outlines(pipeline.value, pipeline_outlines, options_.purpose, reader_, diagnostics);
+    check_outlines(pipeline.value, pipeline_outlines, purpose, reader_, diagnostics);
   if (options_.purpose == Purpose::text) check_unused();
   return reader_.result();
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -14,10 +15,6 @@
 
 namespace alloy::convert::otelcol {
 
-// Returns one line for each setting that the Collector would reject, or that it supports and this
-// program doesn't.
-std::string find_unknown(const YamlNode& root);
-
 // A checked configuration: what is named in it is there.
 class CollectorConverter {
  public:
@@ -26,6 +23,7 @@ class CollectorConverter {
     Catalogue catalogue;
     std::string label_prefix = {};
     Purpose purpose = Purpose::text;
+    Wiring wiring = Wiring::by_name;
     // Writes the arguments of what only a part of another program's configuration has: kinds whose
     // type begins with "@". May add components before it.
     std::function<void(const YamlNode& settings, Component& component)> fill = {};
@@ -35,6 +33,11 @@ class CollectorConverter {
 
   // Adds the components. Mistakes in their settings are an error.
   Result<> convert(std::vector<Component>& components, Diagnostics& diagnostics);
+  // Returns the mistakes of that error one by one.
+  std::vector<SourceReader::Mistake> mistakes() const { return reader_.mistakes(); }
+  // Names the Collector's component from which each of ours was made, by the id of ours.
+  using Origins = std::map<std::string, std::pair<Section, std::string>, std::less<>>;
+  const Origins& origins() const { return origins_; }
 
  private:
   struct Instance {
@@ -43,7 +46,12 @@ class CollectorConverter {
     const PipelineGroup* group;
   };
 
+  void convert_group(const PipelineGroup& group);
   void convert_instance(const Instance& instance);
+  void write_instance(const Instance& instance, const Kind& kind);
+  bool is_shared(const Kind& kind) const;
+  bool is_left_out(const Kind& kind) const;
+  void connect(std::string_view connector, std::span<const YamlNode> pipelines, Draft& output);
   void add_outputs(const Instance& instance, const Kind& kind, Draft& arguments) const;
   std::string reference_to(std::string_view id, bool is_processor,
                            const PipelineGroup& group) const;
@@ -63,6 +71,7 @@ class CollectorConverter {
   std::vector<std::string> extensions_;
   std::set<std::pair<Section, std::string>> converted_;
   SourceReader reader_;
+  Origins origins_;
   std::vector<Component>* components_ = nullptr;
   Diagnostics* diagnostics_ = nullptr;
 };

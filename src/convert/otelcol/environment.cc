@@ -17,16 +17,6 @@ constexpr std::string_view variable_begin = "\ue000";
 constexpr std::string_view otherwise_begin = "\ue001";
 constexpr std::string_view variable_end = "\ue002";
 
-// Returns the position of the closing brace for the text that starts at `begin`, or npos.
-size_t closing_brace(std::string_view text, size_t begin) {
-  int depth = 1;
-  for (size_t at = begin; at < text.size(); ++at) {
-    if (text[at] == '{') ++depth;
-    if (text[at] == '}' && --depth == 0) return at;
-  }
-  return std::string_view::npos;
-}
-
 Result<std::string> mark(std::string_view reference) {
   std::string_view name = reference;
   if (const size_t colon = reference.find(':');
@@ -97,6 +87,15 @@ size_t end_of_literal(std::string_view text, size_t begin) {
 }
 
 }  // namespace
+
+size_t closing_brace(std::string_view text, size_t begin) {
+  int depth = 1;
+  for (size_t at = begin; at < text.size(); ++at) {
+    if (text[at] == '{') ++depth;
+    if (text[at] == '}' && --depth == 0) return at;
+  }
+  return std::string_view::npos;
+}
 
 Result<> mark_variables(YamlNode& node) {
   if (node.text.contains('$')) {

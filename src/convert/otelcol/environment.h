@@ -17,6 +17,9 @@ bool has_variable(std::string_view text);
 // A variable as mark_variables() would leave it.
 std::string marked_variable(std::string_view name);
 
+// Returns the position of the closing brace for the text that starts at `begin`, or npos.
+size_t closing_brace(std::string_view text, size_t begin);
+
 // A marked text as an expression for a value of this type.
 std::string variable_expression(std::string_view text, ValueType type);
 // The configuration with an expression for each string literal that has marks in it.

@@ -3,6 +3,12 @@
 #include <algorithm>
 #include <string>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/closest_name.h"
+#include "base/text.h"
+
 namespace alloy::convert::otelcol {
 namespace {
 
@@ -51,11 +57,27 @@ void reshape_remote_sampling(Settings settings) {
   });
 }
 
+// The Collector's documentation advises against the check of pipelines, which is off by default.
+void reshape_health_check(Settings settings) {
+  const YamlNode* check = settings.find("check_collector_pipeline");
+  if (check != nullptr && !check->is_true("enabled")) settings.remove("check_collector_pipeline");
+}
+
 constexpr Kind extensions[] = {
-    {.section = Section::extension, .type = "healthcheck", .is_substitute = true},
+    {.section = Section::extension,
+     .type = "healthcheck",
+     .component = "otelcol.extension.health_check",
+     .reshape = reshape_health_check,
+     .is_substitute = true},
     {.section = Section::extension, .type = "memoryballast", .is_substitute = true},
-    {.section = Section::extension, .type = "pprof", .is_substitute = true},
-    {.section = Section::extension, .type = "zpages", .is_substitute = true},
+    {.section = Section::extension,
+     .type = "pprof",
+     .component = "otelcol.extension.pprof",
+     .is_substitute = true},
+    {.section = Section::extension,
+     .type = "zpages",
+     .component = "otelcol.extension.zpages",
+     .is_substitute = true},
     {Section::extension, "basicauth", "otelcol.auth.basic", "", reshape_basic},
     {Section::extension, "bearertokenauth", "otelcol.auth.bearer"},
     {Section::extension, "headerssetter", "otelcol.auth.headers", "", reshape_headers},
@@ -100,6 +122,22 @@ std::string_view name_of(Section section) {
       break;
   }
   return "connector";
+}
+
+std::string key_of(Section section) { return fmt::format("{}s", name_of(section)); }
+
+std::string suggest_types(Section section, std::string_view type) {
+  std::vector<std::string_view> names;
+  for (const Kind& kind : kinds_of(section)) {
+    if (kind.type.starts_with('@')) continue;
+    // The name of our component mostly has the underscores that the table leaves out.
+    const std::string_view ours = kind.component.substr(kind.component.rfind('.') + 1);
+    names.push_back(plain(ours) == kind.type ? ours : kind.type);
+  }
+  std::ranges::sort(names);
+  const std::string_view nearest = closest_name(type, names);
+  if (!nearest.empty()) return fmt::format("did you mean {}?", quote(nearest));
+  return fmt::format("this program has {}", fmt::join(names, ", "));
 }
 
 const Kind* find_kind(Section section, std::string_view type) {

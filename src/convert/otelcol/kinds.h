@@ -2,7 +2,9 @@
 // place where ours has them.
 #pragma once
 
+#include <array>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "convert/settings.h"
@@ -10,7 +12,11 @@
 namespace alloy::convert::otelcol {
 
 enum class Section : unsigned char { extension, receiver, processor, exporter, connector };
+inline constexpr std::array sections = {Section::receiver, Section::processor, Section::exporter,
+                                        Section::connector, Section::extension};
 std::string_view name_of(Section section);
+// Returns the key of the section in a configuration: "receivers".
+std::string key_of(Section section);
 
 struct Substitution;
 
@@ -26,10 +32,17 @@ struct Kind {
   bool is_substitute = false;
   // Writes the arguments if reshaping the settings isn't enough.
   void (*build)(const Substitution& substitution) = nullptr;
+  // Grafana Alloy lacks the component, so the format "otelcol", whose result it can run, refuses
+  // it.
+  bool is_our_own = false;
+  // Converts settings that Grafana Alloy's text loses. It runs only with the Collector's wiring.
+  void (*reshape_further)(Settings settings) = nullptr;
 };
 
 // Returns null if there is none. Newer names are the older ones with underscores.
 const Kind* find_kind(Section section, std::string_view type);
+// Returns advice for an unknown type: the nearest one, or all of the section if none is near.
+std::string suggest_types(Section section, std::string_view type);
 
 // Settings that several kinds have in common.
 void reshape_grpc_server(Settings server, std::string_view endpoint);

@@ -5,14 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/text.h"
 
 namespace alloy::convert::otelcol {
 namespace {
-
-bool contains(const std::vector<std::string>& ids, std::string_view id) {
-  return std::ranges::find(ids, id) != ids.end();
-}
 
 std::vector<std::string> ids_of(const YamlNode& pipeline, std::string_view key) {
   std::vector<std::string> ids;
@@ -51,7 +48,7 @@ std::vector<std::string> PipelineGroup::all(Ids ids) const {
   return merged;
 }
 
-Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines) {
+Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines, Wiring wiring) {
   std::map<std::string, PipelineGroup, std::less<>> groups;
   for (const YamlMember& member : pipelines.members) {
     const std::string_view signal = type_of(member.key);
@@ -59,10 +56,11 @@ Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines) {
     if (known == signal_names.end())
       return fail(fmt::format("line {}: unknown pipeline type {}", member.line, quote(signal)),
                   ErrorKind::invalid);
-    const std::string name(name_of(member.key));
+    const std::string name(wiring == Wiring::by_name ? name_of(member.key) : member.key);
     PipelineGroup& group = groups[name];
     group.name = name;
     group.pipelines[static_cast<size_t>(known - signal_names.begin())] = {
+        .id = member.key,
         .receivers = ids_of(member.value, "receivers"),
         .processors = ids_of(member.value, "processors"),
         .exporters = ids_of(member.value, "exporters")};

@@ -14,8 +14,15 @@ namespace alloy::convert::otelcol {
 
 inline constexpr std::array<std::string_view, 3> signal_names = {"metrics", "logs", "traces"};
 
+// Decides which pipelines share their components.
+enum class Wiring : unsigned char {
+  by_name,       // Each group has its own processors, exporters and connectors.
+  as_collector,  // Each pipeline is a group with its own processors, and all else exists once.
+};
+
 // The ids of its components, as in "otlp/vendor".
 struct Pipeline {
+  std::string id;
   std::vector<std::string> receivers;
   std::vector<std::string> processors;
   std::vector<std::string> exporters;
@@ -35,7 +42,7 @@ struct PipelineGroup {
 };
 
 // Sorted by name. Errors: a signal that is unknown, or can't be converted.
-Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines);
+Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines, Wiring wiring);
 
 // "otlp/vendor" is "vendor" of the type "otlp".
 std::string_view type_of(std::string_view id);

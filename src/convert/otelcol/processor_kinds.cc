@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/substitutes.h"
@@ -55,6 +56,38 @@ void reshape_limiter(Settings settings) {
   settings.rename_mebibytes("limit_mib", "limit");
   settings.rename_mebibytes("spike_limit_mib", "spike_limit");
 }
+
+// Returns the condition for the metrics that an older filter names, or nothing if it also asks
+// for something else.
+std::optional<std::string> condition_of_names(const YamlNode& matcher) {
+  const YamlNode* names = matcher.find("metric_names");
+  const std::string_view match_type = matcher.text_of("match_type");
+  if (names == nullptr || names->items.empty() || matcher.members.size() != 2 ||
+      (match_type != "strict" && match_type != "regexp"))
+    return std::nullopt;
+  std::string condition;
+  for (const YamlNode& name : names->items) {
+    if (!name.is_scalar() || has_variable(name.text)) return std::nullopt;
+    if (!condition.empty()) condition += " or ";
+    condition += match_type == "strict" ? fmt::format("name == {}", quote(name.text))
+                                        : fmt::format("IsMatch(name, {})", quote(name.text));
+  }
+  return condition;
+}
+
+void reshape_metric_names(Settings metrics) {
+  for (const std::string_view choice : {"include", "exclude"}) {
+    const YamlNode* matcher = metrics.find(choice);
+    const auto condition = matcher == nullptr ? std::nullopt : condition_of_names(*matcher);
+    if (!condition) continue;
+    metrics.remove(choice);
+    if (!metrics.has("metric")) metrics.set("metric", {.kind = YamlNode::Kind::list});
+    metrics.find("metric")->items.push_back(
+        text_node(choice == "include" ? fmt::format("not ({})", *condition) : *condition));
+  }
+}
+
+void reshape_older_filter(Settings settings) { settings.if_given("metrics", reshape_metric_names); }
 
 // Conditions without a context may stand there as they are.
 void reshape_filter(Settings settings) {
@@ -163,7 +196,12 @@ constexpr Kind processors[] = {
     {Section::processor, "batch", "otelcol.processor.batch", "mlt", reshape_batch},
     {Section::processor, "cumulativetodelta", "otelcol.processor.cumulativetodelta", "m"},
     {Section::processor, "deltatocumulative", "otelcol.processor.deltatocumulative", "m"},
-    {Section::processor, "filter", "otelcol.processor.filter", "mlt", reshape_filter},
+    {.section = Section::processor,
+     .type = "filter",
+     .component = "otelcol.processor.filter",
+     .signals = "mlt",
+     .reshape = reshape_filter,
+     .reshape_further = reshape_older_filter},
     {Section::processor, "groupbyattrs", "otelcol.processor.groupbyattrs", "mlt"},
     {Section::processor, "interval", "otelcol.processor.interval", "m", reshape_interval},
     {Section::processor, "k8sattributes", "otelcol.processor.k8sattributes", "mlt",
@@ -221,6 +259,17 @@ void reshape_span_metrics(Settings settings) {
 }
 
 constexpr Kind connectors[] = {
+    {.section = Section::connector,
+     .type = "forward",
+     .component = "otelcol.connector.forward",
+     .signals = "mlt",
+     .is_our_own = true},
+    {.section = Section::connector,
+     .type = "routing",
+     .component = "otelcol.connector.routing",
+     .signals = "mlt",
+     .build = build_routing_connector,
+     .is_our_own = true},
     {Section::connector, "count", "otelcol.connector.count", "m", reshape_count},
     {Section::connector, "servicegraph", "otelcol.connector.servicegraph", "m"},
     {Section::connector, "signaltometrics", "otelcol.connector.signaltometrics", "m"},

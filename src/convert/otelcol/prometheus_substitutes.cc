@@ -1,4 +1,4 @@
-// Converts the Collector's `prometheus` receiver and `prometheusremotewrite` exporter.
+// Converts the Collector's `prometheus` receiver and its two exporters for Prometheus.
 #include <fmt/format.h>
 
 #include "convert/otelcol/environment.h"
@@ -33,6 +33,11 @@ constexpr Outline writer_outlines[] = {
     {"target_info", "prometheusremotewriteexporter.TargetInfo", "enabled"},
     {"retry_on_failure", "configretry.BackOffConfig", "enabled initial_interval max_interval",
      "max_elapsed_time multiplier randomization_factor"},
+};
+
+constexpr Outline endpoint_outlines[] = {
+    {"resource_to_telemetry_conversion", "resourcetotelemetry.Settings", "enabled",
+     "exclude_service_attributes"},
 };
 
 const YamlNode& member_or_null(const YamlNode& map, std::string_view key) {
@@ -94,6 +99,17 @@ YamlNode remote_write_settings(const Substitution& s) {
   return whole;
 }
 
+void apply_translation_strategy(const Substitution& s, Settings exporter) {
+  const YamlNode& strategy = member_or_null(s.settings, "translation_strategy");
+  if (strategy.text == "UnderscoreEscapingWithoutSuffixes") {
+    exporter.set("add_metric_suffixes", text_node("false"));
+  } else if (strategy.text == "UnderscoreEscapingWithSuffixes") {
+    exporter.set("add_metric_suffixes", text_node("true"));
+  } else if (!strategy.text.empty()) {
+    s.refuse("translation_strategy config", strategy.line);
+  }
+}
+
 YamlNode exporter_settings(const Substitution& s) {
   YamlNode node;
   Settings exporter(node);
@@ -104,21 +120,16 @@ YamlNode exporter_settings(const Substitution& s) {
                "include_target_info");
   if (s.settings.is_true("disable_scope_info"))
     exporter.set("include_scope_labels", text_node("false"));
-  const YamlNode& strategy = member_or_null(s.settings, "translation_strategy");
-  if (strategy.text == "UnderscoreEscapingWithoutSuffixes") {
-    exporter.set("add_metric_suffixes", text_node("false"));
-  } else if (!strategy.text.empty() && strategy.text != "UnderscoreEscapingWithSuffixes") {
-    s.refuse("translation_strategy config", strategy.line);
-  }
+  apply_translation_strategy(s, exporter);
   return node;
 }
 
 void read_into(const Substitution& s, const YamlNode& settings, Component& component) {
   const Schema* schema = find_arguments(s.catalogue, component.name);
   if (schema == nullptr) return s.reader.refuse("this program has no " + component.name);
-  SettingsReader(s.reader, s.diagnostics, s.what, [](std::string_view) {
-    return "";
-  }).read(settings, *schema, component.arguments);
+  SettingsReader(
+      s.reader, s.diagnostics, s.what, [](std::string_view) { return ""; }, s.wiring)
+      .read(settings, *schema, component.arguments);
 }
 
 }  // namespace
@@ -154,12 +165,33 @@ void build_prometheus_receiver(const Substitution& s) {
     if (s.settings.is_true("report_extra_scrape_metrics"))
       scrape.arguments.set("extra_metrics", Value::boolean(true));
   }
-  s.diagnostics.add(Severity::warning,
-                    s.what +
-                        ": honor_metadata, which keeps the types of metrics, needs "
-                        "--stability.level=experimental",
-                    s.settings.line);
+  if (s.wiring == Wiring::by_name)
+    s.diagnostics.add(Severity::warning,
+                      s.what +
+                          ": honor_metadata, which keeps the types of metrics, needs "
+                          "--stability.level=experimental",
+                      s.settings.line);
   for (Component& made : std::move(blocks).in_order()) s.others.push_back(std::move(made));
+}
+
+void build_prometheus_exporter(const Substitution& s) {
+  YamlNode node = s.settings;
+  Settings settings(node);
+  constexpr std::string_view conversion = "resource_to_telemetry_conversion";
+  s.check(endpoint_outlines);
+  settings.remove(conversion);
+  copy_setting(member_or_null(s.settings, conversion), "enabled", settings, conversion);
+  settings.remove("translation_strategy");
+  apply_translation_strategy(s, settings);
+  settings.remove("without_scope_info");  // Our samples never have the labels of their scope.
+  Component endpoint{"otelcol.exporter.prometheus_endpoint", {}};
+  endpoint.arguments.label = s.component.arguments.label;
+  read_into(s, node, endpoint);
+  // A sum is forgotten when its series is no longer served.
+  s.component.arguments.set("max_stale", endpoint.arguments.value("metric_expiration"));
+  s.component.arguments.block("output").set("metrics",
+                                            Expression{fmt::format("[{}.input]", endpoint.id())});
+  s.others.push_back(std::move(endpoint));
 }
 
 void build_remote_write_exporter(const Substitution& s) {

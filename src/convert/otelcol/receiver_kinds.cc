@@ -133,6 +133,7 @@ constexpr Kind receivers[] = {
      .signals = "m",
      .is_substitute = true,
      .build = build_prometheus_receiver},
+    {.section = Section::receiver, .type = "nop", .signals = "mlt", .is_our_own = true},
     {Section::receiver, "otlp", "otelcol.receiver.otlp", "mlt", reshape_otlp_receiver},
     {Section::receiver, "jaeger", "otelcol.receiver.jaeger", "t", reshape_jaeger},
     {Section::receiver, "zipkin", "otelcol.receiver.zipkin", "t", reshape_http<zipkin_endpoint>},

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "schema/find_field.h"
@@ -107,6 +108,10 @@ constexpr std::string_view without_counterpart[] = {"access_token_passthrough",
                                                     "web_identity_token_file",
                                                     "write_buffer_size"};
 
+// Those of them without which data would be unprotected, or other data would be sent.
+constexpr std::string_view essential[] = {"auth",      "exclude",  "include", "logs", "metrics",
+                                          "operators", "resource", "spans",   "tls",  "traces"};
+
 // The Collector takes a text for a list, too, with commas between the elements.
 bool is_joined_list(const YamlNode& node, const MemberType& type) {
   return node.is_scalar() && type.kind == MemberKind::list && is_text(*type.element);
@@ -151,7 +156,8 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
     found = find_field(schema, nullptr, "server_name");
   if (!found) {
     const std::string what = fmt::format("there is no counterpart of \"{}\"", member.key);
-    if (!is_known(member.key))
+    if (!is_known(member.key) ||
+        (wiring_ == Wiring::as_collector && contains(essential, member.key)))
       return reader_.mistake(member.line, fmt::format("{}: {}", component_, what));
     return diagnostics_.add(Severity::warning, fmt::format("{}: {}", component_, what),
                             member.line);
@@ -182,6 +188,9 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
                                                       component_, node.text));
     return into.set(field.name, Expression{handler});
   }
+  // A reference has left both its text and what that means in YAML.
+  if (!node.is_scalar() && !node.text.empty() && is_text(type) && type.kind != MemberKind::any)
+    return into.set(field.name, Value::string(node.text));
   if (is_joined_list(node, type)) {
     if (!has_variable(node.text)) return into.set(field.name, reader_.value(parted(node), type));
     return into.set(field.name,

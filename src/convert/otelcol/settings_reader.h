@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "convert/diagnostics.h"
+#include "convert/otelcol/pipelines.h"
 #include "convert/source_fields.h"
 
 namespace alloy::convert::otelcol {
@@ -17,12 +18,14 @@ using FindHandler = std::function<std::string(std::string_view id)>;
 // Reads what has been put into shape. Mistakes go to the reader, with the component's name.
 class SettingsReader {
  public:
-  // Settings that the Collector knows and we don't are warnings.
+  // Settings that the Collector knows and we don't are warnings. With the Collector's own wiring,
+  // those that protect or select data are mistakes, because nobody reads the result before it runs.
   SettingsReader(SourceReader& reader, Diagnostics& diagnostics, std::string_view component,
-                 FindHandler find_handler)
+                 FindHandler find_handler, Wiring wiring = Wiring::by_name)
       : reader_(reader),
         diagnostics_(diagnostics),
         component_(component),
+        wiring_(wiring),
         find_handler_(std::move(find_handler)) {}
 
   void read(const YamlNode& map, const Schema& schema, Draft& into) const;
@@ -35,6 +38,7 @@ class SettingsReader {
   SourceReader& reader_;
   Diagnostics& diagnostics_;
   std::string_view component_;
+  Wiring wiring_;
   FindHandler find_handler_;
 };
 

@@ -1,10 +1,13 @@
 // Components of a Collector whose job takes other components here, or several.
 #pragma once
 
+#include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "convert/convert.h"
+#include "convert/otelcol/pipelines.h"
 #include "convert/outline.h"
 
 namespace alloy::convert::otelcol {
@@ -18,6 +21,9 @@ struct Substitution {
   Diagnostics& diagnostics;
   Component& component;            // The component that the pipelines are connected to.
   std::vector<Component>& others;  // Further components go here.
+  Wiring wiring;
+  // Lets an `output` block of a connector lead to the pipelines with these ids.
+  std::function<void(std::span<const YamlNode> pipelines, Draft& output)> connect;
 
   void check(std::span<const Outline> outlines) const {
     check_outlines(settings, outlines, Purpose::text, reader, diagnostics);
@@ -32,6 +38,10 @@ struct Substitution {
 void build_prometheus_receiver(const Substitution& substitution);
 // Makes a prometheus.remote_write.
 void build_remote_write_exporter(const Substitution& substitution);
+// Makes an otelcol.exporter.prometheus_endpoint behind the component, which adds up deltas.
+void build_prometheus_exporter(const Substitution& substitution);
+// Makes a `route` block for each entry of the table.
+void build_routing_connector(const Substitution& substitution);
 // Makes a statement of OTTL for each action.
 void build_resource_processor(const Substitution& substitution);
 

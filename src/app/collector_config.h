@@ -1,0 +1,30 @@
+// Reads the configuration of `alloy otel`: a Collector's YAML from the places that its flags name.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "runtime/config_source.h"
+
+namespace alloy::app {
+
+struct CollectorSources {
+  std::vector<std::string> locations;  // The values of --config.
+  std::vector<std::string> settings;   // The values of --set.
+};
+
+struct CollectorConfig {
+  runtime::ConfigSource source;
+  std::vector<std::string> warnings;
+};
+
+// A trial load also finds what components only refuse when they are built. It runs a program of its
+// own, so it is for the time before the real one starts.
+enum class CollectorCheck : unsigned char { text, trial_load };
+
+// Blocks. The error has a line for each mistake, with its place in the YAML.
+Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
+                                              CollectorCheck check);
+
+}  // namespace alloy::app

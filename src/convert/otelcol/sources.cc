@@ -1,0 +1,245 @@
+#include "convert/otelcol/sources.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "base/text.h"
+#include "convert/otelcol/environment.h"
+#include "convert/source_file.h"
+#include "values/stdlib/yaml_scalar.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+constexpr std::string_view key_separator = "::";
+
+// Returns "env" of "env:NAME". A single letter is a drive of Windows to the Collector.
+std::string_view scheme_of(std::string_view location) {
+  const size_t end = location.find_first_not_of(
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-");
+  const bool has_scheme = end != std::string_view::npos && end > 1 && location[end] == ':';
+  return has_scheme ? location.substr(0, end) : std::string_view();
+}
+
+// Returns the name for messages, which must not repeat a text or the credentials of a URL.
+std::string shown_location(std::string_view location, size_t number) {
+  const std::string_view scheme = scheme_of(location);
+  if (scheme == "file") return std::string(location.substr(scheme.size() + 1));
+  if (scheme.empty() || scheme == "env") return std::string(location);
+  return fmt::format("--config #{} ({})", number, scheme);
+}
+
+bool is_variable_name(std::string_view name) {
+  return !name.empty() && !ascii::is_digit(name.front()) &&
+         std::ranges::all_of(name, [](char c) { return c == '_' || ascii::is_letter_or_digit(c); });
+}
+
+// Returns nothing for a variable that isn't set and has no default.
+Result<std::optional<std::string>> retrieve(std::string_view location, const Providers& providers) {
+  const std::string_view scheme = scheme_of(location);
+  const std::string rest(location.substr(scheme.size() + 1));
+  if (scheme == "yaml") return rest;
+  if (scheme == "file") return providers.read_file(rest);
+  if (scheme == "http" || scheme == "https") return providers.download(std::string(location));
+  if (scheme != "env") {
+    return fail(
+        fmt::format("the scheme {} is none of env, file, http, https and yaml", quote(scheme)));
+  }
+  const size_t otherwise = rest.find(":-");
+  const std::string name = rest.substr(0, otherwise);
+  if (!is_variable_name(name)) {
+    return fail(fmt::format("{} is not the name of a variable; write $$ for a dollar sign",
+                            quote_abridged(name)));
+  }
+  auto value = providers.read_variable(name);
+  if (!value && otherwise != std::string::npos) value = rest.substr(otherwise + 2);
+  return value;
+}
+
+void renumber(YamlNode& node, const std::function<size_t(size_t)>& number_of) {
+  node.line = number_of(node.line);
+  for (YamlNode& item : node.items) renumber(item, number_of);
+  for (YamlMember& member : node.members) {
+    member.line = number_of(member.line);
+    renumber(member.value, number_of);
+  }
+}
+
+// Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a".
+Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
+  constexpr size_t depth_max = 100;
+  if (depth > depth_max) return fail("the maps are nested too deeply");
+  map.kind = YamlNode::Kind::map;
+  for (YamlMember& member : later.members) {
+    if (const size_t at = member.key.find(key_separator); at != std::string::npos) {
+      YamlNode inner{.kind = YamlNode::Kind::map, .line = member.line};
+      inner.members.push_back(
+          {member.key.substr(at + key_separator.size()), member.line, std::move(member.value)});
+      member.key.resize(at);
+      member.value = std::move(inner);
+    }
+    auto earlier = std::ranges::find(map.members, member.key, &YamlMember::key);
+    if (earlier == map.members.end())
+      earlier = map.members.insert(earlier, {member.key, member.line, {}});
+    if (!member.value.is_map()) {
+      *earlier = std::move(member);
+      continue;
+    }
+    if (!earlier->value.is_map()) earlier->value = {.line = member.value.line};
+    TRY(merge_maps(earlier->value, std::move(member.value), depth + 1));
+  }
+  return {};
+}
+
+// Replaces the references in the values of a tree. What they stand for may have references too.
+class References {
+ public:
+  References(const Providers& providers, Diagnostics& diagnostics)
+      : providers_(providers), diagnostics_(diagnostics) {}
+
+  void replace_in(YamlNode& node, size_t depth = 0) {
+    for (YamlNode& item : node.items) replace_in(item, depth);
+    for (YamlMember& member : node.members) replace_in(member.value, depth);
+    if (!node.is_scalar()) return;
+    auto replaced = replace_scalar(node, depth);
+    if (replaced && has_variable(node.text)) replaced = fail("the character U+E000 is reserved");
+    if (!replaced) diagnostics_.add(Severity::critical, replaced.error().message(), node.line);
+  }
+
+ private:
+  // These limits end references that lead in a circle or multiply.
+  static constexpr size_t depth_max = 10;
+  static constexpr size_t count_max = 10'000;
+  static constexpr size_t bytes_max = 64 << 20;
+
+  // Returns the length of the reference at the beginning of the text, or 0 if there is none.
+  static size_t reference_length(std::string_view text) {
+    if (!text.starts_with("${")) return 0;
+    const size_t end = closing_brace(text, 2);
+    return end == std::string_view::npos ? 0 : end + 1;
+  }
+
+  // A reference that is the whole value has the type that its text has in YAML.
+  Result<> replace_scalar(YamlNode& node, size_t depth) {
+    if (!node.text.contains('$')) return {};
+    if (reference_length(node.text) != node.text.size()) {
+      TRY(node.text, replace_text(node.text, node.line, depth));
+      node.tag = "!";
+      return {};
+    }
+    const size_t line = node.line;
+    TRY(const std::string text, look_up(node.text, line, depth));
+    auto parsed = read_source_file(text);
+    const bool is_text = !parsed || (parsed->is_null() && !text.empty() && text != "null") ||
+                         (parsed->is_scalar() && is_string(*parsed));
+    node = is_text ? YamlNode{.kind = YamlNode::Kind::scalar, .text = text, .tag = "!"}
+                   : *std::move(parsed);
+    // A password may look like a list or a map. A setting that takes a text finds it here.
+    if (node.is_list() || node.is_map()) node.text = text;
+    renumber(node, [line](size_t) { return line; });
+    replace_in(node, depth + 1);
+    return {};
+  }
+
+  static bool is_string(const YamlNode& scalar) {
+    const auto value = stdlib::resolve_yaml_scalar(scalar.tag, scalar.text);
+    return !value || value->is_string();
+  }
+
+  Result<std::string> replace_text(std::string_view text, size_t line, size_t depth) {
+    std::string out;
+    while (!text.empty()) {
+      const size_t length = reference_length(text);
+      if (length == 0) {
+        out += text.front();
+        text.remove_prefix(text.starts_with("$$") ? 2 : 1);
+        continue;
+      }
+      TRY(const std::string found, look_up(text.substr(0, length), line, depth));
+      TRY(const std::string replaced, replace_text(found, line, depth + 1));
+      out += replaced;
+      text.remove_prefix(length);
+    }
+    return out;
+  }
+
+  Result<std::string> look_up(std::string_view reference, size_t line, size_t depth) {
+    if (depth >= depth_max || ++count_ > count_max || bytes_ > bytes_max)
+      return fail("there are too many references within references");
+    TRY(std::string location,
+        replace_text(reference.substr(2, reference.size() - 3), line, depth + 1));
+    const std::string_view scheme = scheme_of(location);
+    if (scheme.empty() || std::string_view(location).substr(scheme.size()).starts_with(":-"))
+      location.insert(0, "env:");
+    TRY(auto text, retrieve(location, providers_));
+    if (!text) {
+      diagnostics_.add(Severity::warning, fmt::format("{} is not set", location), line);
+      return std::string();
+    }
+    bytes_ += text->size();
+    return *std::move(text);
+  }
+
+  const Providers& providers_;
+  Diagnostics& diagnostics_;
+  size_t count_ = 0;
+  size_t bytes_ = 0;
+};
+
+Result<> add_source(std::string name, std::string_view text, MergedSources& merged) {
+  auto tree = read_source_file(text);
+  if (!tree) return fail(fmt::format("{}: {}", name, tree.error().message()));
+  if (!tree->is_map() && !tree->is_null())
+    return fail(fmt::format("{}: a configuration must be a map", name));
+  const size_t before = merged.lines.add(std::move(name), text);
+  renumber(*tree, [before](size_t line) { return before + line; });
+  return merge_maps(merged.root, *std::move(tree));
+}
+
+}  // namespace
+
+size_t SourceLines::add(std::string name, std::string_view text) {
+  sources_.push_back({std::move(name), count_});
+  // YAML may place an empty value on the line after the last one.
+  count_ +=
+      2 + static_cast<size_t>(std::ranges::count(text, '\n') + std::ranges::count(text, '\r'));
+  return sources_.back().lines_before;
+}
+
+std::string SourceLines::describe(size_t line, std::string_view message) const {
+  const auto after = std::ranges::lower_bound(sources_, line, {}, &Source::lines_before);
+  if (after == sources_.begin()) return std::string(message);
+  const Source& source = *std::prev(after);
+  return fmt::format("{}:{}: {}", source.name, line - source.lines_before, message);
+}
+
+Result<MergedSources> merge_sources(std::span<const std::string> locations,
+                                    std::span<const std::string> settings,
+                                    const Providers& providers) {
+  MergedSources merged;
+  size_t number = 0;
+  for (const std::string& location : locations) {
+    std::string name = shown_location(location, ++number);
+    const auto text =
+        retrieve(scheme_of(location).empty() ? "file:" + location : location, providers);
+    if (!text) return fail(fmt::format("{}: {}", name, text.error().message()));
+    if (!*text) return fail(fmt::format("{} is not set", name));
+    TRY(add_source(std::move(name), **text, merged));
+  }
+  for (const std::string_view setting : settings) {
+    const size_t equals = setting.find('=');
+    if (equals == std::string_view::npos)
+      return fail(fmt::format("--set {}: missing equal sign", quote(setting)));
+    const std::string_view key = trim(setting.substr(0, equals));
+    std::string text;
+    for (const char c : key) text += c == '.' ? key_separator : std::string_view(&c, 1);
+    text += fmt::format(": {}", trim(setting.substr(equals + 1)));
+    TRY(add_source(fmt::format("--set {}", key), text, merged));
+  }
+  References(providers, merged.diagnostics).replace_in(merged.root);
+  return merged;
+}
+
+}  // namespace alloy::convert::otelcol

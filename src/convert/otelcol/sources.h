@@ -1,0 +1,54 @@
+// Reads a Collector's configuration as its command line names it: several sources are merged into
+// one tree, and references such as "${env:NAME}" are replaced by what they stand for.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "convert/diagnostics.h"
+#include "text/yaml.h"
+
+namespace alloy::convert::otelcol {
+
+// Gives access to the places that a configuration can name.
+struct Providers {
+  std::function<std::optional<std::string>(const std::string& name)> read_variable;
+  std::function<Result<std::string>(const std::string& path)> read_file;
+  std::function<Result<std::string>(const std::string& url)> download;
+};
+
+// Numbers the lines of several sources one after the other, so that a number names the source too.
+class SourceLines {
+ public:
+  // Returns the number of the lines before this source.
+  size_t add(std::string name, std::string_view text);
+  // Returns "config.yaml:12: message". Line 0 stands for the configuration as a whole.
+  std::string describe(size_t line, std::string_view message) const;
+
+ private:
+  struct Source {
+    std::string name;
+    size_t lines_before = 0;
+  };
+  std::vector<Source> sources_;
+  size_t count_ = 0;
+};
+
+struct MergedSources {
+  YamlNode root;
+  SourceLines lines;
+  Diagnostics diagnostics;  // They say which references couldn't be replaced.
+};
+
+// `locations` are the values of --config: a path, or "file:", "env:", "yaml:", "http:" or "https:"
+// with the rest. `settings` are those of --set, such as "processors.batch.timeout=2s". Later ones
+// add to the maps of earlier ones and replace everything else.
+Result<MergedSources> merge_sources(std::span<const std::string> locations,
+                                    std::span<const std::string> settings,
+                                    const Providers& providers);
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,164 @@
+#include "convert/otelcol/structure.h"
+
+#include <algorithm>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "base/text.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+std::span<const YamlMember> members_below(const YamlNode* map, std::string_view key) {
+  const YamlNode* inner = map == nullptr ? nullptr : map->find(key);
+  return inner == nullptr ? std::span<const YamlMember>() : inner->members;
+}
+
+std::span<const YamlNode> items_below(const YamlNode* map, std::string_view key) {
+  const YamlNode* inner = map == nullptr ? nullptr : map->find(key);
+  return inner == nullptr ? std::span<const YamlNode>() : inner->items;
+}
+
+bool is_configured(const YamlNode& root, Section section, std::string_view id) {
+  const YamlNode* components = root.find(key_of(section));
+  return components != nullptr && components->find(id) != nullptr;
+}
+
+// Checks that the components of a pipeline exist.
+std::optional<StructureMistake> check_pipeline(const YamlNode& root, const YamlMember& pipeline) {
+  const auto mistake = [&](size_t line, std::string_view what) {
+    return StructureMistake{line, fmt::format("service::pipelines::{}: {}", pipeline.key, what)};
+  };
+  for (const Section section : {Section::receiver, Section::processor, Section::exporter}) {
+    const YamlNode* ids = pipeline.value.find(key_of(section));
+    if (ids != nullptr && !ids->is_null() && !ids->is_list())
+      return mistake(ids->line, fmt::format("{} must be a list", key_of(section)));
+    const bool has_none = ids == nullptr || ids->items.empty();
+    if (has_none && section != Section::processor)
+      return mistake(pipeline.line, fmt::format("must have at least one {}", name_of(section)));
+    if (has_none) continue;
+    for (const YamlNode& id : ids->items) {
+      const bool may_be_connector = section != Section::processor;
+      if (is_configured(root, section, id.text) ||
+          (may_be_connector && is_configured(root, Section::connector, id.text)))
+        continue;
+      return mistake(id.line, fmt::format("references {} {} which is not configured",
+                                          name_of(section), quote(id.text)));
+    }
+  }
+  return std::nullopt;
+}
+
+void check_signal(const YamlNode& root, const YamlMember& pipeline,
+                  std::vector<StructureMistake>& mistakes) {
+  const std::string_view signal = type_of(pipeline.key);
+  if (!contains(signal_names, signal)) {
+    return mistakes.push_back({pipeline.line,
+                               fmt::format("unknown pipeline type {}", quote(signal)),
+                               "there are metrics, logs and traces"});
+  }
+  for (const Section place : {Section::receiver, Section::processor}) {
+    const auto ids = items_below(&pipeline.value, key_of(place));
+    for (const YamlNode& id : ids) {
+      const bool is_connector =
+          place == Section::receiver && is_configured(root, Section::connector, id.text);
+      const Section section = is_connector ? Section::connector : place;
+      const std::string what = fmt::format("{} {}", name_of(section), quote(id.text));
+      if (!find_kind(section, type_of(id.text))->signals.contains(signal.front()))
+        mistakes.push_back({id.line, fmt::format("{} doesn't pass on {}", what, signal)});
+      if (place == Section::processor && &*std::ranges::find(ids, id.text, &YamlNode::text) != &id)
+        mistakes.push_back({id.line, fmt::format("{} is in this pipeline twice", what)});
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<StructureMistake> find_unknown_parts(const YamlNode& root, Wiring wiring) {
+  std::vector<StructureMistake> unknown;
+  for (const YamlMember& member : root.members) {
+    const bool is_known =
+        member.key == "service" ||
+        std::ranges::any_of(sections, [&](Section each) { return member.key == key_of(each); });
+    if (is_known) continue;
+    unknown.push_back(
+        {member.line, fmt::format("'otelcol.configSettings' has invalid keys: {}", member.key)});
+  }
+  for (const Section section : sections) {
+    for (const YamlMember& member : members_below(&root, key_of(section))) {
+      const std::string_view type = type_of(member.key);
+      const Kind* kind = find_kind(section, type);
+      if (kind != nullptr && (!kind->is_our_own || wiring == Wiring::as_collector)) continue;
+      unknown.push_back({member.line,
+                         fmt::format("'{}' unknown type: {} for id: {}", key_of(section),
+                                     quote(type), quote(member.key)),
+                         kind == nullptr
+                             ? suggest_types(section, type)
+                             : "`alloy otel` runs it, and the format \"otel\" converts it"});
+    }
+  }
+  return unknown;
+}
+
+std::string find_unknown(const YamlNode& root, Wiring wiring) {
+  std::string text;
+  for (const StructureMistake& mistake : find_unknown_parts(root, wiring)) {
+    text += fmt::format("\n{} (line {})", mistake.message, mistake.line);
+    if (!mistake.advice.empty()) text += "; " + mistake.advice;
+  }
+  return text;
+}
+
+std::optional<StructureMistake> check_service(const YamlNode& root) {
+  for (const Section section : {Section::receiver, Section::exporter}) {
+    if (members_below(&root, key_of(section)).empty())
+      return {{0, fmt::format("no {} configuration specified in config", name_of(section))}};
+  }
+  const YamlNode* service = root.find("service");
+  const auto pipelines = members_below(service, "pipelines");
+  if (pipelines.empty()) {
+    return {{0,
+             "service::pipelines config validation failed: service must have at least one "
+             "pipeline"}};
+  }
+  for (const YamlNode& id : items_below(service, "extensions")) {
+    if (is_configured(root, Section::extension, id.text)) continue;
+    return {{id.line,
+             fmt::format("service::extensions: references extension {} which is not configured",
+                         quote(id.text))}};
+  }
+  for (const YamlMember& pipeline : pipelines)
+    if (auto mistake = check_pipeline(root, pipeline)) return mistake;
+  return std::nullopt;
+}
+
+std::vector<StructureMistake> check_signals(const YamlNode& root) {
+  std::vector<StructureMistake> mistakes;
+  for (const YamlMember& pipeline : members_below(root.find("service"), "pipelines"))
+    check_signal(root, pipeline, mistakes);
+  for (const YamlMember& connector : members_below(&root, "connectors")) {
+    const bool is_fed = is_in_service(root, Section::exporter, connector.key);
+    if (is_fed == is_in_service(root, Section::receiver, connector.key)) continue;
+    mistakes.push_back(
+        {connector.line, fmt::format("connector {} is not among the {} of any pipeline",
+                                     quote(connector.key), is_fed ? "receivers" : "exporters")});
+  }
+  return mistakes;
+}
+
+bool is_in_service(const YamlNode& root, Section section, std::string_view id) {
+  if (section == Section::connector)
+    return is_in_service(root, Section::receiver, id) || is_in_service(root, Section::exporter, id);
+  const auto names_it = [&](const YamlNode* map) {
+    const auto ids = items_below(map, key_of(section));
+    return std::ranges::find(ids, id, &YamlNode::text) != ids.end();
+  };
+  const YamlNode* service = root.find("service");
+  if (section == Section::extension) return names_it(service);
+  return std::ranges::any_of(members_below(service, "pipelines"),
+                             [&](const YamlMember& pipeline) { return names_it(&pipeline.value); });
+}
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,36 @@
+// Checks the structure of a Collector's configuration: its sections, the types of its components,
+// and the names in its pipelines.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "convert/otelcol/kinds.h"
+#include "convert/otelcol/pipelines.h"
+#include "text/yaml.h"
+
+namespace alloy::convert::otelcol {
+
+struct StructureMistake {
+  size_t line = 0;  // It is 0 for something that is missing.
+  std::string message;
+  std::string advice = {};
+};
+
+// Returns the sections that the Collector doesn't have, and the types that this program doesn't.
+std::vector<StructureMistake> find_unknown_parts(const YamlNode& root, Wiring wiring);
+// Returns the same as lines of text, each with a line break before it.
+std::string find_unknown(const YamlNode& root, Wiring wiring);
+
+// Returns the first thing that `service` lacks, or names although it isn't configured.
+std::optional<StructureMistake> check_service(const YamlNode& root);
+
+// Returns the pipelines of unknown signals, the components that don't pass on the signal of their
+// pipeline, and the connectors with only one end. The checks above must have found nothing.
+std::vector<StructureMistake> check_signals(const YamlNode& root);
+
+// Tells whether `service` names the component.
+bool is_in_service(const YamlNode& root, Section section, std::string_view id);
+
+}  // namespace alloy::convert::otelcol

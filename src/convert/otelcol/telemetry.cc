@@ -1,0 +1,129 @@
+#include "convert/otelcol/telemetry.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "convert/pipeline.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+// Settings of the Collector's own logs that have no counterpart.
+struct Unsupported {
+  std::string_view name;
+  Severity severity;
+};
+constexpr Unsupported log_settings[] = {
+    {"development", Severity::warning},        {"disable_caller", Severity::warning},
+    {"disable_stacktrace", Severity::warning}, {"sampling", Severity::warning},
+    {"output_paths", Severity::critical},      {"error_output_paths", Severity::critical},
+    {"initial_fields", Severity::critical},    {"processors", Severity::critical},
+};
+
+// Tells whether the setting has the same effect as its default.
+bool is_usual(const YamlNode& value) {
+  if (value.is_list())
+    return value.items.empty() || (value.items.size() == 1 && value.items[0].text == "stderr");
+  return value.is_null() || value.boolean() == false;
+}
+
+// A Collector that can't report about itself as it is told should still do its work.
+Severity severity_in(Wiring wiring, Severity in_conversion) {
+  return wiring == Wiring::as_collector ? Severity::warning : in_conversion;
+}
+
+void convert_logs(const YamlNode& logs, Wiring wiring, std::vector<Component>& components,
+                  Diagnostics& diagnostics) {
+  Component logging{"logging", {}};
+  const std::string level = ascii::lower(logs.text_of("level"));
+  constexpr std::string_view levels[] = {"debug", "warn", "error"};
+  if (std::ranges::find(levels, level) != std::end(levels))
+    logging.arguments.set("level", Value::string(level));
+  const std::string_view encoding = logs.text_of("encoding");
+  if (encoding == "json") logging.arguments.set("format", Value::string("json"));
+  if (encoding == "console")
+    diagnostics.add(Severity::info,
+                    "console log format is not supported, using default log format");
+  if (!logging.arguments.entries().empty()) components.push_back(std::move(logging));
+  for (const Unsupported& setting : log_settings) {
+    const YamlNode* given = logs.find(setting.name);
+    if (given != nullptr && !is_usual(*given))
+      diagnostics.add(
+          severity_in(wiring, setting.severity),
+          fmt::format("the service/telemetry/logs/{} configuration is not supported", setting.name),
+          given->line);
+  }
+}
+
+const YamlNode* find_path(const YamlNode& root, std::initializer_list<std::string_view> keys) {
+  const YamlNode* node = &root;
+  for (const std::string_view key : keys) node = node == nullptr ? nullptr : node->find(key);
+  return node;
+}
+
+// Returns the addresses at which the Collector serves its own metrics.
+std::vector<std::string> metrics_addresses(const YamlNode& metrics, Diagnostics& diagnostics) {
+  if (ascii::lower(metrics.text_of("level")) == "none") return {};
+  const YamlNode* readers = metrics.find("readers");
+  if (readers == nullptr) {
+    const std::string_view older = metrics.text_of("address");
+    return {std::string(older.empty() ? "localhost:8888" : older)};
+  }
+  std::vector<std::string> addresses;
+  for (const YamlNode& reader : readers->items) {
+    const YamlNode* served = find_path(reader, {"pull", "exporter", "prometheus"});
+    if (served == nullptr) {
+      diagnostics.add_ignored("a reader of the Collector's own metrics that pushes them",
+                              reader.line);
+      continue;
+    }
+    const std::string_view host = served->text_of("host");
+    const bool needs_brackets = host.contains(':') && !host.starts_with('[');
+    addresses.push_back(fmt::format("{}:{}", needs_brackets ? fmt::format("[{}]", host) : host,
+                                    served->text_of("port")));
+  }
+  return addresses;
+}
+
+void serve_metrics(const YamlNode& metrics, std::vector<Component>& components,
+                   Diagnostics& diagnostics) {
+  size_t count = 0;
+  for (std::string& address : metrics_addresses(metrics, diagnostics)) {
+    Component server{"otelcol.extension.own_metrics", {}};
+    server.arguments.label = numbered_label("default", count++);
+    server.arguments.set("endpoint", Value::string(std::move(address)));
+    components.push_back(std::move(server));
+  }
+}
+
+}  // namespace
+
+void convert_telemetry(const YamlNode& root, Wiring wiring, std::vector<Component>& components,
+                       Diagnostics& diagnostics) {
+  const YamlNode* section = root.find("service")->find("telemetry");
+  const YamlNode telemetry = section == nullptr ? YamlNode() : *section;
+  if (const YamlNode* logs = telemetry.find("logs"))
+    convert_logs(*logs, wiring, components, diagnostics);
+  const YamlNode* metrics = telemetry.find("metrics");
+  if (wiring == Wiring::as_collector) {
+    serve_metrics(metrics == nullptr ? YamlNode() : *metrics, components, diagnostics);
+  } else if (const YamlNode* address = find_path(telemetry, {"metrics", "address"})) {
+    diagnostics.add_ignored("service.telemetry.metrics.address", address->line);
+  } else if (metrics != nullptr && metrics->find("readers") != nullptr) {
+    diagnostics.add(Severity::warning,
+                    "the service/telemetry/metrics/readers configuration is not supported; this "
+                    "program's own metrics are at /metrics, and prometheus.exporter.self has them");
+  }
+  for (const std::string_view name : {"processors", "propagators"}) {
+    const YamlNode* given = find_path(telemetry, {"traces", name});
+    if (given == nullptr) continue;
+    diagnostics.add(
+        severity_in(wiring, Severity::critical),
+        fmt::format("the service/telemetry/traces/{} configuration is not supported", name),
+        given->line);
+  }
+}
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,154 @@
+#include "convert/otelcol/translation.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "convert/otelcol/environment.h"
+#include "convert/otelcol/structure.h"
+#include "convert/otelcol/telemetry.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+void collect_members(const YamlNode& node, std::string_view key,
+                     std::vector<const YamlMember*>& found) {
+  for (const YamlNode& item : node.items) collect_members(item, key, found);
+  for (const YamlMember& member : node.members) {
+    if (member.key == key) found.push_back(&member);
+    collect_members(member.value, key, found);
+  }
+}
+
+// Returns the line of the setting that has become this statement of ours, or 0. Most settings keep
+// their names, and their values tell those of one name apart.
+size_t line_of_setting(const YamlNode& settings, std::string_view statement) {
+  std::vector<const YamlMember*> found;
+  collect_members(settings, statement.substr(0, statement.find_first_of(" :")), found);
+  for (const YamlMember* member : found) {
+    const YamlNode& value = member->value.items.empty() ? member->value : member->value.items[0];
+    if (value.is_scalar() && statement.contains(quote(value.text))) return member->line;
+  }
+  return found.size() == 1 ? found.front()->line : 0;
+}
+
+// Returns "a.b.c" for the line `a.b "c" {`, and an empty text for a line within a block.
+std::string component_of(std::string_view line) {
+  const auto parts = split(line, '"');
+  if (line.starts_with('\t') || parts.size() < 3) return {};
+  return fmt::format("{}.{}", trim(parts[0]), parts[1]);
+}
+
+}  // namespace
+
+Result<Translation> Translation::create(MergedSources sources, Catalogue catalogue) {
+  Translation translation(std::move(sources));
+  if (!translation.has_mistakes()) translation.check_structure();
+  if (!translation.has_mistakes()) translation.translate(catalogue);
+  if (!translation.has_mistakes()) return translation;
+  auto mistakes = translation.describe_all(Severity::critical);
+  std::ranges::move(translation.describe_all(Severity::error), std::back_inserter(mistakes));
+  return fail(fmt::format("{}", fmt::join(mistakes, "\n")), ErrorKind::invalid);
+}
+
+// A file often keeps components for later. It should run although we lack their types.
+void Translation::remove_unused() {
+  YamlNode& root = sources_.root;
+  for (const Section section : sections) {
+    YamlNode* components = Settings(root).find(key_of(section));
+    if (components == nullptr) continue;
+    std::erase_if(components->members, [&](const YamlMember& member) {
+      if (is_in_service(root, section, member.key)) return false;
+      if (find_kind(section, type_of(member.key)) == nullptr) {
+        sources_.diagnostics.add(Severity::warning,
+                                 fmt::format("{} {} has an unknown type, but is not in use",
+                                             name_of(section), quote(member.key)),
+                                 member.line);
+      }
+      return true;
+    });
+  }
+}
+
+void Translation::check_structure() {
+  std::vector<StructureMistake> mistakes;
+  if (auto mistake = check_service(sources_.root)) mistakes.push_back(*std::move(mistake));
+  remove_unused();
+  std::ranges::move(find_unknown_parts(sources_.root, Wiring::as_collector),
+                    std::back_inserter(mistakes));
+  if (mistakes.empty()) mistakes = check_signals(sources_.root);
+  for (const auto& [line, message, advice] : mistakes) {
+    sources_.diagnostics.add(Severity::critical,
+                             advice.empty() ? message : fmt::format("{}; {}", message, advice),
+                             line);
+  }
+}
+
+void Translation::translate(Catalogue catalogue) {
+  Diagnostics& diagnostics = sources_.diagnostics;
+  std::vector<Component> components;
+  convert_telemetry(sources_.root, Wiring::as_collector, components, diagnostics);
+  CollectorConverter converter({.root = sources_.root,
+                                .catalogue = catalogue,
+                                .purpose = Purpose::run,
+                                .wiring = Wiring::as_collector});
+  if (const auto converted = converter.convert(components, diagnostics); !converted) {
+    const auto mistakes = converter.mistakes();
+    for (const auto& [line, message] : mistakes) diagnostics.add(Severity::critical, message, line);
+    if (mistakes.empty()) diagnostics.add(Severity::critical, converted.error().message());
+    return;
+  }
+  origins_ = converter.origins();
+  Conversion written;
+  finish(std::move(components), catalogue, written);
+  text_ = with_variables(written.text);
+  for (const Diagnostic& mistake : written.diagnostics.all()) {
+    // The writer's messages begin with the component and the attribute.
+    const std::string_view all = mistake.summary;
+    const std::string_view component = all.substr(0, all.find(": "));
+    const std::string_view rest =
+        origins_.contains(component) ? trim(all.substr(component.size()), ": ") : all;
+    const Diagnostic located = locate(component, rest, rest);
+    diagnostics.add(Severity::critical, located.summary, located.line);
+  }
+}
+
+std::vector<std::string> Translation::describe_all(Severity severity) const {
+  std::vector<std::string> texts;
+  for (const Diagnostic& each : sources_.diagnostics.all()) {
+    if (each.severity != severity) continue;
+    std::string text = sources_.lines.describe(each.line, each.summary);
+    // Each pipeline has its own copy of a processor, with the same mistakes.
+    if (!contains(texts, text)) texts.push_back(std::move(text));
+  }
+  return texts;
+}
+
+std::string Translation::describe(size_t line_of_text, std::string_view message) const {
+  const auto lines = split(text_, '\n');
+  if (line_of_text == 0 || line_of_text > lines.size()) return std::string(message);
+  size_t head = line_of_text - 1;
+  while (head > 0 && (lines[head].empty() || lines[head].starts_with('\t') || lines[head] == "}"))
+    --head;
+  const Diagnostic located =
+      locate(component_of(lines[head]), trim(lines[line_of_text - 1]), message);
+  return sources_.lines.describe(located.line, located.summary);
+}
+
+Diagnostic Translation::locate(std::string_view component, std::string_view statement,
+                               std::string_view message) const {
+  const auto origin = origins_.find(component);
+  if (origin == origins_.end()) return {Severity::critical, std::string(message)};
+  const auto& [section, id] = origin->second;
+  const YamlMember& source =
+      *std::ranges::find(sources_.root.find(key_of(section))->members, id, &YamlMember::key);
+  const size_t line = line_of_setting(source.value, statement);
+  return {.severity = Severity::critical,
+          .summary = fmt::format("{}/{}: {}", name_of(section), id, message),
+          .line = line == 0 ? source.line : line};
+}
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,42 @@
+// A Collector's configuration as one of ours that behaves like the Collector, for `alloy otel`.
+// Its user never sees our text, so everything that is wrong is reported at its line in the YAML.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "convert/draft.h"
+#include "convert/otelcol/collector.h"
+#include "convert/otelcol/sources.h"
+
+namespace alloy::convert::otelcol {
+
+class Translation {
+ public:
+  // The error has a line for each mistake: "config.yaml:12: ...".
+  static Result<Translation> create(MergedSources sources, Catalogue catalogue);
+
+  const std::string& text() const { return text_; }
+  // Returns what the translation leaves out, in the same form as mistakes.
+  std::vector<std::string> warnings() const { return describe_all(Severity::warning); }
+  // Returns a message about a line of text() as one about the YAML from which that line comes.
+  std::string describe(size_t line_of_text, std::string_view message) const;
+
+ private:
+  explicit Translation(MergedSources sources) : sources_(std::move(sources)) {}
+
+  void remove_unused();
+  void check_structure();
+  void translate(Catalogue catalogue);
+  bool has_mistakes() const { return sources_.diagnostics.forbid_output(false); }
+  std::vector<std::string> describe_all(Severity severity) const;
+  Diagnostic locate(std::string_view component, std::string_view statement,
+                    std::string_view message) const;
+
+  MergedSources sources_;
+  CollectorConverter::Origins origins_;
+  std::string text_;
+};
+
+}  // namespace alloy::convert::otelcol

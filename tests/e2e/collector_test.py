@@ -1,0 +1,250 @@
+"""Runs files of an OpenTelemetry Collector with `alloy otel`."""
+import functools
+import http.server
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import threading
+import unittest
+import urllib.request
+
+import peers
+from peers import ALLOY, BUSY, Process, Story, eventually, free_port
+
+SMALL = """receivers:
+  otlp:
+    protocols:
+      http:
+        endpoint: 127.0.0.1:0
+processors:
+  batch:
+    timeout: 1s
+exporters:
+  nop:
+service:
+  pipelines:
+    logs:
+      receivers: [otlp]
+      processors: [batch]
+      exporters: [nop]
+"""
+NO_METRICS = "--set=service.telemetry.metrics.level=none"
+
+
+def attributes(**values):
+    return [{"key": key, "value": {"stringValue": value}} for key, value in values.items()]
+
+
+class CollectorStory(Story):
+    def write(self, name, text):
+        path = pathlib.Path(self.folder) / name
+        path.write_text(text)
+        return path
+
+    def validate(self, *flags, program=(ALLOY, "otel"), **variables):
+        done = subprocess.run([*program, "validate", *flags], cwd=self.folder, env=variables,
+                              capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        return done.returncode, done.stderr
+
+    def run_collector(self, text, *flags):
+        """Returns when the health check passes."""
+        self.port, self.health = free_port(), free_port()
+        self.config = self.write("c.yaml", text)
+        self.collector = self.enter(Process(
+            ["env", f"PORT={self.port}", ALLOY, "otel", f"--config={self.config}", *flags,
+             f"--set=extensions.health_check.endpoint=127.0.0.1:{self.health}",
+             *([] if "extensions: [" in text else ["--set=service.extensions=[health_check]"]),
+             f"--storage.path={self.folder}/data"], self.folder, "collector"))
+        eventually(lambda: not self.collector.alive() or self.get(self.health, "/")[0] == 200)
+        self.assertTrue(self.collector.alive(), self.collector.log())
+
+    def get(self, port, path):
+        return peers.http(f"http://127.0.0.1:{port}{path}")
+
+    def post(self, name, body, headers=None):
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.port}/v1/{name}", json.dumps(body).encode(),
+            {"Content-Type": "application/json", **(headers or {})})
+        with urllib.request.urlopen(request, timeout=30 * BUSY) as response:
+            self.assertEqual(response.status, 200)
+
+
+class Validation(CollectorStory):
+    def test_mistakes_are_reported_at_their_line(self):
+        for old, new, expected in [
+                ("batch", "bacth", 'c.yaml:7: \'processors\' unknown type: "bacth" for id: "bacth"; '
+                                   'did you mean "batch"?'),
+                ("nop", "clickhouse", "this program has datadog, debug, "),
+                ("timeout: 1s", "timeuot: 1s", "c.yaml:8: processor/batch: there is no counterpart"),
+                ("timeout: 1s", "timeout: soon", "c.yaml:8: not a valid duration"),
+                ("timeout: 1s", "send_batch_max_size: 5", "c.yaml:7: processor/batch: "),
+                ("1s", "${1}", 'c.yaml:8: "1" is not the name of a variable'),
+                ("1s", "${vault:x}", 'c.yaml:8: the scheme "vault" is none of'),
+                ("1s", "${env:LOOP}", "c.yaml:8: there are too many references"),
+                ("[nop]", "[nop/2]", 'c.yaml:16: service::pipelines::logs: references exporter'),
+                ("[batch]", "[batch, batch]", 'c.yaml:15: processor "batch" is in this pipeline twice'),
+                ("batch", "span", 'c.yaml:15: processor "span" doesn\'t pass on logs'),
+                ("logs:", "profiles:", 'c.yaml:13: unknown pipeline type "profiles"'),
+                ("  nop:", "  nop:\n    auth: {authenticator: a}", "c.yaml:11: exporter/nop: ")]:
+            with self.subTest(new):
+                self.write("c.yaml", SMALL.replace(old, new))
+                status, said = self.validate("--config=c.yaml", LOOP="${env:LOOP}")
+                self.assertEqual(status, 1)
+                self.assertIn(expected, said)
+
+    def test_later_sources_win_and_are_named(self):
+        self.write("c.yaml", SMALL)
+        self.write("bad.yaml", "processors:\n  batch:\n    timeout: soon\n")
+        both = ("--config", "c.yaml", "--config=file:bad.yaml")
+        self.assertIn("bad.yaml:3: not a valid", self.validate(*both)[1])
+        for mend in ("--set=processors.batch.timeout=2s", "--config=env:MEND",
+                     "--config=yaml:processors::batch::timeout: ${UNSET:-2s}",
+                     "--config=yaml:processors::batch: ${env:MAP}"):
+            with self.subTest(mend):
+                self.assertEqual(self.validate(*both, mend, MAP="{timeout: 2s}",
+                                               MEND="processors: {batch: {timeout: 2s}}"), (0, ""))
+        self.assertIn("--set a.b:1: ", self.validate("--config=c.yaml", "--set=a.b=1")[1])
+        self.assertIn("at least one config flag", self.validate()[1])
+
+    def test_a_source_can_be_a_url_and_the_program_can_be_called_otelcol(self):
+        self.write("c.yaml", SMALL.replace("  nop:", "  nop:\n  clickhouse:"))
+        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=self.folder)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        link = pathlib.Path(self.folder) / "otelcol"
+        link.symlink_to(os.path.abspath(ALLOY))
+        url = f"--config=http://127.0.0.1:{server.server_port}/"
+        status, said = self.validate(url + "c.yaml", "--feature-gates=a.b", program=[link])
+        self.assertEqual(status, 0, said)
+        self.assertIn('(http):11: exporter "clickhouse" has an unknown type, but is not in use', said)
+        self.assertIn("the feature gate a.b has no effect", said)
+        self.assertIn("answered 404", self.validate(url + "none", program=[link])[1])
+
+    def test_the_format_otel_converts_what_grafana_alloy_lacks(self):
+        path = self.write("c.yaml", SMALL)
+        convert = functools.partial(subprocess.run, capture_output=True, text=True, check=False)
+        self.assertIn('otelcol.exporter.nop "default"',
+                      convert([ALLOY, "convert", "-f", "otel", path]).stdout)
+        self.assertIn('the format "otel" converts it',
+                      convert([ALLOY, "convert", "-f", "otelcol", path]).stderr)
+
+
+class Running(CollectorStory):
+    def test_pipelines_share_components_as_in_the_collector_and_reload(self):
+        served, own, pprof, zpages = (free_port() for _ in range(4))
+        text = f"""
+receivers: {{otlp: {{protocols: {{http: {{endpoint: "127.0.0.1:${{env:PORT}}"}}}}}}}}
+processors:
+  batch: {{timeout: 10ms}}
+  resource: {{attributes: [{{key: stage, value: first, action: upsert}}]}}
+  filter: {{metrics: {{exclude: {{match_type: regexp, metric_names: ["^hid.*"]}}}}}}
+connectors: {{count: , forward: }}
+exporters:
+  prometheus:
+    endpoint: 127.0.0.1:{served}
+    namespace: shop
+    const_labels: {{price: $$5}}
+    resource_to_telemetry_conversion: {{enabled: true}}
+extensions: {{pprof: {{endpoint: "127.0.0.1:{pprof}"}}, zpages: {{endpoint: "127.0.0.1:{zpages}"}}}}
+service:
+  extensions: [health_check, pprof, zpages]
+  telemetry: {{metrics: {{readers: [pull: {{exporter: {{prometheus: {{host: 127.0.0.1, port: {own}}}}}}}]}}}}
+  pipelines:
+    logs: {{receivers: [otlp], processors: [batch], exporters: [count]}}
+    metrics: {{receivers: [count], processors: [batch], exporters: [prometheus]}}
+    metrics/in: {{receivers: [otlp], processors: [filter], exporters: [forward]}}
+    metrics/out: {{receivers: [forward], processors: [resource], exporters: [prometheus]}}
+"""
+        self.run_collector(text)
+
+        def send(second):
+            point = {"startTimeUnixNano": str(second * 10**9), "timeUnixNano": str((second + 1) * 10**9)}
+            delta = {"aggregationTemporality": 1, "isMonotonic": True,
+                     "dataPoints": [{**point, "asInt": "3"}]}
+            histogram = {"aggregationTemporality": 2, "dataPoints": [
+                {**point, "count": "3", "sum": 9, "explicitBounds": [2, 10], "bucketCounts": [1, 2, 0]}]}
+            self.post("metrics", {"resourceMetrics": [{"scopeMetrics": [{"metrics": [
+                {"name": "orders", "sum": delta}, {"name": "hidden", "sum": delta},
+                {"name": "wait", "unit": "s", "histogram": histogram}]}]}]})
+
+        def page():
+            return self.get(served, "/metrics")[1]
+        send(1)
+        send(2)
+        self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}, {}]}]}]})
+        eventually(lambda: 'shop_log_record_count_total{price="$5"} 2\n' in page())
+        labels = 'price="$5",stage="first"'
+        self.assertIn(f"shop_orders_total{{{labels}}} 6\n", page())
+        self.assertNotIn("hidden", page())
+        self.assertIn("# TYPE shop_wait_seconds histogram\n", page())
+        self.assertEqual([line.split()[-1] for line in page().splitlines() if line.startswith("shop_wait")],
+                         ["1", "3", "3", "9", "3"])
+        self.assertIn("otelcol_receiver_accepted_log_records_total", self.get(own, "/metrics")[1])
+        self.assertIn("otelcol.processor.batch.logs_default", self.get(zpages, "/debug/servicez")[1])
+        self.assertEqual(self.get(pprof, "/debug/pprof/")[0], 200)
+        for port in (own, pprof, zpages, served):
+            self.assertEqual(self.get(port, "/-/ready")[0], 404)
+
+        self.config.write_text(text.replace("10ms", "soon"))
+        self.collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: "c.yaml:4: not a valid duration" in self.collector.log())
+        self.config.write_text(text.replace("first", "second"))
+        self.collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: "config reloaded" in self.collector.log())
+        send(3)
+        self.assertIn('shop_orders_total{price="$5",stage="second"} 3\n', page())
+        self.assertIn(f"shop_orders_total{{{labels}}} 6\n", page())
+        self.assertEqual(self.collector.stop(), 0)
+
+    def test_routes_take_their_items_although_one_backend_is_down(self):
+        names = ("errors", "acme", "copies", "rest")
+        files = "".join(f"  file/{name}: {{path: {self.folder}/{name}, flush_interval: 10ms}}\n"
+                        for name in names)
+        pipelines = "".join(f"    logs/{name}: {{receivers: [routing], exporters: [file/{name}]}}\n"
+                            for name in names)
+        self.run_collector(f"""
+receivers: {{otlp: {{protocols: {{http: {{endpoint: "127.0.0.1:${{PORT}}", include_metadata: true}}}}}}}}
+processors: {{batch: {{timeout: 10ms, metadata_keys: [X-Tenant]}}}}
+connectors:
+  routing:
+    default_pipelines: [logs/rest]
+    table:
+      - {{statement: 'route() where attributes["team"] == "a"', action: copy,
+          pipelines: [logs/down, logs/copies]}}
+      - {{context: log, condition: severity_number >= 17, pipelines: [logs/errors]}}
+      - {{context: request, condition: 'request["X-Tenant"] == "acme"', pipelines: [logs/acme]}}
+exporters:
+  otlp_http: {{endpoint: "http://127.0.0.1:{free_port()}"}}
+{files}service:
+  pipelines:
+    logs: {{receivers: [otlp], processors: [batch], exporters: [routing]}}
+    logs/down: {{receivers: [routing], exporters: [otlp_http]}}
+{pipelines}""", NO_METRICS)
+        for team, tenant in (("a", "acme"), ("b", "other")):
+            records = [{"severityNumber": number, "body": {"stringValue": f"{team}{number}"}}
+                       for number in (9, 17)]
+            self.post("logs", {"resourceLogs": [{"resource": {"attributes": attributes(team=team)},
+                                                 "scopeLogs": [{"logRecords": records}]}]},
+                      {"X-Tenant": tenant})
+
+        def bodies(name):
+            return sorted(record["body"]["stringValue"]
+                          for line in (pathlib.Path(self.folder) / name).read_text().splitlines()
+                          for resource in json.loads(line)["resourceLogs"]
+                          for scope in resource["scopeLogs"] for record in scope["logRecords"])
+        expected = [["a17", "b17"], ["a9"], ["a17", "a9"], ["b9"]]
+        eventually(lambda: self.assertEqual([bodies(name) for name in names], expected) is None)
+
+    def test_the_health_check_fails_while_a_receiver_has_no_port(self):
+        self.run_collector(SMALL, NO_METRICS)
+        self.config.write_text(SMALL.replace("otlp", "otlp/2").replace(":0", f":{self.health}"))
+        self.collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: self.get(self.health, "/") == (503, '{"status":"Server not available"}'))
+
+
+if __name__ == "__main__":
+    unittest.main()
