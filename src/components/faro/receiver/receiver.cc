@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "component/start_failures.h"
 #include "components/faro/receiver/service.h"
 #include "components/shared/own_http_server.h"
 #include "services/identity.h"
@@ -37,7 +38,8 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     }
     service_->configure(arguments, source_maps_);
     arguments_ = std::move(arguments);
-    co_await listen();
+    if (const auto listening = co_await listen(); !listening)
+      StartFailures::note(options(), listening.error());
     co_return Result<>();
   }
 
@@ -47,7 +49,7 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     while (co_await clock().sleep(is_listening_ ? source_maps_->tidy_interval() : listen_again,
                                   stop) == Wake::elapsed) {
       source_maps_->tidy();
-      if (!is_listening_) co_await listen();
+      if (!is_listening_) (void)co_await listen();
     }
     co_await server_.stop();
     service_->close();
@@ -75,12 +77,12 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
   }
 
   // A port that is taken is no mistake of the configuration: it may become free.
-  Task<> listen() {
+  Task<Result<>> listen() {
     HttpServerArguments server;
     server.http.emplace();
     server.http->listen_address = arguments_.server.listen_address;
     server.http->listen_port = arguments_.server.listen_port;
-    const auto listening =
+    auto listening =
         co_await server_.update(server, [service = service_](net::ServerRequest request) {
           return Service::answer(service, std::move(request));
         });
@@ -90,6 +92,7 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     } else {
       report_unhealthy(fmt::format("server has terminated: {}", listening.error().message()));
     }
+    co_return listening;
   }
 
   const std::shared_ptr<Service> service_;
