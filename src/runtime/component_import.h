@@ -8,8 +8,9 @@
 
 namespace alloy::runtime {
 
-// Creates a source from a component that exports `content` and has an argument `url`.
-std::unique_ptr<ImportSource> make_component_import(Environment& environment,
+// Creates a source from a component that exports `content` and has an argument `url`. `id` is that
+// of make_import_source().
+std::unique_ptr<ImportSource> make_component_import(const std::string& id, Environment& environment,
                                                     const ComponentType& type);
 
 }  // namespace alloy::runtime

@@ -1,6 +1,9 @@
 #include "runtime/component_node.h"
 
 #include "base/url_credentials.h"
+#include "component/start_failures.h"
+#include "runtime/component_roles.h"
+#include "runtime/rehearsal.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/guards.h"
@@ -70,23 +73,79 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }
+  const TentativeLoad& tentative = environment_.tentative;
+  if (tentative.has_port_wish(*this)) co_return Outcome();
+  if (tentative.is_judging()) {
+    if (const auto guarded = check_guards(*type_.arguments, decoded->get()); !guarded)
+      co_return failed(guarded.error().message());
+  }
+  if (instance != nullptr && tentative.is_rehearsing() && !provides_values(type_))
+    co_return co_await rehearse(std::move(instance), *std::move(decoded), std::move(context));
   if (instance == nullptr || context.occasion == Occasion::load)
     log_warnings(*type_.arguments, context.block->body, context.file->name(), make_logger());
   if (instance == nullptr) co_return co_await build(*std::move(decoded));
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 
+// Checks the arguments and leaves the component as it is.
+Task<Outcome> ComponentNode::rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
+                                      BlockContext context) {
+  TentativeLoad& tentative = environment_.tentative;
+  if (tentative.is_restoring()) co_return Outcome();
+  const Result<> accepted = co_await rehearse_update(&type_, make_options(*instance), arguments);
+  if (!accepted)
+    co_return failed("updating component: " + hide_url_secrets(accepted.error().message()));
+  Arguments running;
+  {
+    std::lock_guard lock(mutex_);
+    running = arguments_;
+  }
+  if (!listens_differently(type_, running.get(), arguments.get())) co_return Outcome();
+  // Structs of arguments can't be copied, so the block is decoded once more.
+  const auto moved = decode(*type_.arguments, context.block->body,
+                            {.scope = *context.scope, .file = context.file->name()});
+  if (!moved) co_return std::unexpected(Failure::decoding(moved.error()));
+  copy_outputs(type_, running.get(), moved->get());
+  tentative.add_move(
+      join_path(module_id_, id()),
+      [self = std::static_pointer_cast<ComponentNode>(shared_from_this()), instance,
+       with_old_outputs = *moved] { return self->update(instance, with_old_outputs); });
+  co_return Outcome();
+}
+
+Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
+  Component* const component = instance->component.get();
+  // A running component may be in the middle of something on its strand.
+  Result<> applied = is_running_
+                         ? co_await boost::asio::co_spawn(strand_, apply(component, arguments),
+                                                          boost::asio::use_awaitable)
+                         : co_await apply(component, arguments);
+  auto* const start_failures = environment_.options.services.find<StartFailures>();
+  if (start_failures == nullptr) co_return applied;
+  Result<> started = start_failures->take(join_path(module_id_, id()));
+  co_return applied&& environment_.tentative.is_judging() ? std::move(started) : std::move(applied);
+}
+
+// Whether a port that is in use is a failure only shows when the whole load has been rehearsed.
+Outcome ComponentNode::failure_or_port_wish(std::string_view doing, const Error& error) {
+  Failure failure =
+      Failure::whole(fmt::format("{} component: {}", doing, hide_url_secrets(error.message())));
+  failure.may_pass = true;
+  TentativeLoad& tentative = environment_.tentative;
+  const std::optional<int> port = port_in_use(error.message());
+  if (!port || !tentative.is_judging() || !tentative.is_rehearsing())
+    return std::unexpected(std::move(failure));
+  tentative.add_port_wish({shared_from_this(), *port,
+                           fmt::format("{}: {}", join_path(module_id_, id()), failure.message)});
+  return {};
+}
+
 Task<Outcome> ComponentNode::build(Arguments arguments) {
   health_.forget_report();
   auto instance = std::make_shared<Instance>();
   instance->component = type_.create(make_options(*instance));
-  const auto built = co_await apply(instance->component.get(), arguments);
-  if (!built) {
-    Failure failure =
-        Failure::whole("building component: " + hide_url_secrets(built.error().message()));
-    failure.may_pass = true;
-    co_return std::unexpected(std::move(failure));
-  }
+  const auto built = co_await apply_to(instance.get(), arguments);
+  if (!built) co_return failure_or_port_wish("building", built.error());
   {
     std::lock_guard lock(mutex_);
     instance_ = std::move(instance);
@@ -98,19 +157,10 @@ Task<Outcome> ComponentNode::build(Arguments arguments) {
 }
 
 Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Arguments arguments) {
-  // A running component may be in the middle of something on its strand.
-  const Result<> updated = is_running_ ? co_await boost::asio::co_spawn(
-                                             strand_, apply(instance->component.get(), arguments),
-                                             boost::asio::use_awaitable)
-                                       : co_await apply(instance->component.get(), arguments);
+  const Result<> updated = co_await apply_to(instance.get(), arguments);
   std::lock_guard lock(mutex_);
   update_failed_ = !updated;
-  if (!updated) {
-    Failure failure =
-        Failure::whole("updating component: " + hide_url_secrets(updated.error().message()));
-    failure.may_pass = true;
-    co_return std::unexpected(std::move(failure));
-  }
+  if (!updated) co_return failure_or_port_wish("updating", updated.error());
   arguments_ = std::move(arguments);
   co_return Outcome();
 }
@@ -128,7 +178,9 @@ void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
     std::lock_guard lock(mutex_);
     arguments = arguments_;
   }
-  const Result<> guarded = outcome ? check_guards(*type_.arguments, arguments.get()) : Result<>();
+  const Result<> guarded = outcome && arguments != nullptr
+                               ? check_guards(*type_.arguments, arguments.get())
+                               : Result<>();
   if (guarded) return health_.evaluated(outcome, now);
   make_logger().warn(guarded.error().message());
   health_.evaluated(failed(guarded.error().message()), now);

@@ -52,6 +52,10 @@ class ComponentNode final : public Node, private ComponentHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  Task<Outcome> rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
+                         BlockContext context);
+  Task<Result<>> apply_to(Instance* instance, Arguments arguments);
+  Outcome failure_or_port_wish(std::string_view doing, const Error& error);
   Task<Outcome> build(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);
   Logger make_logger() const;

@@ -116,6 +116,7 @@ Task<Outcome> LoggingNode::evaluate(BlockContext context) {
         "log not supported on this platform");
   if (own_logs_ == nullptr && !block.write_to.empty())
     co_return failed("there is nothing to hand the program's log on");
+  if (tentative_.is_rehearsing()) co_return Outcome();
   if (own_logs_ != nullptr) own_logs_->set_receivers(block.write_to);
   sink_->configure(block.level.value, block.format.value);
   co_return Outcome();
@@ -132,6 +133,7 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   if (arguments_ != nullptr && equal(*schema, arguments_.get(), decoded->get()))
     co_return Outcome();
+  if (tentative_.is_rehearsing()) co_return Outcome();
   const std::shared_ptr<const void> arguments = *std::move(decoded);
   // A failed attempt may have left a partial state, which only another one can repair.
   arguments_.reset();

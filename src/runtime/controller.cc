@@ -4,7 +4,9 @@
 #include "runtime/config_metrics.h"
 #include "runtime/environment.h"
 #include "runtime/heap_room.h"
+#include "runtime/load_or_keep.h"
 #include "runtime/module.h"
+#include "runtime/module_lock.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -43,6 +45,14 @@ std::unexpected<LoadFailure> failure(LoadFailure::Stage stage, syntax::Diagnosti
                                      .sources = std::move(sources)});
 }
 
+// `stage` applies unless the structure is wrong.
+std::unexpected<LoadFailure> failure(ModuleFailure of_module, LoadFailure::Stage stage) {
+  auto failed = failure(of_module.is_structure ? LoadFailure::Stage::structure : stage,
+                        std::move(of_module.diagnostics), {});
+  failed.error().may_pass = of_module.may_pass;
+  return failed;
+}
+
 // What the components of a usual configuration take, per byte of its text.
 constexpr size_t heap_bytes_per_byte = 26;
 
@@ -60,11 +70,20 @@ struct Controller::State {
       : environment(std::move(options)), metrics(environment.options.cluster_name) {}
 
   bool is_root() const { return environment.options.id.empty(); }
+  bool keeps_former() const;
+  void note_attempt(const std::string& tried_hash, bool is_success);
+  Task<Result<>> read_lock();
+  void enforce_former_lock();
+  Task<LoadResult> apply(ModuleContent content);
+  Task<LoadResult> apply_or_keep(ModuleContent content);
 
   Environment environment;
   std::shared_ptr<Module> root;
   AsyncLock loading;
   ConfigMetrics metrics;
+  // These belong to the configuration in force, and are guarded by `loading`.
+  std::string module_path;
+  ModuleLock::Entries locked_modules;
 
   mutable std::mutex mutex;  // Guards everything below.
   std::vector<syntax::SourcePointer> sources;
@@ -72,6 +91,63 @@ struct Controller::State {
   bool is_started = false;
   bool is_shut_down = false;
 };
+
+// Before the first success there is nothing to keep.
+bool Controller::State::keeps_former() const {
+  std::lock_guard lock(mutex);
+  return environment.options.keeps_on_failure && is_started;
+}
+
+// Grafana Alloy shows the hash of the last attempt, whatever runs.
+void Controller::State::note_attempt(const std::string& tried_hash, bool is_success) {
+  const bool shows_running = keeps_former();
+  std::lock_guard lock(mutex);
+  metrics.tried(shows_running ? hash : tried_hash, is_success, environment.options.clock.wall());
+}
+
+Task<Result<>> Controller::State::read_lock() {
+  const ControllerOptions& options = environment.options;
+  if (options.lock_file.empty()) co_return Result<>();
+  auto entries = co_await run_blocking(options.executor.blocking(),
+                                       [&] { return read_lock_file(options.lock_file); });
+  if (!entries)
+    co_return std::unexpected(std::move(entries).error().with_context("reading the lock file"));
+  options.module_lock->enforce(*std::move(entries), options.lock_file);
+  co_return Result<>();
+}
+
+void Controller::State::enforce_former_lock() {
+  const ControllerOptions& options = environment.options;
+  if (!options.lock_file.empty()) options.module_lock->enforce(locked_modules, options.lock_file);
+}
+
+Task<LoadResult> Controller::State::apply(ModuleContent content) {
+  environment.is_first_load_of_program = is_root() && root->structure() == nullptr;
+  auto loaded = co_await root->load(std::move(content));
+  environment.is_first_load_of_program = false;
+  if (loaded) co_return LoadResult();
+  if (loaded.error().is_structure) enforce_former_lock();
+  co_return failure(std::move(loaded).error(), LoadFailure::Stage::evaluation);
+}
+
+Task<LoadResult> Controller::State::apply_or_keep(ModuleContent content) {
+  using Stage = LoadFailure::Stage;
+  const auto former = [this] {
+    enforce_former_lock();
+    std::lock_guard lock(mutex);
+    return *parse({.files = sources, .module_path = module_path});
+  };
+  auto loaded =
+      co_await load_or_keep(root.get(), &environment.tentative, std::move(content), former);
+  if (loaded) co_return LoadResult();
+  Refusal refusal = std::move(loaded).error();
+  auto failed = failure(std::move(refusal.failure),
+                        refusal.is_former_kept ? Stage::refused : Stage::evaluation);
+  if (!refusal.of_former.empty())
+    failed.error().message +=
+        "; the former configuration fails too: " + refusal.of_former.summary();
+  co_return failed;
+}
 
 std::unique_ptr<Controller> Controller::create(ControllerOptions options) {
   auto state = std::make_unique<State>(std::move(options));
@@ -91,7 +167,7 @@ Task<LoadResult> Controller::load_path(std::string path) {
                             [path, this] { return state_->environment.options.read(path); });
   if (source) co_return co_await load(*std::move(source));
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
-  state_->metrics.tried(no_hash, false, state_->environment.options.clock.wall());
+  state_->note_attempt(no_hash, false);
   co_return std::unexpected(LoadFailure{.message = source.error().message()});
 }
 
@@ -109,33 +185,43 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   hashing.spawn(calculate_hash(source, hash));
   auto content = parse(source);
   co_await hashing.join();
-  state_->metrics.tried(*hash, content.has_value(), state_->environment.options.clock.wall());
-  if (!content)
+  if (!content) {
+    state_->note_attempt(*hash, false);
     co_return failure(Stage::parsing, std::move(content).error(), std::move(source.files));
+  }
+  if (const auto locked = co_await state_->read_lock(); !locked) {
+    state_->note_attempt(*hash, false);
+    co_return std::unexpected(LoadFailure{.message = locked.error().message()});
+  }
 
   const HeapRoom room(heap_bytes_per_byte * source.size());
-  state_->environment.is_first_load_of_program =
-      state_->is_root() && state_->root->structure() == nullptr;
-  auto loaded = co_await state_->root->load(*std::move(content));
-  state_->environment.is_first_load_of_program = false;
-  if (!loaded && loaded.error().is_structure)
-    co_return failure(Stage::structure, std::move(loaded).error().diagnostics,
-                      std::move(source.files));
+  const bool keeps_former = state_->keeps_former();
+  LoadResult loaded;
+  if (keeps_former) {
+    loaded = co_await state_->apply_or_keep(*std::move(content));
+  } else {
+    // Grafana Alloy counts a load as successful once its text is parsed.
+    state_->note_attempt(*hash, true);
+    loaded = co_await state_->apply(*std::move(content));
+  }
   bool is_first = false;
-  {
+  if (loaded || loaded.error().stage == Stage::evaluation) {
+    state_->module_path = source.module_path;
+    if (const ModuleLock* modules = state_->environment.options.module_lock)
+      state_->locked_modules = modules->entries();
     std::lock_guard lock(state_->mutex);
     state_->sources = source.files;
     state_->hash = *hash;
-    is_first =
-        loaded.has_value() && !std::exchange(state_->is_started, loaded || state_->is_started);
+    is_first = loaded && !std::exchange(state_->is_started, true);
   }
+  if (keeps_former) state_->note_attempt(*hash, loaded.has_value());
   if (is_first) co_await state_->root->start();
-  if (loaded) co_return LoadResult();
-  const bool may_pass = loaded.error().may_pass;
-  auto failed =
-      failure(Stage::evaluation, std::move(loaded).error().diagnostics, std::move(source.files));
-  failed.error().may_pass = may_pass;
-  co_return failed;
+  if (!loaded) loaded.error().sources = std::move(source.files);
+  co_return loaded;
+}
+
+bool Controller::may_run(std::string_view global_id) const {
+  return state_->environment.tentative.is_under_way() || has_component(global_id);
 }
 
 void Controller::refuse_loads() {

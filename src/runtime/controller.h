@@ -36,6 +36,8 @@ class ConfiguredService {
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
 };
 
+class ModuleLock;
+
 struct ControllerOptions {
   std::string id;  // "" for the root, "remotecfg" for the remote configuration.
   std::span<const ComponentType* const> components;
@@ -52,6 +54,11 @@ struct ControllerOptions {
   bool community_enabled = false;
   std::string cluster_name;  // A label of alloy_config_hash.
   Duration shutdown_deadline = 10min;
+  // Whether a reload in which a component fails is taken back (load_or_keep.h).
+  bool keeps_on_failure = false;
+  // Imports from the network ask it. If it is null, they don't keep copies on disk either.
+  ModuleLock* module_lock = nullptr;
+  std::string lock_file = {};  // If there is one, each load reads it into `module_lock`.
   // Reads the configuration for load_path(). It is called on a thread that may block.
   std::function<Result<ConfigSource>(const std::string& path)> read = read_config;
 };
@@ -64,6 +71,7 @@ struct LoadFailure {
     structure,   // Unknown names, cycles, duplicates, ...: nothing has changed.
     evaluation,  // The new configuration is in force (except at the first load, where nothing runs
                  // after a failure), but some of its components have errors.
+    refused,     // Some components have failed, and the former configuration has been kept.
   };
   Stage stage = Stage::reading;
   // The reason if reading failed, and otherwise the summary of the diagnostics.
@@ -104,6 +112,8 @@ class Controller final : public ComponentDirectory {
 
   // Adds the metrics of the controllers and of all components. From any thread.
   void collect_metrics(MetricSink& out) const;
+  // Is has_component(), but true for any id while a load may still be taken back.
+  bool may_run(std::string_view global_id) const;
   // The texts that are in force.
   std::vector<syntax::SourcePointer> sources() const;
   // Returns their SHA-256 as ConfigSource has it; empty if there are none.

@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "runtime/controller.h"
+#include "runtime/tentative_load.h"
 
 namespace alloy::runtime {
 
@@ -16,6 +17,7 @@ struct Environment {
   std::unordered_map<std::string_view, const ComponentType*> components;
   // If this load fails, the program ends before anything has run.
   std::atomic<bool> is_first_load_of_program = false;
+  TentativeLoad tentative;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

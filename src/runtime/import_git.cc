@@ -3,10 +3,12 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "base/url_credentials.h"
 #include "runtime/async_lock.h"
 #include "runtime/blocks.h"
 #include "runtime/git_clone.h"
 #include "runtime/import_source.h"
+#include "runtime/module_lock.h"
 #include "values/secret.h"
 
 namespace alloy::runtime {
@@ -157,10 +159,20 @@ class GitSource final : public ImportSource {
   // The newest content that can be had; what is wrong with the remote is noted if there is a clone.
   Task<Result<ConfigSource>> pull(GitImport arguments, StopToken stop) {
     const auto hold = co_await pulling_.lock(AsyncLock::Mode::exclusive);
-    CO_TRY(const auto update, co_await clone_.update(arguments.wanted(), stop));
+    ModuleLock* const module_lock = environment_.options.module_lock;
+    const ModuleOrigin origin{hide_url_credentials(arguments.repository), arguments.revision,
+                              arguments.path};
+    GitRevision wanted = arguments.wanted();
+    if (module_lock != nullptr) {
+      CO_TRY(const auto locked, module_lock->find(origin));
+      if (locked) wanted.revision = locked->commit;
+    }
+    CO_TRY(const auto update, co_await clone_.update(std::move(wanted), stop));
     auto content = co_await run_blocking(
         environment_.options.executor.blocking(),
         [folder = clone_.folder(), path = arguments.path] { return read_inside(folder, path); });
+    if (content && module_lock != nullptr)
+      CO_TRY(module_lock->admit(origin, *content, update.commit));
     std::lock_guard lock(mutex_);
     trouble_.reset();
     if (!update.fetched)

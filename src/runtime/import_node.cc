@@ -54,10 +54,17 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
     source_failed_ |= !content.has_value();
   }
   if (!content) co_return std::unexpected(std::move(content).error());
-  co_await apply(*std::move(content), occasion);
+  co_await take(*std::move(content), occasion);
   if (occasion == Occasion::load) withhold_if_bad();
   is_evaluated_ = true;
   co_return Outcome();
+}
+
+Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
+  co_await apply(content, occasion);
+  if (!is_whole()) co_return;
+  if (const auto kept = co_await source_->keep_copy(std::move(content)); !kept)
+    logger_.warn("failed to keep a copy of the imported content", {{"err", kept.error()}});
 }
 
 // Bad content fails neither the load nor the import: users of what is missing do.
@@ -211,8 +218,8 @@ Task<> ImportNode::run(StopToken stop) {
     source_failed_ = true;
   };
   co_await source_->run(
-      [this](ConfigSource content) { return apply(std::move(content), Occasion::change); },
-      on_error, std::move(stop));
+      [this](ConfigSource content) { return take(std::move(content), Occasion::change); }, on_error,
+      std::move(stop));
 }
 
 Task<> ImportNode::close() {

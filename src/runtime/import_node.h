@@ -45,6 +45,7 @@ class ImportNode final : public Node {
   };
 
  private:
+  Task<> take(ConfigSource content, Occasion occasion);
   Task<> apply(ConfigSource content, Occasion occasion);
   Task<std::expected<void, Rejection>> load(ConfigSource content, Occasion occasion);
   void withhold_if_bad();

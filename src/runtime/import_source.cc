@@ -1,11 +1,9 @@
 #include "runtime/import_source.h"
 
-#include <filesystem>
-
-#include "base/file.h"
 #include "base/text.h"
 #include "runtime/blocks.h"
 #include "runtime/component_import.h"
+#include "runtime/config_watch.h"
 
 namespace alloy::runtime {
 namespace {
@@ -61,11 +59,6 @@ struct FileArguments {
   }
 };
 
-// A writer that empties a file before it fills it again should not be seen in between.
-constexpr Duration settle_time = 30ms;
-// Other files of the folder may change all the time.
-constexpr int settle_rounds_max = 10;
-
 // import.file "m" { filename = ... }
 class FileSource final : public ImportSource {
  public:
@@ -97,16 +90,13 @@ class FileSource final : public ImportSource {
   Task<> run(std::function<Task<>(ConfigSource)> on_content,
              std::function<void(const Error&)> on_error, StopToken stop) override {
     while (!stop.stop_requested()) {
-      StopSource detectors_stop;
-      TaskGroup detectors(environment_.options.executor.any());
       const auto [arguments, updates] = current();
-      detectors.spawn(poll(changed_, arguments.poll_frequency, detectors_stop.get_token()));
-      if (arguments.detector == Detector::fsnotify)
-        detectors.spawn(watch(changed_, arguments, detectors_stop.get_token()));
-      while (co_await changed_->wait(stop) == Wake::notified) {
-        for (int round = 0; round < settle_rounds_max; ++round)
-          if (co_await changed_->wait(stop, settle_time) != Wake::notified) break;
-        if (stop.stop_requested() || updates != current().second) break;
+      ConfigWatch watch({.path = arguments.filename,
+                         .poll_frequency = arguments.poll_frequency,
+                         .uses_inotify = arguments.detector == Detector::fsnotify},
+                        environment_.options.executor, environment_.options.clock, changed_);
+      while (co_await watch.wait(stop)) {
+        if (updates != current().second) break;
         auto content = co_await read(arguments.filename);
         if (updates != current().second) break;
         if (content)
@@ -114,8 +104,7 @@ class FileSource final : public ImportSource {
         else
           on_error(content.error());
       }
-      detectors_stop.request_stop();
-      co_await detectors.join();
+      co_await watch.end();
     }
   }
 
@@ -128,28 +117,6 @@ class FileSource final : public ImportSource {
   Task<Result<ConfigSource>> read(std::string filename) {
     return run_blocking(environment_.options.executor.blocking(),
                         [name = std::move(filename)] { return read_config(name); });
-  }
-
-  Task<> poll(std::shared_ptr<Event> changed, Duration frequency, StopToken stop) {
-    while (co_await environment_.options.clock.sleep(frequency, stop) == Wake::elapsed)
-      changed->notify();
-  }
-
-  Task<> watch(std::shared_ptr<Event> changed, FileArguments arguments, StopToken stop) {
-    namespace fs = std::filesystem;
-    const fs::path path(arguments.filename);
-    std::error_code ignored;
-    while (!stop.stop_requested()) {
-      const bool is_directory = fs::is_directory(path, ignored);
-      fs::path directory = is_directory ? path : path.parent_path();
-      if (directory.empty()) directory = ".";
-      const bool any_name = is_directory || fs::is_symlink(path, ignored);
-      const auto on_change = [&](std::string_view name) {
-        if (any_name || name.empty() || name == path.filename().native()) changed->notify();
-      };
-      if (!co_await watch_directory(directory.string(), on_change, stop))
-        co_await environment_.options.clock.sleep(arguments.poll_frequency, stop);
-    }
   }
 
   Environment& environment_;
@@ -172,7 +139,7 @@ std::unique_ptr<ImportSource> make_import_source(std::string_view name, const st
   const std::string_view component = name == "import.http" ? "remote.http" : name;
   if (const auto type = environment.components.find(component);
       type != environment.components.end())
-    return make_component_import(environment, *type->second);
+    return make_component_import(id, environment, *type->second);
   if (name == "import.git") return make_git_import(id, environment);
   return nullptr;
 }

@@ -22,6 +22,8 @@ class ImportSource {
   // Calls `on_content` whenever there is new content, and `on_error` when it can't be got.
   virtual Task<> run(std::function<Task<>(ConfigSource)> on_content,
                      std::function<void(const Error&)> on_error, StopToken stop) = 0;
+  // Called with content that has turned out to be a good module, for starts without its source.
+  virtual Task<Result<>> keep_copy(ConfigSource) { co_return Result<>(); }
   virtual bool has_task() const { return true; }
 };
 

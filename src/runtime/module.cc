@@ -83,7 +83,8 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
   const StructurePointer previous = structure();
   auto trees = content.statements;  // Kept for the evaluations that follow.
-  auto built = build_structure(*factory_, options_.kind, previous.get(), std::move(content));
+  auto built =
+      build_structure(*factory_, options_.kind, known_nodes(previous).get(), std::move(content));
   if (!built)
     co_return std::unexpected(
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
@@ -100,6 +101,21 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (diagnostics.empty()) co_return std::expected<void, ModuleFailure>();
   co_return std::unexpected(
       ModuleFailure{.diagnostics = std::move(diagnostics), .may_pass = may_pass});
+}
+
+// A load that is taken back has to find the nodes that it had removed.
+StructurePointer Module::known_nodes(StructurePointer present) const {
+  if (set_aside_.empty()) return present;
+  const auto all = std::make_shared<Structure>(0);
+  const auto add = [&](const StructurePointer& structure) {
+    for (const Member& member : structure->members) {
+      const auto index = static_cast<uint32_t>(all->members.size());
+      if (all->by_id.emplace(member.node->id(), index).second) all->members.push_back(member);
+    }
+  };
+  std::ranges::for_each(set_aside_, add);
+  add(present);
+  return all;
 }
 
 void Module::log_warnings(const Structure& structure) const {
@@ -138,6 +154,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
     end_span(std::move(span), *member.node, outcome);
     if (!outcome) {
       report(member, outcome.error(), diagnostics);
+      if (occasion == Occasion::load) environment_.tentative.note_failure();
       *may_pass = *may_pass || outcome.error().may_pass;
       logger.error("failed to evaluate config",
                    {{"node", member.node->id()}, {"err", outcome.error().message}});
@@ -197,7 +214,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   }
   if (!outcome || !member.node->is_switched_off()) {
     member.node->evaluated(outcome, environment_.options.clock.wall());
-  } else if (extent == Extent::one_node) {
+  } else if (extent == Extent::one_node && !environment_.tentative.is_under_way()) {
     discard_if_ended(*member.node);
   }
   co_return outcome;

@@ -91,6 +91,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Span start_span(std::string_view name, const TraceContext* parent) const;
   void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;
   void log_warnings(const Structure& structure) const;
+  StructurePointer known_nodes(StructurePointer present) const;
   void replace_structure(StructurePointer next);
   void publish_exports();
 
@@ -113,6 +114,10 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Running.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
+  Task<> stop_former(StructurePointer previous, StructurePointer next);
+  static Task<> stop_set_aside(std::shared_ptr<Module> self);
+  bool postpones_start();
+  static Task<> start_postponed(std::shared_ptr<Module> self);
   void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);
@@ -129,6 +134,10 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   TaskGroup tasks_;
   StopSource stop_;
   AsyncLock lock_;  // A load holds it exclusively, evaluations outside of loads share it.
+  // The structures that were replaced during a tentative load, the oldest first. Their nodes go on
+  // until it is decided. Guarded by `lock_`.
+  std::vector<StructurePointer> set_aside_;
+  std::atomic<bool> is_start_postponed_ = false;
 
   mutable std::mutex mutex_;  // Guards everything below, and the schedules of the nodes.
   StructurePointer structure_;

@@ -58,7 +58,7 @@ Task<Outcome> TracingNode::evaluate(BlockContext context) {
   const auto decoded = decode<TracingBlock>(
       context.block->body, {.scope = *context.scope, .file = context.file->name()});
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
-  if (tracer_ == nullptr) co_return Outcome();
+  if (tracer_ == nullptr || tentative_.is_rehearsing()) co_return Outcome();
   Tracer::Settings settings{.sampling_fraction = decoded->sampling_fraction,
                             .remote = std::nullopt,
                             .sends_context = decoded->send_traceparent,

@@ -97,14 +97,28 @@ inline constexpr ComponentType experimental_type = {.name = "test.experimental",
                                                     .arguments = &schema_of<ValueArguments>,
                                                     .exports = &schema_of<ValueExports>,
                                                     .create = create<ValueComponent>};
-inline constexpr const ComponentType* types[] = {&experimental_type, &value_type};
+// It exports nothing, so a load treats it as one that passes telemetry on.
+class SinkComponent final : public ComponentWith<ValueArguments> {
+ public:
+  using ComponentWith::ComponentWith;
+  Result<> update(ValueArguments arguments) override {
+    options().services.get<Journal>().add("update " + options().global_id());
+    if (arguments.fail) return fail("told to fail");
+    return {};
+  }
+};
+inline constexpr ComponentType sink_type = {.name = "test.sink",
+                                            .doc = "Takes what it is given.",
+                                            .arguments = &schema_of<ValueArguments>,
+                                            .create = create<SinkComponent>};
+inline constexpr const ComponentType* types[] = {&experimental_type, &sink_type, &value_type};
 inline constexpr std::string_view types_left_out[] = {"test.left_out"};
 
 // A program around a controller.
 class Program {
  public:
   explicit Program(Stability stability = Stability::generally_available, unsigned threads = 2,
-                   std::string id = "")
+                   std::string id = "", bool keeps_on_failure = false)
       : executor_(threads) {
     services_.add(journal);
     log_sink_->configure(LogLevel::error, LogFormat::logfmt);
@@ -117,7 +131,8 @@ class Program {
                                       .services = services_,
                                       .services_elsewhere = {"http"},
                                       .storage_path = "/tmp/never-written",
-                                      .stability_min = stability});
+                                      .stability_min = stability,
+                                      .keeps_on_failure = keeps_on_failure});
   }
   ~Program() { shutdown(); }
 

@@ -1,0 +1,19 @@
+// The last good texts of an import.http on disk, for starts without its server. There are two, so
+// that a load which is taken back finds the one before. Everything here blocks.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+
+namespace alloy::runtime {
+
+// `request` identifies what was asked for; a copy only stands in for the same request.
+Result<> keep_module_copy(const std::string& folder, const std::string& request,
+                          const std::string& text);
+
+// Returns the intact copies, the newest first.
+std::vector<std::string> read_module_copies(const std::string& folder, const std::string& request);
+
+}  // namespace alloy::runtime
