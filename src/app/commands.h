@@ -15,9 +15,11 @@ Command validate_command();
 Command convert_command();
 Command fmt_command();
 Command graphql_command();
+Command lock_command();
 Command lsp_command();
 // `name` is "otel", or that of the program if it stands in for a Collector.
 Command otel_command(const std::string& name);
+Command plan_command();
 Command test_command();
 Command tools_command();
 Command storage_command();

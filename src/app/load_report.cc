@@ -20,6 +20,8 @@ std::string describe_load_failure(const LoadFailure& failure, std::string_view p
   const bool is_unread =
       failure.stage == LoadFailure::Stage::reading || failure.stage == LoadFailure::Stage::parsing;
   if (is_unread) return fmt::format("reading config path {}: {}", quote(path), failure.message);
+  if (failure.stage == LoadFailure::Stage::refused)
+    return "the former configuration goes on, because the new one fails: " + failure.message;
   return "error during the initial load: " + failure.message;
 }
 

@@ -8,6 +8,7 @@
 
 #include "app/build_details.h"
 #include "app/cluster_options.h"
+#include "app/config_watcher.h"
 #include "app/deploy_mode.h"
 #include "app/foreign_config.h"
 #include "app/load_report.h"
@@ -15,6 +16,7 @@
 #include "app/pages/configuration_api.h"
 #include "app/pages/trial_api.h"
 #include "app/peer_list.h"
+#include "app/plan/plan_api.h"
 #include "app/process_setup.h"
 #include "app/remotecfg/service.h"
 #include "app/seed.h"
@@ -28,6 +30,7 @@
 #include "base/memory_limit.h"
 #include "base/text.h"
 #include "component/registry.h"
+#include "component/start_failures.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -35,8 +38,8 @@
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/outgoing/sync_demand.h"
 #include "components/shared/shared_http_clients.h"
-#include "runtime/blocks.h"
 #include "runtime/controller.h"
+#include "runtime/module_lock.h"
 #include "runtime/validate.h"
 #include "services/cluster/cluster_service.h"
 #include "services/http/http_service.h"
@@ -100,6 +103,7 @@ class Program {
     services_.add<ScrapedTargets>(scraped_targets_);
     services_.add<CostMeter>(cost_meter_);
     services_.add<Tracer>(tracer_);
+    if (options_.keeps_on_failure) services_.add<StartFailures>(start_failures_);
     metrics_.registry().function("alloy_labelstore_global_ids_count",
                                  "How many different series are known.", MetricType::gauge,
                                  [this] { return static_cast<double>(series_.size()); });
@@ -116,7 +120,8 @@ class Program {
                                   .controller = *remote_controller_,
                                   .identity = identity_,
                                   .storage_path = options_.storage_path,
-                                  .module_path = runtime::module_path_of(config_path_)});
+                                  .module_path = runtime::module_path_of(config_path_),
+                                  .keeps_on_failure = options_.keeps_on_failure});
     controller_ = Controller::create(controller_options());
     for (const Controller* controller : {controller_.get(), remote_controller_.get()})
       metrics_.add_source([=](MetricSink& out) {
@@ -143,12 +148,11 @@ class Program {
   Task<> finish_errand();
   static Task<Result<>> reload(Program* self);
   std::optional<SupportBundleParts> support_bundle();
-  const Schema* schema_of_block(std::string_view name) const;
-  runtime::ValidateOptions validate_options() const;
 
   const RunOptions& options_;
   const std::string config_path_;
   const Errand* const errand_;
+  const runtime::ValidateOptions validation_ = strict_validation(options_.source);
   Console& console_;
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
   const MemoryLimit memory_limit_;
@@ -184,9 +188,8 @@ class Program {
   ScrapedTargets scraped_targets_;
   CostMeter cost_meter_{series_, real_clock(), memory_};
   ConfigurationApi configuration_api_{
-      real_clock(), executor_.blocking(),
-      [this](std::string_view name) { return schema_of_block(name); },
-      [this](const runtime::ConfigSource& source) { return validate(source, validate_options()); },
+      real_clock(), executor_.blocking(), schema_of_block,
+      [this](const runtime::ConfigSource& source) { return validate(source, validation_); },
       scraped_targets_};
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
@@ -218,8 +221,14 @@ class Program {
              configuration_api_.add_routes(router, api);
              pages::CostApi{cost_meter_, series_, executor_}.add_routes(router, api);
              add_trial_routes(router, api, series_, real_clock(), executor_.blocking());
+             plan::add_plan_route(
+                 router, {[this] { return controller_.get(); }, schema_of_block, validation_},
+                 executor_.blocking());
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
+  StartFailures start_failures_;
+  runtime::ModuleLock module_lock_;
+  runtime::ModuleLock remote_module_lock_;  // It allows any module.
   Services services_;
   std::unique_ptr<Controller> remote_controller_;  // Runs the remote configuration.
   std::unique_ptr<remotecfg::Service> remotecfg_;
@@ -227,14 +236,16 @@ class Program {
   UnownedFolders unowned_folders_{{.storage_path = options_.storage_path,
                                    .has_component =
                                        [this](const std::string& id) {
-                                         return controller_->has_component(id) ||
-                                                remote_controller_->has_component(id);
+                                         return controller_->may_run(id) ||
+                                                remote_controller_->may_run(id);
                                        },
                                    .clock = real_clock(),
                                    .logger = logger_.with({{"service", "storage"}}),
                                    .metrics = metrics_.registry()}};
   StopSource stop_;
   Event reload_requested_;
+  ConfigWatcher watcher_{
+      {config_path_, options_.lock_file, executor_, real_clock(), logger_, reload_requested_}};
   Result<int> status_ = 0;
 };
 
@@ -253,6 +264,9 @@ runtime::ControllerOptions Program::controller_options() {
           .community_enabled = options_.source.community_components,
           .cluster_name = options_.cluster.name,
           .shutdown_deadline = options_.shutdown_deadline,
+          .keeps_on_failure = options_.keeps_on_failure,
+          .module_lock = &module_lock_,
+          .lock_file = options_.lock_file,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
             if (errand_ != nullptr) return errand_->source;
             return read_any_config(options_.source, path, [this](const std::string& loss) {
@@ -268,7 +282,7 @@ Task<LoadResult> Program::load(Program* self) {
   LoadResult loaded = co_await self->controller_->load_path(self->config_path_);
   if (!loaded && !loaded.error().diagnostics.empty()) {
     LoadFailure& failure = loaded.error();
-    runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validate_options());
+    runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validation_);
   }
   self->configuration_api_.loaded(loaded, self->controller_->sources());
   if (const std::string hash = self->controller_->hash(); !hash.empty())
@@ -282,6 +296,8 @@ runtime::ControllerOptions Program::remote_controller_options() {
   runtime::ControllerOptions options = controller_options();
   options.id = "remotecfg";
   options.configured_services.clear();
+  options.module_lock = &remote_module_lock_;
+  options.lock_file.clear();
   for (const runtime::ServiceBlock& block : describe_service_blocks())
     options.services_elsewhere.emplace_back(block.name);
   return options;
@@ -385,6 +401,7 @@ void Program::watch_load(TaskGroup& group, const StopToken& stop) {
 
 // Returns whether the program can run.
 Task<bool> Program::load_first() {
+  if (options_.watches_config) co_await watcher_.begin();
   const LoadResult loaded = co_await load(this);
   if (loaded) {
     cluster_.become_participant();
@@ -404,6 +421,7 @@ Task<bool> Program::load_first() {
 Task<> Program::work(TaskGroup* group) {
   group->spawn(remotecfg_->run(stop_.get_token()));
   group->spawn(unowned_folders_.run(executor_.blocking(), stop_.get_token()));
+  if (options_.watches_config) group->spawn(watcher_.run(stop_.get_token()));
   co_await (errand_ != nullptr ? finish_errand() : follow_reloads());
 }
 
@@ -439,13 +457,13 @@ std::optional<SupportBundleParts> Program::support_bundle() {
       .runtime_flags = [this] { return describe_flags(options_); },
       .sources =
           [this] {
-            const auto schema = [this](std::string_view name) { return schema_of_block(name); };
             std::vector<std::pair<std::string, std::string>> texts;
             for (const auto& source : controller_->sources())
               texts.emplace_back(source->name.substr(source->name.rfind('/') + 1),
-                                 mask_secrets(source, schema));
+                                 mask_secrets(source, schema_of_block));
             for (const auto& source : remote_controller_->sources())
-              texts.emplace_back("remote-config/remote.alloy", mask_secrets(source, schema));
+              texts.emplace_back("remote-config/remote.alloy",
+                                 mask_secrets(source, schema_of_block));
             return texts;
           },
       .follow_log = [this](std::function<void(std::string_view)> follow) -> std::shared_ptr<void> {
@@ -454,25 +472,6 @@ std::optional<SupportBundleParts> Program::support_bundle() {
               follow(line);
             });
       }};
-}
-
-const Schema* Program::schema_of_block(std::string_view name) const {
-  for (const ComponentType* type : built_in_components())
-    if (type->name == name) return type->arguments;
-  if (const Schema* schema = runtime::config_block_schema(name)) return schema;
-  if (name == remotecfg_->block_name()) return remotecfg_->arguments();
-  for (const auto* service : blocks_.all())
-    if (service->block_name() == name) return service->arguments();
-  return nullptr;
-}
-
-runtime::ValidateOptions Program::validate_options() const {
-  return {.components = built_in_components(),
-          .components_left_out = components_left_out(),
-          .services = describe_service_blocks(),
-          .stability_min = options_.source.stability,
-          .community_enabled = options_.source.community_components,
-          .is_strict = true};
 }
 
 }  // namespace

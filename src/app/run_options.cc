@@ -47,6 +47,25 @@ void add_source_flags(FlagSet& flags, SourceOptions& o) {
   add_feature_flags(flags, o);
 }
 
+void add_change_flags(FlagSet& flags, RunOptions& o) {
+  const CustomValue on_failure = {
+      .type = "<policy>",
+      .words = {"apply", "keep"},
+      .set = [&o](std::string_view text) -> Result<> {
+        if (text != "apply" && text != "keep")
+          return fail("it must be apply or keep", ErrorKind::invalid);
+        o.keeps_on_failure = text == "keep";
+        return {};
+      },
+      .text = [&o] { return quote(o.keeps_on_failure ? "keep" : "apply"); }};
+  flags.add({"config.on-failure", on_failure,
+             "What to do with a reload in which a component fails: apply the rest of it, or keep "
+             "the former configuration"});
+  flags.add({"config.watch", &o.watches_config, "Reload when the configuration's files change"});
+  flags.add({"config.lock-file", &o.lock_file,
+             "File from `alloy lock` that says what import.git and import.http may load"});
+}
+
 void add_http_flags(FlagSet& flags, RunOptions& o) {
   flags.add({"server.http.listen-addr", &o.listen_address, "Address to listen on for HTTP"});
   flags.add({"server.http.memory-addr", &o.memory_address,
@@ -125,6 +144,7 @@ FlagSet source_flags(SourceOptions& options) {
 FlagSet run_flags(RunOptions& o) {
   FlagSet flags;
   add_source_flags(flags, o.source);
+  add_change_flags(flags, o);
   add_http_flags(flags, o);
   add_cluster_flags(flags, o.cluster);
   flags.add({"disable-reporting", &o.disable_reporting, "Do not report the use of components"});

@@ -56,6 +56,9 @@ struct RunOptions {
   bool enable_graphql_playground = false;
   ClusterOptions cluster;
   SourceOptions source;
+  bool keeps_on_failure = false;
+  bool watches_config = false;
+  std::string lock_file;
   bool disable_reporting = false;  // Nothing is ever reported; accepted for compatibility.
   std::string storage_path = "data-alloy/";
   Duration shutdown_deadline = 10min;

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "app/remotecfg/service.h"
+#include "component/registry.h"
+#include "runtime/blocks.h"
 
 namespace alloy::app {
 namespace {
@@ -79,6 +81,24 @@ std::vector<runtime::ServiceBlock> describe_service_blocks() {
   };
   for (std::string_view name : fixed_services) blocks.push_back({name, nullptr});
   return blocks;
+}
+
+const Schema* schema_of_block(std::string_view name) {
+  for (const ComponentType* type : built_in_components())
+    if (type->name == name) return type->arguments;
+  if (const Schema* schema = runtime::config_block_schema(name)) return schema;
+  for (const runtime::ServiceBlock& block : describe_service_blocks())
+    if (block.name == name) return block.arguments;
+  return nullptr;
+}
+
+runtime::ValidateOptions strict_validation(const SourceOptions& options) {
+  return {.components = built_in_components(),
+          .components_left_out = components_left_out(),
+          .services = describe_service_blocks(),
+          .stability_min = options.stability,
+          .community_enabled = options.community_components,
+          .is_strict = true};
 }
 
 std::vector<runtime::ConfiguredService*> ServiceBlocks::all() const {

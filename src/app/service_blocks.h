@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "app/run_options.h"
 #include "runtime/controller.h"
 #include "runtime/validate.h"
 #include "services/http/http_service.h"
@@ -23,6 +24,11 @@ class ServiceBlocks {
 
 // Returns the names and schemas of these blocks, for checking a configuration without running it.
 std::vector<runtime::ServiceBlock> describe_service_blocks();
+
+// Returns the schema of a component, a service or another top-level block; null if it is unknown.
+const Schema* schema_of_block(std::string_view name);
+// Returns the options for judging a text strictly, as a program with these flags would run it.
+runtime::ValidateOptions strict_validation(const SourceOptions& options);
 
 const Schema& http_block_schema();
 // The http block, on its own for tests.

@@ -104,6 +104,22 @@ class RemoteConfiguration(Story):
                            what="that to be counted")
         self.assertEqual(self.alloy.stop(), 0)
 
+    def test_with_keep_a_failed_configuration_is_refused_once_and_named(self):
+        self.serve(GOOD)
+        self.alloy = self.enter(Alloy(self.folder, self.config(), args=["--config.on-failure=keep"]))
+        eventually(self.is_healthy, what="the remote configuration to run")
+        self.server.content = FAILING.replace("remote", "other")
+        for name in ("a", "b", "c"):  # A change of the arguments triggers a request at once.
+            self.assertEqual(self.alloy.reload(self.config(f'  name = "{name}"\n'))[0], 200)
+            eventually(lambda: self.server.calls[-1][0] == "GetConfig", what="the server to be asked")
+            eventually(lambda: self.reported(b"was refused"), what="the failure to be reported")
+        refused = [name for name in self.alloy.metrics() if name.startswith("remotecfg_refused_hash")]
+        self.assertTrue(self.reported(refused[0].split('"')[1].encode()))
+        self.assertTrue(self.is_healthy())
+        self.assertNotIn("node exited", self.alloy.log())
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual(self.alloy.log().count("refused the new remote configuration"), 1)
+
     def test_a_start_with_a_broken_configuration_runs_the_cached_one(self):
         self.serve(GOOD)
         self.run_alloy()

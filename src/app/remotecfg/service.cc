@@ -20,6 +20,7 @@ constexpr int64_t jitter_milliseconds = 100;
 // Each attempt interrupts the configuration that runs, so they become rarer up to this.
 constexpr Duration retry_pause_max = 1h;
 constexpr std::string_view hash_name = "remotecfg_hash";
+constexpr std::string_view refused_name = "remotecfg_refused_hash";
 
 // FNV-1, 32 bits, as eight digits: what Grafana Alloy calls contents and cache files by.
 std::string short_hash(std::string_view bytes) {
@@ -80,6 +81,16 @@ void Service::Metrics::set_hash(std::string new_hash) {
   clear_hash();
   registry.gauge(hash_name, "The configuration that was last loaded.", {{"hash", new_hash}}).set(1);
   hash = std::move(new_hash);
+}
+
+void Service::Metrics::set_refused(std::string new_hash) {
+  if (!refused_hash.empty()) registry.remove(refused_name, {{"hash", refused_hash}});
+  refused_hash = std::move(new_hash);
+  if (refused_hash.empty()) return;
+  registry
+      .gauge(refused_name, "The configuration that was refused in favour of the former one.",
+             {{"hash", refused_hash}})
+      .set(1);
 }
 
 Service::Service(ServiceOptions options)
@@ -248,6 +259,13 @@ Task<> Service::use_answer(std::shared_ptr<Connection> connection, ConfigAnswer 
   conversation.received = std::move(received);
   if (is_old) co_return co_await go_on(std::move(connection));
   conversation.postponed.reset();
+  metrics_.set_refused("");
+  // After a restart, the last good configuration has to run before it can be kept. A bad one would
+  // otherwise get at its queues.
+  std::error_code ignored;
+  if (options_.keeps_on_failure && !is_loaded_ &&
+      std::filesystem::exists(connection->cache_path, ignored))
+    co_await use_cache(connection);
   if (is_loaded_ && answer.content == loaded_) co_return confirm(*connection);
   co_await use(std::move(connection), std::move(answer.content));
 }
@@ -265,6 +283,9 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
                        {{"config_hash", short_hash(content)}});
   if (const auto loaded = co_await load(content); !loaded) {
     metrics_.successful.set(0);
+    if (options_.keeps_on_failure && is_loaded_ &&
+        options_.controller.hash() == runtime::config_from_text("", loaded_).sha256())
+      co_return refuse(conversation, short_hash(content), loaded.error());
     conversation.status = {Status::failed, loaded.error().message()};
     options_.logger.error("failed to parse and load new remote configuration",
                           {{"err", loaded.error()}});
@@ -286,6 +307,18 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
   options_.logger.info("successfully loaded remote configuration",
                        {{"config_hash", short_hash(content)}, {"config_size", content.size()}});
   keep(*connection);
+}
+
+// The controller has kept the former configuration. This one is only tried again after the server
+// has offered another one.
+void Service::refuse(Conversation& conversation, std::string hash, const Error& why) {
+  conversation.postponed.reset();
+  conversation.status = {Status::failed,
+                         fmt::format("configuration {} was refused and {} goes on: {}", hash,
+                                     short_hash(loaded_), why.message())};
+  options_.logger.error("refused the new remote configuration, the former one goes on",
+                        {{"config_hash", hash}, {"err", why}});
+  metrics_.set_refused(std::move(hash));
 }
 
 // The server is not asked for it again: it may answer that nothing has changed.
@@ -368,6 +401,7 @@ Task<> Service::unload() {
     co_return;
   }
   metrics_.set_hash("");
+  metrics_.set_refused("");
   is_loaded_ = false;
 }
 

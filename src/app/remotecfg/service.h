@@ -46,7 +46,8 @@ struct ServiceOptions {
   runtime::Controller& controller;
   const Identity& identity;
   std::string storage_path;
-  std::string module_path;  // The module path of the program's own configuration.
+  std::string module_path;        // The module path of the program's own configuration.
+  bool keeps_on_failure = false;  // As the controller does.
 };
 
 class Service final : public runtime::ConfiguredService {
@@ -67,6 +68,7 @@ class Service final : public runtime::ConfiguredService {
 
     MetricRegistry& registry;
     std::optional<std::string> hash;  // The label of remotecfg_hash; empty: no configuration.
+    std::string refused_hash;         // The label of remotecfg_refused_hash; empty: none.
     Gauge& successful;
     Gauge& not_modified;
     Gauge& success_time;
@@ -76,6 +78,7 @@ class Service final : public runtime::ConfiguredService {
 
     void set_hash(std::string new_hash);
     void clear_hash();
+    void set_refused(std::string new_hash);
   };
   // A configuration that could not be loaded for a reason that may pass, while another one runs.
   struct Postponed {
@@ -116,6 +119,7 @@ class Service final : public runtime::ConfiguredService {
   Task<> use_answer(std::shared_ptr<Connection> connection, ConfigAnswer answer);
   Task<> go_on(std::shared_ptr<Connection> connection);
   Task<> use(std::shared_ptr<Connection> connection, std::string content);
+  void refuse(Conversation& conversation, std::string hash, const Error& why);
   static void postpone(Connection& connection, std::string content);
   void confirm(Connection& connection);
   Task<> restore(std::shared_ptr<Connection> connection);

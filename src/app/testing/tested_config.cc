@@ -35,6 +35,15 @@ void add_ids(const runtime::Controller& controller, const std::string& module,
 
 }  // namespace
 
+std::vector<std::unique_ptr<runtime::ConfiguredService>> checked_blocks(
+    const std::vector<runtime::ServiceBlock>& blocks) {
+  std::vector<std::unique_ptr<runtime::ConfiguredService>> services;
+  services.reserve(blocks.size());
+  for (const runtime::ServiceBlock& block : blocks)
+    services.push_back(std::make_unique<CheckedBlock>(block));
+  return services;
+}
+
 TestedConfig::TestedConfig(Surroundings& surroundings, WallTime start)
     : surroundings_(surroundings),
       clock_(start),
@@ -47,8 +56,7 @@ TestedConfig::TestedConfig(Surroundings& surroundings, WallTime start)
   services_.add<OwnLogs>(own_logs_);
   services_.add<MetricRegistry>(metrics_);
   services_.add<Cast>(cast_);
-  for (const runtime::ServiceBlock& block : surroundings_.services)
-    configured_services_.push_back(std::make_unique<CheckedBlock>(block));
+  configured_services_ = checked_blocks(surroundings_.services);
   controller_ = runtime::Controller::create(controller_options());
 }
 

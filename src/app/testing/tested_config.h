@@ -24,6 +24,10 @@ struct Surroundings {
   bool community_enabled = false;
 };
 
+// Returns services whose blocks are checked and have no effect.
+std::vector<std::unique_ptr<runtime::ConfiguredService>> checked_blocks(
+    const std::vector<runtime::ServiceBlock>& blocks);
+
 class TestedConfig {
  public:
   TestedConfig(Surroundings& surroundings, WallTime start);

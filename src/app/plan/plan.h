@@ -1,0 +1,46 @@
+// What a reload would do: the differences between the outlines of two configurations, and what they
+// mean for the components that run.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "app/plan/outline.h"
+
+namespace alloy::app::plan {
+
+struct RunningComponent {
+  bool has_ended = false;
+  uint64_t waiting_items = 0;
+};
+using Running = std::map<std::string, RunningComponent>;  // By global id.
+
+struct ChangedArgument {
+  std::string path;
+  std::string before;  // Empty if it isn't set, like `after`.
+  std::string after;
+};
+
+struct Change {
+  std::string_view action;  // "add", "change", "restart" or "remove".
+  std::string id;
+  std::vector<ChangedArgument> arguments = {};
+  std::string_view reason = {};  // Only of a restart.
+};
+
+struct DataAtRisk {
+  std::string id;
+  uint64_t waiting_items = 0;
+  std::string_view fate;
+};
+
+struct Plan {
+  std::vector<Change> changes;
+  std::vector<DataAtRisk> data_at_risk;
+};
+
+Plan make_plan(const Outline& before, const Outline& after, const Running& running);
+
+}  // namespace alloy::app::plan

@@ -1,0 +1,24 @@
+// POST /-/reload/plan: what a reload with the files in the request would do. Its path begins with
+// that of a reload, so every filter of `auth` that covers reloads covers it too.
+#pragma once
+
+#include "app/masked_source.h"
+#include "base/executor.h"
+#include "runtime/controller.h"
+#include "runtime/validate.h"
+#include "services/http/http_router.h"
+
+namespace alloy::app::plan {
+
+inline constexpr std::string_view plan_path = "/-/reload/plan";
+
+struct Surroundings {
+  // It is called for each request, and what it returns outlives the router.
+  std::function<const runtime::Controller*()> controller;
+  FindSchema find_schema;
+  runtime::ValidateOptions validation;
+};
+
+void add_plan_route(HttpRouter& router, Surroundings surroundings, const AnyExecutor& blocking);
+
+}  // namespace alloy::app::plan

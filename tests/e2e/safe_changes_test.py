@@ -1,0 +1,256 @@
+"""Tests --config.on-failure=keep, --config.watch and `alloy plan` on a program with waiting data."""
+import json
+import os
+import socket
+import subprocess
+import unittest
+
+from log_sink import LogSink
+from peers import ALLOY, Alloy, Story, eventually, free_port, http
+
+KEEP = ["--config.on-failure=keep"]
+LINES = [f"line {i}" for i in range(50)]
+QUICK = 'batch_wait = "50ms"\nmin_backoff_period = "50ms"\nmax_backoff_period = "200ms"'
+
+
+def writer(urls, label="out"):
+    return f'loki.write "{label}" {{\n' + "".join(f'endpoint {{\nurl = "{url}"\n{QUICK}\n}}\n' for url in urls) + "}\n"
+
+
+def api(port, label="in", to="out"):
+    return (f'loki.source.api "{label}" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\n'
+            f"forward_to = [loki.write.{to}.receiver]\n}}\n")
+
+
+def otlp(port, label="in"):
+    return (f'otelcol.receiver.otlp "{label}" {{\nhttp {{\nendpoint = "127.0.0.1:{port}"\n}}\n'
+            "output {\nlogs = [otelcol.exporter.loki.bridge.input]\n}\n}\n"
+            'otelcol.exporter.loki "bridge" {\nforward_to = [loki.write.out.receiver]\n}\n')
+
+
+def stage(expression):
+    return f'loki.process "p" {{\nforward_to = [loki.write.out.receiver]\nstage.regex {{\nexpression = "{expression}"\n}}\n}}\n'
+
+
+def is_open(port):
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+class WithWaitingLines(Story):
+    """Fifty lines wait for the second of two endpoints."""
+
+    def start(self, more, flags=()):
+        self.first, self.second = self.enter(LogSink()), self.enter(LogSink())
+        self.second.status = 503
+        (self.folder / "app.log").write_text("\n".join(LINES) + "\n")
+        self.source = (f'loki.source.file "app" {{\ntargets = [{{"__path__" = "{self.folder}/app.log"}}]\n'
+                       "forward_to = [loki.write.out.receiver]\n}\n")
+        self.both = writer([self.first.url, self.second.url])
+        self.alloy = self.enter(Alloy(self.folder, self.source + self.both + more, args=flags))
+        eventually(lambda: not self.first.missing(LINES), what="the first endpoint to get the lines")
+        eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 50, what="the lines to wait")
+
+    def assert_all_arrive_once(self):
+        self.second.status = 204
+        eventually(lambda: not self.second.missing(LINES), what="the second endpoint to get the lines")
+        self.assertEqual((self.first.repeated(), self.second.repeated()), ({}, {}))
+
+
+class Keep(WithWaitingLines):
+
+    def test_a_refused_reload_drops_no_queue_and_stops_nothing(self):
+        port, otlp_port = free_port(), free_port()
+        holder = self.enter(socket.create_server(("127.0.0.1", free_port())))
+        taken = holder.getsockname()[1]
+        self.start(api(port) + otlp(otlp_port) + stage("(?P<a>.)"), KEEP)
+        running = [name for name in self.alloy.metrics() if name.startswith("alloy_config_hash")]
+        syslog = f'loki.source.syslog "s" {{\nlistener {{\naddress = "127.0.0.1:{taken}"\n}}\nforward_to = []\n}}\n'
+        faro = f'faro.receiver "f" {{\nserver {{\nlisten_port = {taken}\n}}\noutput {{ }}\n}}\n'
+        in_use = "address already in use"
+        for mistake, reason in [
+                (api(taken), in_use), (api(taken, "new"), in_use), (otlp(taken), in_use), (otlp(taken, "new"), in_use),
+                (syslog, in_use), (faro, in_use), (api(port) + api(port, "twin"), in_use), (stage("("), "missing"),
+                (api(free_port()) + otlp(taken), in_use),
+                (f'local.file "f" {{\nfilename = "{self.folder}/none"\n}}\n', "no such file"),
+                (api(port).replace("listen_port =", "listen_port = [1] +"), "config.alloy:")]:
+            with self.subTest(mistake):
+                status, answer = self.alloy.reload(writer([self.first.url]) + mistake)
+                self.assertEqual(status, 400)
+                self.assertRegex(answer, f"the former configuration goes on.*{reason}")
+                self.assertTrue(is_open(port) and is_open(otlp_port))
+                self.assertEqual(http(self.alloy.url("/-/healthy"))[0], 200)
+        last = json.loads(http(self.alloy.url("/api/v1/configuration"))[1])["last_load"]
+        self.assertTrue(last["error"] and not last["applied"])
+        metrics = self.alloy.metrics()
+        self.assertEqual((metrics[running[0]], metrics["alloy_config_last_load_successful"]), (1, 0))
+        self.assertNotIn("node exited", self.alloy.log())
+        self.assert_all_arrive_once()
+        self.assertEqual(self.alloy.stop(), 0)
+
+    def test_a_good_reload_is_applied_during_an_outage_and_hands_ports_over(self):
+        port, otlp_port, moved = free_port(), free_port(), free_port()
+        self.start(api(port) + otlp(otlp_port), KEEP)
+        pipeline = self.source + self.both.replace("200ms", "100ms")
+        self.assertEqual(self.alloy.reload(pipeline + api(port, "renamed") + otlp(otlp_port, "renamed")),
+                         (200, "config reloaded\n"))
+        self.assertEqual(self.alloy.reload(pipeline + api(moved, "renamed") + otlp(port, "renamed"))[0], 200)
+        eventually(lambda: is_open(port) and is_open(moved) and not is_open(otlp_port), what="the ports to move")
+        self.assertEqual(http(self.alloy.url("/-/healthy"))[0], 200)
+        self.assert_all_arrive_once()
+
+    def test_changed_writers_of_all_kinds_are_rehearsed_without_harm(self):
+        sink = self.enter(LogSink())
+        address = sink.url.split("/")[2]
+        writers = "".join([
+            f'prometheus.remote_write "w" {{\nendpoint {{\nurl = "{sink.url}"\nremote_timeout = "7s"\n}}\n}}\n',
+            f'pyroscope.write "w" {{\nendpoint {{\nurl = "{sink.url}"\nremote_timeout = "7s"\n}}\n}}\n',
+            f'otelcol.exporter.otlphttp "w" {{\nclient {{\nendpoint = "{sink.url}"\ntimeout = "7s"\n}}\n}}\n',
+            f'otelcol.exporter.otlp "w" {{\ntimeout = "7s"\nclient {{\nendpoint = "{address}"\n}}\n}}\n',
+            'otelcol.processor.batch "w" {\ntimeout = "7s"\noutput {\nlogs = [otelcol.exporter.otlp.w.input]\n}\n}\n',
+            'otelcol.processor.tail_sampling "w" {\ndecision_wait = "7s"\npolicy {\nname = "a"\ntype = "always_sample"\n}\n'
+            "output {\ntraces = [otelcol.exporter.otlp.w.input]\n}\n}\n"])
+        alloy = self.enter(Alloy(self.folder, writers, args=KEEP))
+        self.assertEqual(alloy.reload(writers.replace("7s", "8s")), (200, "config reloaded\n"))
+        self.assertEqual(alloy.stop(), 0)
+
+
+def note(text):
+    return f'discovery.relabel "note" {{\ntargets = [{{text = "{text}"}}]\n}}\n'
+
+
+class Watch(Story):
+
+    def shows(self, text):
+        eventually(lambda: f'"{text}"' in json.dumps(self.alloy.component("discovery.relabel.note")), what=text)
+
+    def test_it_follows_writes_and_renames_but_not_an_emptied_file(self):
+        self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch"]))
+        self.alloy.config_path.write_text(note("written"))
+        self.shows("written")
+        (self.folder / "draft").write_text(note("renamed"))
+        os.replace(self.folder / "draft", self.alloy.config_path)
+        self.shows("renamed")
+        self.alloy.config_path.write_text("")
+        eventually(lambda: "the configuration is empty" in self.alloy.log(), what="a warning")
+        self.shows("renamed")
+        self.assertEqual(self.alloy.stop(), 0)
+
+    def test_it_follows_a_folder_whose_links_change_as_in_a_config_map(self):
+        self.alloy = Alloy(self.folder, "", args=["--config.watch"])
+        folder = self.alloy.config_path
+        folder.unlink()
+        folder.mkdir()
+
+        def publish(text):
+            (folder / f"..{text}").mkdir()
+            (folder / f"..{text}" / "note.alloy").write_text(note(text))
+            (folder / "..data_tmp").symlink_to(f"..{text}")
+            os.replace(folder / "..data_tmp", folder / "..data")
+
+        publish("first")
+        (folder / "note.alloy").symlink_to("..data/note.alloy")
+        self.enter(self.alloy)
+        publish("second")
+        self.shows("second")
+        (folder / "more.alloy").write_text(note("more").replace('"note"', '"more"'))
+        eventually(lambda: self.alloy.component("discovery.relabel.more"), what="the new file to be loaded")
+
+
+MODULE = """
+locals {{
+  is_on = {is_on}
+  names = {names}
+}}
+declare "pair" {{
+  argument "on" {{ }}
+  discovery.relabel "inner" {{
+    lifecycle {{ enabled = argument.on.value }}
+    targets = []
+  }}
+}}
+pair "a" {{ on = locals.is_on }}
+discovery.relabel "rules" {{
+  targets = []
+  dynamic "rule" {{
+    for_each = locals.names
+    content {{ target_label = rule.value }}
+  }}
+}}
+"""
+
+
+class Plan(WithWaitingLines):
+
+    def plan(self, config, *flags):
+        (self.folder / "next").write_text(config)
+        ended = subprocess.run([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", *flags, self.folder / "next"],
+                               capture_output=True, text=True, timeout=200)
+        return ended.returncode, ended.stdout + ended.stderr
+
+    def test_it_says_what_would_happen_and_changes_nothing(self):
+        port, other = free_port(), free_port()
+        module = MODULE.format(is_on="true", names='["x"]')
+        self.start(api(port) + module)
+        same = self.source.replace("= [loki", "= [ // A comment.\nloki").replace("receiver]", "receiver,\n]")
+        self.assertEqual(self.plan(same + self.both.replace("50ms", "0.05s") + api(port) + module), (0, "No changes.\n"))
+        status, text = self.plan(self.source + writer([self.first.url]) + api(other)
+                                 + MODULE.format(is_on="false", names='["y"]') + note("new"))
+        self.assertEqual(status, 0, text)
+        for line in ("add discovery.relabel.note\n", '    ~ rule[0].target_label = "x" -> "y"\n',
+                     f"restart loki.source.api.in: its server starts anew\n    ~ http.listen_port = {port} -> {other}\n",
+                     f'    - endpoint[1].url = "{self.second.url}"\n', "remove pair.a/discovery.relabel.inner\n",
+                     "1 to add, 2 to change, 1 to restart, 1 to remove.\n",
+                     "Data waits in loki.write.out (50 items): what waits for a removed endpoint is dropped.\n"):
+            self.assertIn(line, text)
+        text = self.plan((self.source + self.both).replace('"out"', '"new"').replace(".out.", ".new."))[1]
+        self.assertIn("~ forward_to = [loki.write.out.receiver] -> [loki.write.new.receiver]", text)
+        self.assertIn("Data waits in loki.write.out (50 items): it loses its owner", text)
+        status, text = self.plan('loki.write "a" {\nnonsense = 1\n}\n')
+        self.assertEqual(status, 1)
+        self.assertIn("next:2:1", text)
+        self.assertTrue(is_open(port) and not is_open(other))
+        self.assert_all_arrive_once()
+
+    def test_it_is_guarded_like_a_reload_and_shows_no_secret(self):
+        sink = self.enter(LogSink())
+        (self.folder / "password").write_text("hunter-login")
+        (self.folder / "file").write_text("hunter-file")
+        config = f"""
+            http {{
+              auth {{
+                basic {{
+                  username = "admin"
+                  password = "hunter-login"
+                }}
+                filter {{ paths = ["/-/reload"] }}
+              }}
+            }}
+            locals {{ token = "hunter-local" }}
+            local.file "f" {{ filename = "{self.folder}/file" }}
+            loki.write "out" {{
+              endpoint {{
+                url          = "{sink.url}?key=hunter-url"
+                bearer_token = locals.token
+                headers      = {{"X-Api-Key" = "hunter-header"}}
+                tenant_id    = "a"
+              }}
+            }}
+            """
+        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", "TENANT=hunter-environment"]))
+        self.assertIn("401", self.plan(config)[1])
+        login = ["--username=admin", f"--password-file={self.folder}/password"]
+        for tenant in ('sys.env("TENANT")', "local.file.f.content"):
+            status, text = self.plan(config.replace("hunter", "hunter2").replace('"a"', tenant), *login)
+            self.assertEqual(status, 0, text)
+            self.assertIn(f'tenant_id = "a" -> {tenant}', text)
+            self.assertIn('bearer_token = "..." (another value)', text)
+            self.assertNotIn("hunter", text)
+        # A condition must not tell whether a guess is right.
+        for guess in ("hunter-environment", "wrong"):
+            switched = f'discovery.relabel "g" {{\ntargets = []\nlifecycle {{ enabled = sys.env("TENANT") == "{guess}" }}\n}}\n'
+            self.assertIn("add discovery.relabel.g", self.plan(config + switched, *login)[1])
+
+
+if __name__ == "__main__":
+    unittest.main()
