@@ -1,5 +1,5 @@
-"""Runs random graphs of real components through outages, slow and refusing backends, reloads, renames,
-stops, kills, full disks and losses of power. An oracle outside the program holds each acknowledgement
+"""Runs random graphs of real components through outages, slow and refusing backends, reloads, refused
+reloads, renames, stops, kills, full disks and losses of power. An oracle outside the program holds each acknowledgement
 as an obligation.
 
 A seed decides the graph and the events.
@@ -12,12 +12,14 @@ A seed decides the graph and the events.
 import collections
 import concurrent.futures
 import contextlib
+import copy
 import itertools
 import json
 import os
 import random
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import time
@@ -49,6 +51,7 @@ class Round:
         kinds = [self.lose_power, self.reload, self.rename, self.stop, self.lose_power, self.kill, self.fill_disk]
         self.kinds = [kinds[seed % len(kinds)], *self.chance.sample(kinds, self.chance.randrange(3))]
         self.graph = Graph(has_fsync=self.chance.random() < (0.7 if self.lose_power in self.kinds else 0.1), chance=self.chance)
+        self.keeps = seed % 3 == 0  # It runs with --config.on-failure=keep.
         self.events = []
         self.problems = []
         self.troubled_since = {}  # When the backend of a signal had its first bad mood.
@@ -63,7 +66,8 @@ class Round:
             (folder / "gateway").mkdir()
             processes.enter_context(Alloy(folder / "gateway", gateway))
         self.disk = processes.enter_context(Disk(folder))
-        self.alloy = processes.enter_context(Alloy(folder, self.config(), FLAGS, self.disk.path, self.disk.watched))
+        flags = FLAGS + ["--config.on-failure=keep"] * self.keeps
+        self.alloy = processes.enter_context(Alloy(folder, self.config(), flags, self.disk.path, self.disk.watched))
         self.clients = {one.signal: Client(one.signal, self.port, random.Random(self.seed)) for one in self.graph.pipelines}
         self.accounts = [Account(self.graph.pipeline_of(one), one, self.clients[one.signal], self.backend.endpoints[one.name])
                          for one in self.graph.destinations]
@@ -85,6 +89,9 @@ class Round:
             self.flood()
         events = self.chance.choices([self.change_mood] * 3 + [self.pile_up] + self.kinds, k=EVENTS - 1)
         events.insert(self.chance.randrange(1, EVENTS), self.kinds[0])
+        if self.keeps:
+            for position in (EVENTS - 1, 2):
+                events.insert(position, self.refuse_reload)
         for event in events:
             event()
             time.sleep(self.chance.uniform(0.2, 2))
@@ -112,6 +119,27 @@ class Round:
         self.events.append("reload")
         marker = f'discovery.relabel "r{len(self.events)}" {{\ntargets = []\n}}\n'
         assert self.alloy.reload(self.config() + marker)[0] == 200
+
+    def refuse_reload(self):
+        """The file renames, redirects and removes destinations, and one of its components fails. The oracle
+        excuses nothing for it."""
+        graph = copy.deepcopy(self.graph)
+        for pipeline in graph.pipelines:
+            pipeline.renames += self.chance.randrange(2)
+            pipeline.destinations = self.chance.sample(pipeline.destinations, max(1, len(pipeline.destinations) - 1))
+            pipeline.destinations[0].renames += self.chance.randrange(2)
+        mistake = self.chance.choice(("port", "file", "certificate"))
+        self.events.append(f"refused {mistake}")
+        with socket.create_server(("127.0.0.1", free_port())) as holder:
+            taken = holder.getsockname()[1]
+            text = graph.text(taken if mistake == "port" else self.port, f"127.0.0.1:{taken}")
+            missing = self.alloy.folder / "missing"
+            text += {"port": "", "file": f'local.file "f" {{\nfilename = "{missing}"\n}}\n',
+                     # This only fails when the load is applied.
+                     "certificate": f'http {{\ntls {{\ncert_file = "{missing}"\nkey_file = "{missing}"\n}}\n}}\n'}[mistake]
+            status, answer = self.alloy.reload(text)
+        assert status == 400 and "the former configuration goes on" in answer, answer
+        self.alloy.config_path.write_text(self.config())
 
     def rename(self):
         renamed = self.chance.choice(self.graph.destinations + [one for one in self.graph.pipelines if one.has("batch")])
