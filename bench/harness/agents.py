@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 CONFIGS = pathlib.Path(__file__).resolve().parent / "configs"
 JOBS_OF_KIND = {
-    "alloy": {"metrics", "logs", "logs-pipeline", "otlp", "profiles", "idle", "scale"},
+    "alloy": {"metrics", "metrics-aggregate", "logs", "logs-pipeline", "otlp", "profiles", "idle", "scale"},
     "vmagent": {"metrics", "idle", "scale"},
     "prometheus": {"metrics", "idle", "scale"},
     "fluent-bit": {"logs", "logs-pipeline", "idle"},
@@ -64,10 +64,11 @@ class Agent:
         match self.kind:
             case "alloy":
                 is_second = options.remote_write == 2
+                is_experimental = is_second or job == "metrics-aggregate"
                 message = "io.prometheus.write.v2.Request" if is_second else "prometheus.WriteRequest"
                 return Launch([self.program, "run", config(f"{job}.alloy", MESSAGE=message),
                                f"--storage.path={data}", f"--server.http.listen-addr={address}",
-                               "--disable-reporting", *["--stability.level=experimental"] * is_second,
+                               "--disable-reporting", *["--stability.level=experimental"] * is_experimental,
                                *options.alloy_args.split()], ready_at)
             case "vmagent":
                 return Launch([self.program, f"-promscrape.config={config(f'{job}.yml')}",

@@ -9,7 +9,7 @@ from .run import Figures, Run, answers, free_port, get_json, note, per, post, wa
 class Scraping:
     """Starts the targets, the sink and the agent."""
 
-    def __init__(self, run: Run, series: int) -> None:
+    def __init__(self, run: Run, series: int, job: str = "metrics") -> None:
         options = run.options
         self.run = run
         self.interval: float = options.interval
@@ -24,7 +24,7 @@ class Scraping:
         wait_until(lambda: not targets.is_alive() or answers(f"{self._targets}/targets"), 90)
         if not targets.is_alive():
             raise RuntimeError(f"the targets don't start: {targets.last_words()}")
-        run.start_agent("metrics", TARGETS=run.agent.targets_text(get_json(f"{self._targets}/targets")),
+        run.start_agent(job, TARGETS=run.agent.targets_text(get_json(f"{self._targets}/targets")),
                         INTERVAL=f"{round(self.interval * 1000)}ms", URL=url)
 
     def served(self) -> float:
@@ -64,6 +64,20 @@ def steady(run: Run) -> Figures:
     scraping = Scraping(run, run.options.series)
     scraping.warm_up(scraping.interval)
     return scraping.measure(6 * scraping.interval) | scraping.count_losses()
+
+
+def aggregate(run: Run) -> Figures:
+    """Few samples arrive, so the figures are per sample that the targets have served."""
+    scraping = Scraping(run, run.options.series, "metrics-aggregate")
+    if not wait_until(lambda: scraping.served() >= 2 * scraping.series, 4 * scraping.interval + 40, 0.25):
+        run.check_agent()
+        note("  the targets weren't scraped twice during the warm-up")
+    before, served_before = run.now(), scraping.served()
+    time.sleep(run.options.duration or 8 * scraping.interval)
+    after, samples = run.now(), scraping.served() - served_before
+    return {"cpu_s_per_M": per((after.agent - before.agent) * 1e6, samples),
+            "samples_per_s": samples / (after.time - before.time), "series_sent": run.arrived()["series"],
+            "noise_cores": after.noise_since(before), **run.memory.figures(before.time)}
 
 
 def overload(run: Run) -> Figures:

@@ -30,6 +30,9 @@ SCENARIOS = {
     "metrics-max": Scenario(
         "the highest rate that one core holds", "metrics", metrics.highest_rate,
         f"samples_per_s cpu_s_per_M {MEMORY} {CHECKS}", "--cores 1 --interval 1 --series 200000"),
+    "metrics-aggregate": Scenario(
+        "a million series are added up over their pods", "metrics-aggregate", metrics.aggregate,
+        f"cpu_s_per_M samples_per_s series_sent {MEMORY} noise_cores", "--series 1000000 --interval 15"),
     "metrics-overload": Scenario(
         "more is due than a part of a core can scrape", "metrics", metrics.overload,
         "offered_per_s samples_per_s lag_max_ms rss_peak", "--cores 1 --interval 1 --series 1200000"),
