@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/exporter/unix/collectors/all.h"
-#include "components/prometheus/exporter/unix/collectors/mounts.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {

@@ -2,7 +2,6 @@
 #include <set>
 
 #include "components/prometheus/exporter/unix/collectors/all.h"
-#include "components/prometheus/exporter/unix/collectors/mounts.h"
 #include "components/prometheus/exporter/unix/filter.h"
 
 namespace alloy::prometheus::exporter_unix {

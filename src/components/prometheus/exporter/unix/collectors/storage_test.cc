@@ -4,7 +4,6 @@
 #include <thread>
 
 #include "base/thread_shortage.h"
-#include "components/prometheus/exporter/unix/collectors/mounts.h"
 #include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {

@@ -1,4 +1,4 @@
-#include "components/prometheus/exporter/unix/sources.h"
+#include "components/shared/kernel/kernel_files.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "text/number_text.h"
 
-namespace alloy::prometheus::exporter_unix {
+namespace alloy::kernel {
 namespace {
 
 template <class T>
@@ -165,4 +165,4 @@ std::vector<std::string_view> words(std::string_view text) {
   }
 }
 
-}  // namespace alloy::prometheus::exporter_unix
+}  // namespace alloy::kernel

@@ -7,9 +7,9 @@
 
 #include "base/duration.h"
 #include "base/error.h"
-#include "components/prometheus/exporter/unix/sources.h"
+#include "components/shared/kernel/kernel_files.h"
 
-namespace alloy::prometheus::exporter_unix {
+namespace alloy::kernel {
 
 struct Mount {
   std::string device;
@@ -53,4 +53,4 @@ class UsageReader {
   std::shared_ptr<Stuck> stuck_;
 };
 
-}  // namespace alloy::prometheus::exporter_unix
+}  // namespace alloy::kernel

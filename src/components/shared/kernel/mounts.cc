@@ -1,4 +1,4 @@
-#include "components/prometheus/exporter/unix/collectors/mounts.h"
+#include "components/shared/kernel/mounts.h"
 
 #include <condition_variable>
 #include <mutex>
@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "base/thread.h"
 
-namespace alloy::prometheus::exporter_unix {
+namespace alloy::kernel {
 namespace {
 
 // fstab(5) writes blanks as \040 and tabs as \011.
@@ -151,4 +151,4 @@ std::vector<Usage> UsageReader::read(const std::vector<std::string>& paths) {
   return usages;
 }
 
-}  // namespace alloy::prometheus::exporter_unix
+}  // namespace alloy::kernel
