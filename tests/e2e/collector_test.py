@@ -245,6 +245,47 @@ exporters:
         self.collector.child.send_signal(signal.SIGHUP)
         eventually(lambda: self.get(self.health, "/") == (503, '{"status":"Server not available"}'))
 
+    def test_host_metrics_agree_with_proc(self):
+        out = pathlib.Path(self.folder) / "out"
+
+        def kernel(file, name):
+            [line] = [line for line in pathlib.Path("/proc", file).read_text().splitlines()
+                      if line.split()[0] == name]
+            return int(line.split()[1])
+        before = kernel("stat", "processes"), kernel("net/dev", "lo:")
+        self.run_collector(f"""
+receivers:
+  host_metrics:
+    initial_delay: 0s
+    scrapers:
+      cpu: {{metrics: {{system.cpu.time: {{attributes: [cpu, state]}}}}}}
+      memory: {{metrics: {{system.memory.limit: {{enabled: true}}, system.memory.usage: {{enabled: false}}}}}}
+      network: {{include: {{interfaces: [lo], match_type: strict}}}}
+      filesystem: {{include_virtual_filesystems: true, include_mount_points: {{mount_points: [^/$], match_type: regexp}}}}
+      process: {{include: {{names: [alloy]}}}}
+      processes:
+exporters: {{file: {{path: {out}, flush_interval: 10ms}}}}
+service: {{pipelines: {{metrics: {{receivers: [host_metrics], exporters: [file]}}}}}}
+""", NO_METRICS)
+        resources = eventually(lambda: json.loads(out.read_text().splitlines()[0])["resourceMetrics"])
+
+        def values(name, **wanted):
+            return [float(point.get("asInt", point.get("asDouble", 0)))
+                    for resource in resources for scope in resource["scopeMetrics"]
+                    for metric in scope["metrics"] if metric["name"] == name
+                    for point in metric["sum"]["dataPoints"]
+                    if all(pair in point["attributes"] for pair in attributes(**wanted))]
+        self.assertEqual(values("system.memory.limit"), [kernel("meminfo", "MemTotal:") * 1024])
+        self.assertEqual(values("system.memory.usage"), [])
+        self.assertEqual([len(values("system.cpu.time", state="idle"))], values("system.cpu.logical.count"))
+        [created], [received] = values("system.processes.created"), values("system.network.io", direction="receive")
+        self.assertTrue(before[0] <= created <= kernel("stat", "processes"))
+        self.assertTrue(before[1] <= received <= kernel("net/dev", "lo:"))
+        disk = os.statvfs("/")
+        self.assertEqual(sum(values("system.filesystem.usage")[:3]), disk.f_blocks * disk.f_bsize)
+        self.assertIn({"key": "process.pid", "value": {"intValue": str(self.collector.child.pid)}},
+                      [pair for each in resources for pair in each.get("resource", {}).get("attributes", [])])
+
 
 if __name__ == "__main__":
     unittest.main()

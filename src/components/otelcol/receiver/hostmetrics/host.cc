@@ -1,0 +1,307 @@
+#include "components/otelcol/receiver/hostmetrics/host.h"
+
+#include <algorithm>
+#include <numeric>
+#include <set>
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+
+namespace alloy::otelcol::receiver_hostmetrics {
+namespace {
+
+using kernel::for_each_line;
+using kernel::read_text;
+using kernel::to_double_or_zero;
+using kernel::words;
+
+// They are in the order of /proc/stat.
+constexpr std::array<std::string_view, 8> cpu_states = {"user", "nice",      "system",  "idle",
+                                                        "wait", "interrupt", "softirq", "steal"};
+
+// Without the attribute `cpu`, times are added up and shares are averaged.
+void add_by_state(std::string_view name, const CpuTimes& values, double divisor, HostSheet& sheet) {
+  for (size_t i = 0; i < cpu_states.size() && !values.empty(); ++i) {
+    double total = 0;
+    for (const auto& [cpu, states] : values) {
+      total += states[i];
+      if (sheet.keeps(name, "cpu"))
+        sheet.add(name, states[i], {{"cpu", cpu}, {"state", cpu_states[i]}});
+    }
+    if (!sheet.keeps(name, "cpu")) sheet.add(name, total / divisor, {{"state", cpu_states[i]}});
+  }
+}
+
+Result<> scrape_cpu_info(const Host& host, HostSheet& sheet) {
+  TRY(const std::string text, read_text(host.paths.in_proc("cpuinfo")));
+  std::string cpu;
+  std::string_view package;
+  std::set<std::pair<std::string_view, std::string_view>> cores;
+  for_each_line(text, [&](std::string_view line) {
+    const size_t colon = line.find(':');
+    if (colon == std::string_view::npos) return;
+    const std::string_view key = trim(line.substr(0, colon));
+    const std::string_view value = trim(line.substr(colon + 1));
+    if (key == "processor") cpu = fmt::format("cpu{}", value);
+    if (key == "physical id") package = value;
+    if (key == "core id") cores.emplace(package, value);
+    if (key == "cpu MHz")
+      sheet.add("system.cpu.frequency", to_double_or_zero(value) * 1e6, {{"cpu", cpu}});
+  });
+  // ARM names no cores there, and has one thread in each.
+  sheet.add("system.cpu.physical.count",
+            cores.empty() ? host.cpu_count() : static_cast<double>(cores.size()));
+  return {};
+}
+
+void add_huge_pages(const NamedNumbers& memory, HostSheet& sheet) {
+  const double total = memory.at("HugePages_Total");
+  const double unused = memory.at("HugePages_Free");
+  sheet.add("system.memory.linux.hugepages.limit", total);
+  sheet.add("system.memory.linux.hugepages.page_size", memory.at("Hugepagesize"));
+  sheet.add("system.memory.linux.hugepages.reserved", memory.at("HugePages_Rsvd"));
+  sheet.add("system.memory.linux.hugepages.surplus", memory.at("HugePages_Surp"));
+  constexpr std::string_view key = "system.memory.linux.hugepages.state";
+  for (const auto& [state, pages] :
+       {std::pair{"free", unused}, std::pair{"used", total - unused}}) {
+    sheet.add("system.memory.linux.hugepages.usage", pages, {{key, state}});
+    if (total > 0)
+      sheet.add("system.memory.linux.hugepages.utilization", pages / total, {{key, state}});
+  }
+}
+
+// Returns the types of file systems that are on a device.
+Result<std::set<std::string>> read_device_types(const Host& host) {
+  TRY(const std::string text, read_text(host.paths.in_proc("filesystems")));
+  std::set<std::string> types = {"zfs"};  // The kernel lists it as one without a device.
+  for_each_line(text, [&](std::string_view line) {
+    if (!line.starts_with("nodev")) types.emplace(trim(line));
+  });
+  return types;
+}
+
+void add_filesystem(const kernel::Mount& mount, const kernel::Usage& usage, HostSheet& sheet) {
+  const MetricSheet::Pair device("device", mount.device);
+  const MetricSheet::Pair mode("mode", mount.is_read_only ? "ro" : "rw");
+  const MetricSheet::Pair place("mountpoint", mount.mount_point);
+  const MetricSheet::Pair type("type", mount.type);
+  const auto add = [&](std::string_view name, std::string_view state, double value) {
+    sheet.add(name, value, {device, mode, place, type, {"state", state}});
+  };
+  const double used = usage.size_bytes - usage.free_bytes;
+  add("system.filesystem.usage", "used", used);
+  add("system.filesystem.usage", "free", usage.available_bytes);
+  add("system.filesystem.usage", "reserved", usage.free_bytes - usage.available_bytes);
+  add("system.filesystem.inodes.usage", "used", usage.files - usage.files_free);
+  add("system.filesystem.inodes.usage", "free", usage.files_free);
+  const double usable = used + usage.available_bytes;
+  sheet.add("system.filesystem.utilization", usable > 0 ? used / usable : 0,
+            {device, mode, place, type});
+}
+
+void add_connections(const Host& host, HostSheet& sheet) {
+  // The index is the kernel's number of the state. It has no state DELETE, which is always 0.
+  constexpr std::array<std::string_view, 12> states = {
+      "DELETE",    "ESTABLISHED", "SYN_SENT",   "SYN_RECV", "FIN_WAIT_1", "FIN_WAIT_2",
+      "TIME_WAIT", "CLOSE",       "CLOSE_WAIT", "LAST_ACK", "LISTEN",     "CLOSING"};
+  std::array<double, states.size()> counts{};
+  for (const std::string_view file : {"net/tcp", "net/tcp6"}) {
+    for_each_line(read_text(host.paths.in_proc(file)).value_or(""), [&](std::string_view line) {
+      const auto columns = words(line);
+      const auto state = columns.size() > 3 ? kernel::to_hexadecimal(columns[3]) : std::nullopt;
+      if (state && *state < counts.size()) ++counts[*state];
+    });
+  }
+  for (size_t i = 0; i < states.size(); ++i)
+    sheet.add("system.network.connections", counts[i], {{"protocol", "tcp"}, {"state", states[i]}});
+}
+
+}  // namespace
+
+Result<NamedNumbers> NamedNumbers::read(const std::string& path) {
+  TRY(const std::string text, read_text(path));
+  NamedNumbers table;
+  for_each_line(text, [&](std::string_view line) {
+    const auto columns = words(line);
+    if (columns.empty()) return;
+    std::vector<double>& numbers = table.lines_[std::string(trim(columns[0], ":"))];
+    for (const std::string_view column : std::span(columns).subspan(1))
+      numbers.push_back(to_double_or_zero(column.substr(0, column.find('/'))) *
+                        (columns.back() == "kB" ? 1024 : 1));
+  });
+  return table;
+}
+
+double NamedNumbers::at(std::string_view name, size_t index) const {
+  const auto line = lines_.find(name);
+  return line == lines_.end() || index >= line->second.size() ? 0 : line->second[index];
+}
+
+std::vector<std::string> NamedNumbers::numbered(std::string_view prefix) const {
+  std::vector<std::string> names;
+  for (const auto& [name, numbers] : lines_)
+    if (kernel::number_behind(name, prefix)) names.push_back(name);
+  return names;
+}
+
+Result<> scrape_cpu(const Host& host, CpuTimes& last, HostSheet& sheet) {
+  CpuTimes times;
+  CpuTimes shares;
+  for (const std::string& cpu : host.stat.numbered("cpu")) {
+    auto& now = times[cpu];
+    for (size_t i = 0; i < now.size(); ++i) now[i] = host.stat.at(cpu, i) / ticks_per_second;
+    if (!last.contains(cpu)) continue;
+    auto& share = shares[cpu];
+    // The time spent waiting can go backwards.
+    for (size_t i = 0; i < now.size(); ++i) share[i] = std::max(now[i] - last[cpu][i], 0.0);
+    const double elapsed = std::accumulate(share.begin(), share.end(), 0.0);
+    for (double& each : share) each = elapsed > 0 ? each / elapsed : 0;
+  }
+  add_by_state("system.cpu.time", times, 1, sheet);
+  add_by_state("system.cpu.utilization", shares, static_cast<double>(shares.size()), sheet);
+  last = std::move(times);
+  sheet.add("system.cpu.logical.count", host.cpu_count());
+  if (!sheet.wants("system.cpu.frequency") && !sheet.wants("system.cpu.physical.count")) return {};
+  return scrape_cpu_info(host, sheet);
+}
+
+Result<> scrape_load(const Host& host, const LoadArguments& arguments, HostSheet& sheet) {
+  TRY(const std::string text, read_text(host.paths.in_proc("loadavg")));
+  const auto columns = words(text);
+  if (columns.size() < 3) return fail("loadavg has fewer than three numbers");
+  const double cpus = arguments.cpu_average ? std::max(host.cpu_count(), 1.0) : 1;
+  sheet.add("system.cpu.load_average.1m", to_double_or_zero(columns[0]) / cpus);
+  sheet.add("system.cpu.load_average.5m", to_double_or_zero(columns[1]) / cpus);
+  sheet.add("system.cpu.load_average.15m", to_double_or_zero(columns[2]) / cpus);
+  return {};
+}
+
+Result<> scrape_memory(const Host& host, HostSheet& sheet) {
+  TRY(const auto memory, NamedNumbers::read(host.paths.in_proc("meminfo")));
+  const double total = memory.at("MemTotal");
+  if (total <= 0) return fail("meminfo has no MemTotal");
+  const std::pair<std::string_view, double> states[] = {
+      {"used", total - memory.at("MemAvailable")},
+      {"free", memory.at("MemFree")},
+      {"buffered", memory.at("Buffers")},
+      {"cached", memory.at("Cached") + memory.at("SReclaimable")},
+      {"slab_reclaimable", memory.at("SReclaimable")},
+      {"slab_unreclaimable", memory.at("SUnreclaim")}};
+  for (const auto& [state, bytes] : states) {
+    sheet.add("system.memory.usage", bytes, {{"state", state}});
+    sheet.add("system.memory.utilization", bytes / total, {{"state", state}});
+  }
+  sheet.add("system.memory.limit", total);
+  sheet.add("system.memory.page_size", ::getpagesize());
+  sheet.add("system.linux.memory.available", memory.at("MemAvailable"));
+  sheet.add("system.linux.memory.dirty", memory.at("Dirty"));
+  sheet.add("system.memory.linux.shared", memory.at("Shmem"));
+  add_huge_pages(memory, sheet);
+  return {};
+}
+
+Result<> scrape_paging(const Host& host, HostSheet& sheet) {
+  // A kernel without support for swapping has no such file.
+  for_each_line(read_text(host.paths.in_proc("swaps")).value_or(""), [&](std::string_view line) {
+    const auto columns = words(line);
+    const double size = columns.size() > 3 ? to_double_or_zero(columns[2]) * 1024 : 0;
+    if (size <= 0) return;
+    const double used = to_double_or_zero(columns[3]) * 1024;
+    for (const auto& [state, bytes] : {std::pair{"used", used}, std::pair{"free", size - used}}) {
+      sheet.add("system.paging.usage", bytes, {{"device", columns[0]}, {"state", state}});
+      sheet.add("system.paging.utilization", bytes / size,
+                {{"device", columns[0]}, {"state", state}});
+    }
+  });
+  TRY(const auto counts, NamedNumbers::read(host.paths.in_proc("vmstat")));
+  constexpr std::string_view operations = "system.paging.operations";
+  sheet.add(operations, counts.at("pswpin"), {{"direction", "page_in"}, {"type", "major"}});
+  sheet.add(operations, counts.at("pswpout"), {{"direction", "page_out"}, {"type", "major"}});
+  sheet.add(operations, counts.at("pgpgin"), {{"direction", "page_in"}, {"type", "minor"}});
+  sheet.add(operations, counts.at("pgpgout"), {{"direction", "page_out"}, {"type", "minor"}});
+  sheet.add("system.paging.faults", counts.at("pgmajfault"), {{"type", "major"}});
+  sheet.add("system.paging.faults", counts.at("pgfault") - counts.at("pgmajfault"),
+            {{"type", "minor"}});
+  return {};
+}
+
+Result<> scrape_disks(const Host& host, const DiskArguments& arguments, HostSheet& sheet) {
+  TRY(const std::string text, read_text(host.paths.in_proc("diskstats")));
+  for_each_line(text, [&](std::string_view line) {
+    constexpr double sector_bytes = 512;
+    const auto columns = words(line);
+    if (columns.size() < 14 || !arguments.chooses(columns[2])) return;
+    const auto number = [&](size_t column) { return to_double_or_zero(columns[column]); };
+    const MetricSheet::Pair device("device", columns[2]);
+    for (const auto& [direction, first] : {std::pair{"read", 3U}, std::pair{"write", 7U}}) {
+      const HostSheet::Attributes attributes = {device, {"direction", direction}};
+      sheet.add("system.disk.operations", number(first), attributes);
+      sheet.add("system.disk.merged", number(first + 1), attributes);
+      sheet.add("system.disk.io", number(first + 2) * sector_bytes, attributes);
+      sheet.add("system.disk.operation_time", number(first + 3) / 1000, attributes);
+    }
+    sheet.add("system.disk.pending_operations", number(11), {device});
+    sheet.add("system.disk.io_time", number(12) / 1000, {device});
+    sheet.add("system.disk.weighted_io_time", number(13) / 1000, {device});
+  });
+  return {};
+}
+
+Result<> scrape_filesystems(const Host& host, const FilesystemArguments& arguments,
+                            kernel::UsageReader& reader, HostSheet& sheet) {
+  TRY(const auto device_types, read_device_types(host));
+  TRY(auto mounts, kernel::read_mounts(host.paths));
+  std::set<std::pair<std::string, std::string>> seen;
+  std::erase_if(mounts, [&](const kernel::Mount& mount) {
+    return (!arguments.include_virtual_filesystems && !device_types.contains(mount.type)) ||
+           !is_chosen(mount.device, arguments.include_devices, arguments.exclude_devices) ||
+           !is_chosen(mount.type, arguments.include_fs_types, arguments.exclude_fs_types) ||
+           !is_chosen(mount.mount_point, arguments.include_mount_points,
+                      arguments.exclude_mount_points) ||
+           !seen.emplace(mount.device, mount.mount_point).second;
+  });
+  std::vector<std::string> paths;
+  paths.reserve(mounts.size());
+  for (const kernel::Mount& mount : mounts) paths.push_back(host.paths.in_root(mount.mount_point));
+  const std::vector<kernel::Usage> usages = reader.read(paths);
+  Result<> result;
+  for (size_t i = 0; i < mounts.size(); ++i) {
+    if (usages[i].is_known) {
+      add_filesystem(mounts[i], usages[i], sheet);
+    } else {
+      result = fail(fmt::format("failed to read usage at {}", paths[i]));
+    }
+  }
+  return result;
+}
+
+Result<> scrape_network(const Host& host, const NetworkArguments& arguments, HostSheet& sheet) {
+  TRY(const std::string text, read_text(host.paths.in_proc("net/dev")));
+  for_each_line(text, [&](std::string_view line) {
+    const size_t colon = line.rfind(':');
+    if (colon == std::string_view::npos) return;
+    const std::string_view device = trim(line.substr(0, colon));
+    const auto columns = words(line.substr(colon + 1));
+    if (columns.size() < 12 || !arguments.chooses(device)) return;
+    constexpr std::array<std::string_view, 4> names = {
+        "system.network.io", "system.network.packets", "system.network.errors",
+        "system.network.dropped"};
+    for (const auto& [direction, first] : {std::pair{"receive", 0U}, std::pair{"transmit", 8U}})
+      for (size_t i = 0; i < names.size(); ++i)
+        sheet.add(names[i], to_double_or_zero(columns[first + i]),
+                  {{"device", device}, {"direction", direction}});
+  });
+  if (sheet.wants("system.network.connections")) add_connections(host, sheet);
+  for (const std::string_view what : {"count", "max"}) {
+    const std::string name = fmt::format("system.network.conntrack.{}", what);
+    if (!sheet.wants(name)) continue;
+    TRY(const uint64_t count, kernel::require_count(host.paths.in_proc(
+                                  fmt::format("sys/net/netfilter/nf_conntrack_{}", what))));
+    sheet.add(name, static_cast<double>(count));
+  }
+  return {};
+}
+
+}  // namespace alloy::otelcol::receiver_hostmetrics

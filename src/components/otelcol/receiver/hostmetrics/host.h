@@ -1,0 +1,64 @@
+// The scrapers, which read the files of the kernel. All of them block.
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "components/otelcol/receiver/hostmetrics/host_sheet.h"
+#include "components/shared/kernel/mounts.h"
+
+namespace alloy::otelcol::receiver_hostmetrics {
+
+// The kernel reports times in hundredths of a second on all architectures that we support.
+inline constexpr double ticks_per_second = 100;
+
+// The lines of a file that each have a name and numbers, such as /proc/stat or /proc/meminfo.
+class NamedNumbers {
+ public:
+  static Result<NamedNumbers> read(const std::string& path);
+
+  // Returns 0 for a number that is missing. Those in kB are returned in bytes.
+  double at(std::string_view name, size_t index = 0) const;
+  bool has(std::string_view name) const { return lines_.contains(name); }
+  // Returns "cpu0", "cpu1" and so on for the prefix "cpu".
+  std::vector<std::string> numbered(std::string_view prefix) const;
+
+ private:
+  std::map<std::string, std::vector<double>, std::less<>> lines_;
+};
+
+// What all scrapers of one scrape share.
+struct Host {
+  const kernel::Paths& paths;
+  const NamedNumbers& stat;  // It has the content of /proc/stat.
+  HostSheet::Origin origin;  // It starts at the boot.
+
+  double cpu_count() const { return static_cast<double>(stat.numbered("cpu").size()); }
+};
+
+// Utilization is the difference to the last scrape, so the callers keep these from one to the next.
+using CpuTimes = std::map<std::string, std::array<double, 8>>;
+struct ProcessTimes {
+  WallTime time;
+  std::map<std::pair<std::string, WallTime>, std::array<double, 3>> by_id_and_start;
+};
+
+Result<> scrape_cpu(const Host& host, CpuTimes& last, HostSheet& sheet);
+Result<> scrape_load(const Host& host, const LoadArguments& arguments, HostSheet& sheet);
+Result<> scrape_memory(const Host& host, HostSheet& sheet);
+Result<> scrape_paging(const Host& host, HostSheet& sheet);
+Result<> scrape_disks(const Host& host, const DiskArguments& arguments, HostSheet& sheet);
+Result<> scrape_filesystems(const Host& host, const FilesystemArguments& arguments,
+                            kernel::UsageReader& reader, HostSheet& sheet);
+Result<> scrape_network(const Host& host, const NetworkArguments& arguments, HostSheet& sheet);
+
+Result<> scrape_process_counts(const Host& host, HostSheet& sheet);
+// Returns a resource for each process.
+std::vector<otlp::Part> scrape_each_process(const Host& host, const ProcessArguments& arguments,
+                                            ProcessTimes& last);
+Result<> check_process_attributes(const Switches& switches);
+
+}  // namespace alloy::otelcol::receiver_hostmetrics

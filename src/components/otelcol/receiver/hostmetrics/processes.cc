@@ -1,0 +1,201 @@
+// The two scrapers that go through the folders of processes in /proc.
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "components/otelcol/receiver/hostmetrics/host.h"
+
+namespace alloy::otelcol::receiver_hostmetrics {
+namespace {
+
+constexpr std::string_view process_attributes[] = {
+    "process.cgroup",          "process.command", "process.command_line", "process.executable.name",
+    "process.executable.path", "process.owner",   "process.parent_pid",   "process.pid"};
+
+// The content of /proc/PID/stat.
+struct ProcessStat {
+  std::string id;
+  std::string name;
+  char state = '?';
+  std::vector<double> numbers;
+
+  // `field` is the number that proc(5) gives it.
+  double at(size_t field) const { return field - 3 < numbers.size() ? numbers[field - 3] : 0; }
+};
+
+// Processes that end meanwhile are left out.
+std::vector<ProcessStat> read_processes(const kernel::Paths& paths) {
+  std::vector<ProcessStat> processes;
+  for (const std::string& id : kernel::entries(paths.proc)) {
+    if (!kernel::to_count(id)) continue;
+    const std::string text = kernel::read_attribute_or_empty(paths.in_proc(id + "/stat"));
+    // The name may itself contain blanks and parentheses.
+    const size_t open = text.find('(');
+    const size_t close = text.rfind(')');
+    if (close == std::string::npos || open > close) continue;
+    const auto columns = kernel::words(std::string_view(text).substr(close + 1));
+    if (columns.empty()) continue;
+    ProcessStat process{id, text.substr(open + 1, close - open - 1), columns[0][0], {}};
+    for (const std::string_view column : columns)
+      process.numbers.push_back(kernel::to_double_or_zero(column));
+    processes.push_back(std::move(process));
+  }
+  return processes;
+}
+
+std::string_view status_of(char state) {
+  constexpr std::pair<char, std::string_view> names[] = {
+      {'R', "running"}, {'D', "blocked"}, {'S', "sleeping"}, {'I', "idle"},
+      {'T', "stopped"}, {'t', "stopped"}, {'Z', "zombies"}};
+  for (const auto& [letter, name] : names)
+    if (letter == state) return name;
+  return "unknown";
+}
+
+std::map<double, std::string> read_user_names(const kernel::Paths& paths) {
+  std::map<double, std::string> names;
+  kernel::for_each_line(
+      kernel::read_text(paths.in_root("etc/passwd")).value_or(""), [&](std::string_view line) {
+        const auto columns = split(line, ':');
+        const auto id = columns.size() > 2 ? kernel::to_count(columns[2]) : std::nullopt;
+        if (id) names.emplace(static_cast<double>(*id), columns[0]);
+      });
+  return names;
+}
+
+// One process with the files that say more about it. Those of other users may be unreadable.
+class ProcessReader {
+ public:
+  ProcessReader(const Host& host, const ProcessStat& stat)
+      : stat_(stat),
+        folder_(host.paths.in_proc(stat.id + "/")),
+        status_(NamedNumbers::read(folder_ + "status").value_or(NamedNumbers())) {
+    std::error_code unreadable;
+    executable_ = std::filesystem::read_symlink(folder_ + "exe", unreadable).string();
+  }
+
+  std::string name() const {
+    return executable_.empty() ? stat_.name : executable_.substr(executable_.rfind('/') + 1);
+  }
+
+  void describe(const Switches& switches, const std::map<double, std::string>& users,
+                MetricSheet& sheet) const {
+    const auto add = [&](const std::string& name, const auto& value) {
+      const auto given = switches.find(name);
+      if (given == switches.end() ? name != "process.cgroup" : given->second.enabled)
+        sheet.add_to_resource(name, value);
+    };
+    add("process.pid", static_cast<int64_t>(kernel::to_count(stat_.id).value_or(0)));
+    add("process.parent_pid", static_cast<int64_t>(std::clamp(stat_.at(4), 0.0, 1e9)));
+    add("process.executable.name", name());
+    add("process.executable.path", executable_);
+    std::string line = kernel::read_text(folder_ + "cmdline").value_or("");
+    add("process.command", line.substr(0, line.find('\0')));
+    std::ranges::replace(line, '\0', ' ');
+    add("process.command_line", trim(line));
+    if (const auto user = users.find(status_.at("Uid")); user != users.end() && status_.has("Uid"))
+      add("process.owner", user->second);
+    if (switches.contains("process.cgroup"))
+      add("process.cgroup", kernel::read_attribute_or_empty(folder_ + "cgroup"));
+  }
+
+  void add_counts(double memory_bytes, HostSheet& sheet) const {
+    sheet.add("process.memory.usage", status_.at("VmRSS"));
+    sheet.add("process.memory.virtual", stat_.at(23));
+    if (memory_bytes > 0)
+      sheet.add("process.memory.utilization", status_.at("VmRSS") / memory_bytes);
+    sheet.add("process.threads", stat_.at(20));
+    sheet.add("process.paging.faults", stat_.at(10), {{"type", "minor"}});
+    sheet.add("process.paging.faults", stat_.at(12), {{"type", "major"}});
+    sheet.add("process.signals_pending", status_.at("SigQ"));
+    sheet.add("process.context_switches", status_.at("voluntary_ctxt_switches"),
+              {{"type", "voluntary"}});
+    sheet.add("process.context_switches", status_.at("nonvoluntary_ctxt_switches"),
+              {{"type", "involuntary"}});
+    if (sheet.wants("process.open_file_descriptors")) {
+      const size_t open = kernel::entries(folder_ + "fd").size();
+      if (open > 0) sheet.add("process.open_file_descriptors", static_cast<double>(open));
+    }
+    if (const auto io = NamedNumbers::read(folder_ + "io")) {
+      sheet.add("process.disk.io", io->at("read_bytes"), {{"direction", "read"}});
+      sheet.add("process.disk.io", io->at("write_bytes"), {{"direction", "write"}});
+      sheet.add("process.disk.operations", io->at("syscr"), {{"direction", "read"}});
+      sheet.add("process.disk.operations", io->at("syscw"), {{"direction", "write"}});
+    }
+  }
+
+ private:
+  const ProcessStat& stat_;
+  const std::string folder_;
+  const NamedNumbers status_;
+  std::string executable_;
+};
+
+double seconds_between(WallTime earlier, WallTime later) {
+  return std::chrono::duration<double>(later - earlier).count();
+}
+
+}  // namespace
+
+Result<> scrape_process_counts(const Host& host, HostSheet& sheet) {
+  std::map<std::string_view, double> counts;
+  for (const ProcessStat& process : read_processes(host.paths)) ++counts[status_of(process.state)];
+  // As in the Collector, these two are the kernel's own counts, which include threads.
+  counts["running"] = host.stat.at("procs_running");
+  counts["blocked"] = host.stat.at("procs_blocked");
+  for (const auto& [status, count] : counts)
+    sheet.add("system.processes.count", count, {{"status", status}});
+  sheet.add("system.processes.created", host.stat.at("processes"));
+  return {};
+}
+
+std::vector<otlp::Part> scrape_each_process(const Host& host, const ProcessArguments& arguments,
+                                            ProcessTimes& last) {
+  constexpr std::array<std::pair<std::string_view, size_t>, 3> time_fields = {
+      {{"user", 14}, {"system", 15}, {"wait", 42}}};
+  const auto users = read_user_names(host.paths);
+  const auto memory = NamedNumbers::read(host.paths.in_proc("meminfo")).value_or(NamedNumbers());
+  const WallTime now = host.origin.now;
+  const double cpu_seconds = seconds_between(last.time, now) * host.cpu_count();
+  ProcessTimes times{.time = now, .by_id_and_start = {}};
+  std::vector<otlp::Part> parts;
+  for (const ProcessStat& stat : read_processes(host.paths)) {
+    HostSheet::Origin origin = host.origin;
+    origin.scraper = "process";
+    origin.start += 10ms * static_cast<int64_t>(std::clamp(stat.at(22), 0.0, 1e11));
+    const Duration age = std::max<Duration>(now - origin.start, 0s);
+    const ProcessReader process(host, stat);
+    if (age < arguments.scrape_process_delay || !arguments.choice.chooses(process.name())) continue;
+    HostSheet sheet(origin, arguments.choice.common.metrics);
+    process.describe(arguments.resource_attributes, users, sheet.sheet());
+    process.add_counts(memory.at("MemTotal"), sheet);
+    sheet.add("process.uptime", std::chrono::duration<double>(age).count());
+    const auto before = last.by_id_and_start.find({stat.id, origin.start});
+    auto& spent = times.by_id_and_start[{stat.id, origin.start}];
+    for (size_t i = 0; i < spent.size(); ++i) {
+      const auto& [state, field] = time_fields[i];
+      spent[i] = stat.at(field) / ticks_per_second;
+      sheet.add("process.cpu.time", spent[i], {{"state", state}});
+      if (before == last.by_id_and_start.end() || cpu_seconds <= 0) continue;
+      sheet.add("process.cpu.utilization", (spent[i] - before->second[i]) / cpu_seconds,
+                {{"state", state}});
+    }
+    parts.push_back(sheet.sheet().build());
+  }
+  last = std::move(times);
+  return parts;
+}
+
+Result<> check_process_attributes(const Switches& switches) {
+  for (const auto& [name, given] : switches) {
+    if (contains(process_attributes, name) && given.attributes.empty()) continue;
+    return fail(
+        fmt::format("{} is not an attribute of a process that can be switched", quote(name)),
+        ErrorKind::invalid);
+  }
+  return {};
+}
+
+}  // namespace alloy::otelcol::receiver_hostmetrics
