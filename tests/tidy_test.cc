@@ -289,6 +289,7 @@ TEST_CASE("calls that only Linux has stay in base, and in components that are ab
                                                  "src/components/prometheus/exporter/unix/",
                                                  "src/components/pyroscope/ebpf/",
                                                  "src/components/pyroscope/java/",
+                                                 "src/components/shared/kernel/",
                                                  "src/components/pyroscope/shared/process_root."};
   const std::vector<std::string_view> calls = {
       "<linux/",       "<malloc.h>", "epoll_",    "eventfd(", "F_SETLEASE", "inotify_",
