@@ -30,6 +30,7 @@ service:
       processors: [batch]
       exporters: [nop]
 """
+FUZZ_SEEDS = pathlib.Path(__file__).parents[1] / "fuzz/corpus"
 NO_METRICS = "--set=service.telemetry.metrics.level=none"
 
 
@@ -59,6 +60,15 @@ class CollectorStory(Story):
              f"--storage.path={self.folder}/data"], self.folder, "collector"))
         eventually(lambda: not self.collector.alive() or self.get(self.health, "/")[0] == 200)
         self.assertTrue(self.collector.alive(), self.collector.log())
+
+    def serve_folder(self):
+        """Returns the port."""
+        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=self.folder)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server.server_port
 
     def get(self, port, path):
         return peers.http(f"http://127.0.0.1:{port}{path}")
@@ -110,14 +120,9 @@ class Validation(CollectorStory):
 
     def test_a_source_can_be_a_url_and_the_program_can_be_called_otelcol(self):
         self.write("c.yaml", SMALL.replace("  nop:", "  nop:\n  clickhouse:"))
-        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=self.folder)
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-        threading.Thread(target=server.serve_forever).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
         link = pathlib.Path(self.folder) / "otelcol"
         link.symlink_to(os.path.abspath(ALLOY))
-        url = f"--config=http://127.0.0.1:{server.server_port}/"
+        url = f"--config=http://127.0.0.1:{self.serve_folder()}/"
         status, said = self.validate(url + "c.yaml", "--feature-gates=a.b", program=[link])
         self.assertEqual(status, 0, said)
         self.assertIn('(http):11: exporter "clickhouse" has an unknown type, but is not in use', said)
@@ -285,6 +290,46 @@ service: {{pipelines: {{metrics: {{receivers: [host_metrics], exporters: [file]}
         self.assertEqual(sum(values("system.filesystem.usage")[:3]), disk.f_blocks * disk.f_bsize)
         self.assertIn({"key": "process.pid", "value": {"intValue": str(self.collector.child.pid)}},
                       [pair for each in resources for pair in each.get("resource", {}).get("attributes", [])])
+
+    def test_spans_come_back_from_zipkin_and_a_kubelet_is_read(self):
+        out, zipkin = pathlib.Path(self.folder) / "out", free_port()
+        (pathlib.Path(self.folder) / "stats").mkdir()
+        self.write("stats/summary", (FUZZ_SEEDS / "kubelet_summary/one_pod").read_text())
+        served = free_port()
+        self.run_collector(f"""
+receivers:
+  otlp: {{protocols: {{http: {{endpoint: "127.0.0.1:${{PORT}}"}}}}}}
+  zipkin: {{endpoint: "127.0.0.1:{zipkin}"}}
+  kubeletstats: {{auth_type: none, endpoint: "127.0.0.1:{self.serve_folder()}", initial_delay: 0s,
+                  collection_interval: 1s, metric_groups: [node, container, volume]}}
+exporters:
+  zipkin: {{endpoint: "http://127.0.0.1:{zipkin}/api/v2/spans"}}
+  file: {{path: {out}, flush_interval: 10ms}}
+  prometheus: {{endpoint: "127.0.0.1:{served}", resource_to_telemetry_conversion: {{enabled: true}}}}
+service:
+  pipelines:
+    traces: {{receivers: [otlp], exporters: [zipkin]}}
+    traces/back: {{receivers: [zipkin], exporters: [file]}}
+    metrics: {{receivers: [kubeletstats], exporters: [prometheus]}}
+""", NO_METRICS)
+        span = {"traceId": "a1" * 16, "spanId": "b2" * 8, "parentSpanId": "c3" * 8, "name": "get", "kind": 2,
+                "startTimeUnixNano": "1700000000000000000", "endTimeUnixNano": "1700000000000005000",
+                "attributes": attributes(shelf="7"), "status": {"code": 2, "message": "sold out"},
+                "events": [{"timeUnixNano": "1700000000000001000", "name": "retry",
+                            "attributes": attributes(why="slow")}]}
+        self.post("traces", {"resourceSpans": [{"resource": {"attributes": attributes(**{"service.name": "shop"})},
+                                                "scopeSpans": [{"spans": [span]}]}]})
+        [back] = eventually(lambda: json.loads(out.read_text())["resourceSpans"])
+        self.assertEqual(back["resource"]["attributes"], attributes(**{"service.name": "shop"}))
+        self.assertEqual({key: back["scopeSpans"][0]["spans"][0].get(key) for key in span}, span)
+        page = eventually(lambda: self.get(served, "/metrics")[1])
+        pod = 'k8s_namespace_name="shop",k8s_pod_name="web",k8s_pod_uid="u1"'
+        for line in ('k8s_node_cpu_usage{k8s_node_name="n1"} 0.25',
+                     'k8s_node_network_io_bytes_total{direction="receive",interface="eth0",k8s_node_name="n1"} 7',
+                     f'container_cpu_time_seconds_total{{k8s_container_name="app",{pod}}} 1.5',
+                     f'k8s_volume_inodes_free_ratio{{{pod},k8s_volume_name="data"}} 4'):
+            self.assertIn(line + "\n", page)
+        self.assertNotIn("k8s_pod_filesystem", page)
 
 
 if __name__ == "__main__":

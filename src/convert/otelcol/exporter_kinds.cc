@@ -22,6 +22,12 @@ void reshape_otlphttp(Settings settings) {
   settings.at("client").set_default("http2_ping_timeout", "0s");
 }
 
+void reshape_zipkin(Settings settings) {
+  settings.gather("client",
+                  {"sending_queue", "retry_on_failure", "format", "default_service_name"});
+  settings.at("client").set_default("compression", "none");
+}
+
 void reshape_faro(Settings settings) {
   settings.gather("client", {"sending_queue", "retry_on_failure"});
 }
@@ -200,6 +206,11 @@ constexpr Kind exporters[] = {
     {.section = Section::exporter,
      .type = "nop",
      .component = "otelcol.exporter.nop",
+     .is_our_own = true},
+    {.section = Section::exporter,
+     .type = "zipkin",
+     .component = "otelcol.exporter.zipkin",
+     .reshape = reshape_zipkin,
      .is_our_own = true},
     {Section::exporter, "otlp", "otelcol.exporter.otlp", "", reshape_otlp_exporter},
     {Section::exporter, "otlphttp", "otelcol.exporter.otlphttp", "", reshape_otlphttp},

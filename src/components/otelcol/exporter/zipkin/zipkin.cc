@@ -1,0 +1,108 @@
+// otelcol.exporter.zipkin sends spans to a server with Zipkin's API.
+#include "components/otelcol/exporter/zipkin/zipkin_json.h"
+#include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/vendor_client.h"
+#include "net/url.h"
+
+namespace alloy::otelcol::exporter_zipkin {
+namespace {
+
+struct Arguments {
+  HttpClientArguments client;
+  std::string format = "json";
+  std::string default_service_name = "OTLPResourceNoServiceName";
+  std::optional<SendingQueueArguments> sending_queue;
+  std::optional<RetryArguments> retry_on_failure;
+
+  static constexpr auto schema() {
+    using T = Arguments;
+    return fields(required_block<&T::client>("client", "HTTP client for Zipkin's /api/v2/spans."),
+                  optional<&T::format>("format", "Encoding of the spans: `json` or `proto`.")
+                      .ignored("Spans are always sent as JSON, which the same URL takes."),
+                  optional<&T::default_service_name>("default_service_name",
+                                                     "Service of spans whose resource names none."),
+                  block<&T::sending_queue>("sending_queue", "Queue of unsent spans."),
+                  block<&T::retry_on_failure>("retry_on_failure", "Retries of failed requests."));
+  }
+  Result<> validate() const {
+    if (format != "json" && format != "proto")
+      return fail("format must be json or proto", ErrorKind::invalid);
+    return {};
+  }
+  bool operator==(const Arguments&) const = default;
+};
+
+class ZipkinSender final : public RequestSender {
+ public:
+  ZipkinSender(std::unique_ptr<HttpPoster> poster, const Arguments& arguments, Clock& clock)
+      : poster_(std::move(poster)),
+        url_(arguments.client.endpoint),
+        default_service_(arguments.default_service_name),
+        clock_(clock) {}
+
+  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
+    const auto spans = to_zipkin_json(request.encoded, default_service_);
+    if (!spans) {
+      co_return Refusal{.code = StatusCode::invalid_argument,
+                        .message = spans.error().message(),
+                        .retry_after = std::nullopt,
+                        .is_permanent = true,
+                        .is_too_large = true};
+    }
+    const auto response = co_await poster_->send({.url = url_,
+                                                  .body = spans->json,
+                                                  .content_type = "application/json",
+                                                  .client = request.client},
+                                                 std::move(stop));
+    if (!response) co_return refusal_of(response.error());
+    if (!response->is_success()) co_return refusal_of(*response, url_, clock_.wall());
+    if (request.left_out != nullptr)
+      request.left_out->add(spans->without_id, "the spans have no id");
+    co_return std::nullopt;
+  }
+
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
+ private:
+  const std::unique_ptr<HttpPoster> poster_;
+  const std::string url_;
+  const std::string default_service_;
+  Clock& clock_;
+};
+
+class ZipkinExporter final : public ExporterComponent<Arguments> {
+ public:
+  explicit ZipkinExporter(Options options) : ExporterComponent(std::move(options), "zipkin") {
+    input().take_only({otlp::Signal::traces});
+  }
+
+ private:
+  Result<> check(const Arguments& arguments) const override {
+    if (net::parse_url(arguments.client.endpoint)) return {};
+    return fail("endpoint must be a valid URL");
+  }
+
+  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+    TRY(auto poster, HttpPoster::create(arguments.client, options()));
+    return std::make_shared<ZipkinSender>(std::move(poster), arguments, clock());
+  }
+};
+
+}  // namespace
+}  // namespace alloy::otelcol::exporter_zipkin
+
+namespace alloy {
+
+extern constexpr ComponentType otelcol_exporter_zipkin = {
+    .name = "otelcol.exporter.zipkin",
+    .doc = "Sends spans to Zipkin.",
+    .stability = Stability::experimental,
+    .supports_live_debugging = true,
+    .arguments = &schema_of<otelcol::exporter_zipkin::Arguments>,
+    .exports = &schema_of<otelcol::ConsumerExports>,
+    .create = create<otelcol::exporter_zipkin::ZipkinExporter>,
+};
+
+}  // namespace alloy
