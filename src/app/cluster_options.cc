@@ -27,6 +27,10 @@ ClusterServiceOptions cluster_options(const ClusterOptions& o, Executor& executo
                             .advertise_address = o.advertise_address,
                             .advertise_interfaces = o.advertise_interfaces,
                             .tls = std::move(tls)};
+  if (o.placement == "load") {
+    out.load_profile = {.zone = o.node_zone, .weight = static_cast<uint32_t>(o.node_weight)};
+    out.zone_label = o.zone_label;
+  }
   if (!o.discover_peers.empty()) out.discover = peer_discovery(executor, o.discover_peers);
   if (!o.join_addresses.empty())
     for (const auto address : split(o.join_addresses, ','))

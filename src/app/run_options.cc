@@ -9,6 +9,7 @@
 #include "app/peer_discovery.h"
 #include "base/text.h"
 #include "cluster/limits.h"
+#include "cluster/plan.h"
 
 namespace alloy::app {
 namespace {
@@ -104,10 +105,38 @@ void add_cluster_flags(FlagSet& flags, ClusterOptions& o) {
              "How many nodes to wait for before work is shared; 0 for none"});
   flags.add({"cluster.wait-timeout", &o.wait_timeout,
              "How long to wait for the nodes; 0 for as long as it takes"});
+  flags.add({"cluster.placement", &o.placement, "How targets are assigned to nodes: ring or load"});
+  flags.add(
+      {"cluster.node-weight", &o.node_weight, "How much load this node takes, from 10 to 1000"});
+  flags.add({"cluster.node-zone", &o.node_zone, "Zone whose targets this node takes first"});
+  flags.add({"cluster.zone-label", &o.zone_label, "Label that names the zone of a target"});
   flags.add({.name = "cluster.use-discovery-v1",
              .target = &o.use_discovery_v1,
              .usage = "Without effect",
              .deprecated = std::string(no_effect)});
+}
+
+Result<> check_placement(const ClusterOptions& o) {
+  const auto invalid = [](std::string message) {
+    return fail(std::move(message), ErrorKind::invalid);
+  };
+  if (o.placement != "ring" && o.placement != "load")
+    return invalid(
+        fmt::format("--cluster.placement must be ring or load, not {}", quote(o.placement)));
+  if (o.node_weight < cluster::weight_min || o.node_weight > cluster::weight_max)
+    return invalid(fmt::format("--cluster.node-weight must be between {} and {}",
+                               cluster::weight_min, cluster::weight_max));
+  if (std::max(o.node_zone.size(), o.zone_label.size()) > cluster::name_bytes_max)
+    return invalid(
+        fmt::format("--cluster.node-zone and --cluster.zone-label can't be longer than {} bytes",
+                    cluster::name_bytes_max));
+  const ClusterOptions usual;
+  if (o.placement == "ring" && (o.node_weight != usual.node_weight ||
+                                o.node_zone != usual.node_zone || o.zone_label != usual.zone_label))
+    return invalid(
+        "--cluster.node-weight, --cluster.node-zone and --cluster.zone-label need "
+        "--cluster.placement=load");
+  return {};
 }
 
 // Flags that are accepted only with --stability.level=experimental.
@@ -182,6 +211,7 @@ Result<> check_options(const RunOptions& o) {
                             fmt::join(peers, " "), quote(o.cluster.discover_peers)),
                 ErrorKind::invalid);
   }
+  TRY(check_placement(o.cluster));
   TRY(check_peer_discovery(o.cluster.discover_peers));
   if (o.cluster.name.size() > cluster::label_bytes_max)
     return fail(

@@ -43,6 +43,10 @@ struct ClusterOptions {
   std::string tls_server_name;
   int64_t wait_for_size = 0;
   Duration wait_timeout{};
+  std::string placement = "ring";
+  int64_t node_weight = 100;
+  std::string node_zone;
+  std::string zone_label = "__zone__";
   bool use_discovery_v1 = false;  // Without effect.
 };
 

@@ -61,6 +61,14 @@ Result<Announcement> decode_announcement(std::string_view body) {
   return out;
 }
 
+WallTime announced_moment(int64_t at_ms, int64_t in_ms, WallTime now) {
+  const WallTime by_distance = std::chrono::floor<milliseconds>(now) + milliseconds(in_ms);
+  const milliseconds difference(std::abs(at_ms - to_unix_milliseconds(by_distance)));
+  return difference <= std::chrono::floor<milliseconds>(clock_difference_max)
+             ? WallTime(milliseconds(at_ms))
+             : by_distance;
+}
+
 bool Announcements::is_replayed(const Announcement& announcement) const {
   const auto latest = latest_.find(announcement.node);
   return latest != latest_.end() && announcement.at_ms <= latest->second;
@@ -76,12 +84,7 @@ bool Announcements::add(const Announcement& announcement, WallTime now) {
   if (latest_.size() >= latest_max) latest_.clear();
   latest_.insert_or_assign(announcement.node, announcement.at_ms);
   unaware_.erase(announcement.node);
-  const WallTime by_distance =
-      std::chrono::floor<milliseconds>(now) + milliseconds(announcement.in_ms);
-  WallTime at = by_distance;
-  if (std::abs(announcement.at_ms - to_unix_milliseconds(by_distance)) <=
-      clock_difference_max / milliseconds(1))
-    at = WallTime(milliseconds(announcement.at_ms));
+  const WallTime at = announced_moment(announcement.at_ms, announcement.in_ms, now);
   pending_.insert_or_assign(announcement.node, Pending{announcement.role, at});
   return true;
 }

@@ -33,11 +33,14 @@ struct Announcement {
 std::string encode(const Announcement& announcement);
 Result<Announcement> decode_announcement(std::string_view body);
 
+// Returns the announced moment by this node's clock. Clocks that are nearly right mean the same
+// moment; with others, what counts is how far away it is.
+WallTime announced_moment(int64_t at_ms, int64_t in_ms, WallTime now);
+
 // The changes that have been announced but haven't taken effect.
 class Announcements {
  public:
-  // Clocks that are nearly right mean the same moment; with others, what counts is how far away it
-  // is. An announcement that makes no sense is ignored: false.
+  // An announcement that makes no sense is ignored: false.
   bool add(const Announcement& announcement, WallTime now);
   // Tells whether the node has already sent this announcement or a later one. Somebody else is then
   // repeating it.

@@ -19,6 +19,10 @@ inline constexpr size_t relays_max = 1024;
 // Messages that wait to be gossiped; more push out those told most often.
 inline constexpr size_t broadcasts_max = 2 * members_max;
 
+// The size of a plan (plan.h), which lists nodes that have left for a while.
+inline constexpr size_t plan_members_max = 2 * members_max;
+inline constexpr size_t plan_pins_max = 1 << 17;
+
 // A packet or a stream, on the wire as well as decompressed; and what one may list.
 inline constexpr size_t message_bytes_max = 10 << 20;
 inline constexpr size_t packet_messages_max = 4096;

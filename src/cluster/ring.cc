@@ -15,11 +15,11 @@ namespace alloy::cluster {
 uint64_t string_key(std::string_view text) { return XXH64(text.data(), text.size(), 0); }
 
 // Token number t hashes the name followed by the bytes 0, 1, ... t (each modulo 256).
-std::vector<uint64_t> tokens_of(std::string_view name) {
+std::vector<uint64_t> tokens_of(std::string_view name, size_t count) {
   XXH64_state_t state;
   XXH64_reset(&state, 0);
   XXH64_update(&state, name.data(), name.size());
-  std::vector<uint64_t> tokens(Ring::tokens_per_node);
+  std::vector<uint64_t> tokens(count);
   for (size_t i = 0; i < tokens.size(); ++i) {
     const auto byte = static_cast<unsigned char>(i);
     XXH64_update(&state, &byte, 1);
@@ -30,12 +30,14 @@ std::vector<uint64_t> tokens_of(std::string_view name) {
 
 // Dear to make, and many a ring is outdated before anybody asks it: made at the first question.
 struct Ring::Tokens {
-  explicit Tokens(std::vector<std::string> sorted_names) : names(std::move(sorted_names)) {}
+  Tokens(std::vector<std::string> sorted_names, std::vector<size_t> token_counts)
+      : names(std::move(sorted_names)), counts(std::move(token_counts)) {}
 
   size_t find(uint64_t key) const;
   void make() const;
 
   std::vector<std::string> names;
+  std::vector<size_t> counts;             // The number of tokens, for each name.
   mutable std::once_flag is_made;         // Guards everything below.
   mutable std::vector<uint64_t> tokens;   // Sorted.
   mutable std::vector<uint32_t> holders;  // Index into names, for each token.
@@ -49,7 +51,7 @@ void Ring::Tokens::make() const {
   std::vector<std::pair<uint64_t, uint32_t>> entries;
   entries.reserve(names.size() * tokens_per_node);
   for (uint32_t i = 0; i < names.size(); ++i)
-    for (const uint64_t token : tokens_of(names[i])) entries.emplace_back(token, i);
+    for (const uint64_t token : tokens_of(names[i], counts[i])) entries.emplace_back(token, i);
   std::sort(entries.begin(), entries.end());
 
   tokens.reserve(entries.size());
@@ -78,7 +80,21 @@ size_t Ring::Tokens::find(uint64_t key) const {
 Ring::Ring(std::vector<std::string> names) {
   if (names.empty()) return;
   std::sort(names.begin(), names.end());
-  tokens_ = std::make_shared<const Tokens>(std::move(names));
+  std::vector<size_t> counts(names.size(), tokens_per_node);
+  tokens_ = std::make_shared<const Tokens>(std::move(names), std::move(counts));
+}
+
+Ring Ring::weighted(const TokenCounts& counts) {
+  std::vector<std::string> names;
+  std::vector<size_t> numbers;
+  for (const auto& [name, count] : counts) {
+    names.push_back(name);
+    numbers.push_back(std::max<size_t>(count, 1));
+  }
+  Ring ring;
+  if (!names.empty())
+    ring.tokens_ = std::make_shared<const Tokens>(std::move(names), std::move(numbers));
+  return ring;
 }
 
 const std::vector<std::string>& Ring::names() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,6 +25,9 @@ class Ring {
   Ring() = default;
   // Names may come in any order, without repetition.
   explicit Ring(std::vector<std::string> names);
+  // A ring in which each node has as many tokens as the map says, and at least one.
+  using TokenCounts = std::map<std::string, size_t>;
+  static Ring weighted(const TokenCounts& counts);
 
   // Sorted.
   const std::vector<std::string>& names() const;
@@ -40,6 +44,6 @@ class Ring {
 };
 
 // The tokens of a node in the order in which they are generated.
-std::vector<uint64_t> tokens_of(std::string_view name);
+std::vector<uint64_t> tokens_of(std::string_view name, size_t count = Ring::tokens_per_node);
 
 }  // namespace alloy::cluster

@@ -5,12 +5,15 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/balance.h"
 #include "cluster/configuration_notice.h"
 #include "cluster/handover.h"
 #include "cluster/http_transport.h"
 #include "cluster/lzw.h"
 #include "cluster/messages.h"
 #include "cluster/packet.h"
+#include "cluster/placement.h"
+#include "cluster/plan_schedule.h"
 #include "cluster/stream_scanner.h"
 
 namespace {
@@ -45,6 +48,22 @@ void scan_in_pieces(std::string_view input) {
   ASSERT(progress == stream_progress(input));
 }
 
+// Any plan that is accepted names owners, and any report can be balanced.
+void use_plan_message(std::string_view input) {
+  const auto message = decode_plan_message(input);
+  if (!message) return;
+  PlanSchedule schedule;
+  if (message->update) (void)schedule.receive(*message->update, real_clock().wall());
+  if (const auto placement = Placement::create(schedule.at(WallTime::max()), {"a", "b"}))
+    ASSERT(placement->owner(1, "east") != nullptr);
+  if (!message->report) return;
+  const LoadReport idle;
+  const Balance::Reports reports = {{"a", &*message->report}, {"b", &idle}};
+  Balance balance(schedule.latest(), reports);
+  balance.relieve({"a"});
+  ASSERT(balance.plan().members.contains("b"));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -59,6 +78,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   round_trip<RoleChange>(decode_role_change, input, 0);
   round_trip<Announcement>(decode_announcement, input, 0);
   round_trip<ConfigurationNotice>(decode_configuration_notice, input, 0);
+  round_trip<PlanMessage>(decode_plan_message, input, 0);
+  use_plan_message(input);
   scan_in_pieces(input);
   if (const auto announcement = decode_announcement(input)) {
     Announcements announcements;

@@ -52,7 +52,7 @@ void divide(const TargetList& targets, ShareOfTargets& share, Take take) {
   for (size_t i = 0; i < targets.size(); ++i) {
     const uint64_t key = cluster_key(targets[i]);
     if (!seen.insert(key)) continue;
-    if (take(key))
+    if (take(key, targets[i]))
       share.own.push_back(static_cast<uint32_t>(i));
     else
       share.others.insert(key);
@@ -63,7 +63,8 @@ void divide(const TargetList& targets, ShareOfTargets& share, Take take) {
 
 ShareOfTargets share_of_targets(const TargetList& targets, const ClusterView& view) {
   ShareOfTargets share;
-  divide(targets, share, [&](uint64_t key) { return view.owns(key); });
+  divide(targets, share,
+         [&](uint64_t key, const Target& target) { return view.owns(key, view.zone_of(target)); });
   return share;
 }
 
@@ -76,8 +77,8 @@ TargetList targets_at(const TargetList& targets, std::span<const uint32_t> place
 
 ShareOfTargets share_of_targets_with_terms(const TargetList& targets, const ClusterView& view) {
   ShareOfTargets share;
-  divide(targets, share, [&](uint64_t key) {
-    const auto term = view.term(key);
+  divide(targets, share, [&](uint64_t key, const Target& target) {
+    const auto term = view.term(key, view.zone_of(target));
     if (term) share.terms.push_back(*term);
     return term.has_value();
   });

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,11 @@
 #include "cluster/ring.h"
 
 namespace alloy {
+
+class ClusterLoad;
+namespace cluster {
+class Placement;
+}
 
 // A part of time in which a piece of work is ours: `from` counts, `until` doesn't any more.
 struct ClusterTerm {
@@ -35,28 +41,42 @@ struct ClusterView {
   struct Step {
     WallTime from;
     cluster::Ring ring;
+    std::shared_ptr<const cluster::Placement> placement = nullptr;
   };
   std::vector<Step> steps = {};
   // Nodes that don't know of announcements: with them work changes hands at once.
   std::set<std::string, std::less<>> unannounced = {};
+  // Set while the work is placed by load. It then decides about owners instead of the ring.
+  std::shared_ptr<const cluster::Placement> placement = nullptr;
+  std::string zone_label = {};  // The label that names the zone of a target; empty: none.
+
+  template <class Labels>
+  std::string_view zone_of(const Labels& target) const {
+    return zone_label.empty() ? std::string_view() : target.get(zone_label);
+  }
+
+  // Returns the name of the node that the key belongs to now, or null if no node takes part.
+  const std::string* owner(uint64_t key, std::string_view zone = {}) const;
 
   // Tells whether the key belongs to this node now. If no node takes part, all keys belong to every
   // node.
-  bool owns(uint64_t key) const { return is_ready && is_self(ring.owner(key)); }
+  bool owns(uint64_t key, std::string_view zone = {}) const {
+    return is_ready && is_self(owner(key, zone));
+  }
 
   // Tells whether this node is the one that does what only one of them may do. That doesn't wait
   // for enough nodes, but until this one knows of any that takes part.
   bool leads(uint64_t key) const {
-    const std::string* owner = ring.owner(key);
-    return owner != nullptr ? *owner == self : is_ready;
+    const std::string* leader = ring.owner(key);
+    return leader != nullptr ? *leader == self : is_ready;
   }
 
   // From when until when the key is ours; nothing while that is not in sight. For work at
   // intervals, where the old owner and the new one can divide the moments exactly between them.
-  std::optional<ClusterTerm> term(uint64_t key) const;
+  std::optional<ClusterTerm> term(uint64_t key, std::string_view zone = {}) const;
 
  private:
-  bool is_self(const std::string* owner) const { return owner == nullptr || *owner == self; }
+  bool is_self(const std::string* node) const { return node == nullptr || *node == self; }
 };
 
 class Cluster {
@@ -87,6 +107,8 @@ class Cluster {
   // announced are reported at most once per second. In a cluster it is also called at once, since
   // the view may have changed since the caller looked at it.
   [[nodiscard]] virtual Subscription subscribe(std::function<void()> changed) = 0;
+  // Null unless this node was started to share the work by load.
+  virtual ClusterLoad* load() const { return nullptr; }
 };
 
 }  // namespace alloy

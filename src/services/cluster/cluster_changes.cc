@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster/placement.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cluster/load_sharing.h"
 
 namespace alloy {
 namespace {
@@ -42,7 +44,8 @@ void ClusterService::update_view() {
   {
     std::lock_guard lock(mutex_);
     has_work_moved_ |= next.view->is_ready != snapshot_.view->is_ready ||
-                       next.view->ring.names() != snapshot_.view->ring.names();
+                       next.view->ring.names() != snapshot_.view->ring.names() ||
+                       next.view->placement != snapshot_.view->placement;
     snapshot_ = std::move(next);
   }
   take_counts();
@@ -70,8 +73,44 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});
   // In a large cluster each takes a megabyte.
   if (view->steps.empty()) recent_rings_.assign(1, view->ring);
-  next_step_ = timeline.size() > 1 ? std::optional(timeline[1].from) : std::nullopt;
+  if (load_) {
+    load_->set_peers(peers, taking_part);
+    add_placements(*view, now);
+  }
+  next_step_ = view->steps.empty() ? std::nullopt : std::optional(view->steps.front().from);
   return view;
+}
+
+// The next plan is one more step, and each step gets the plan that will be in force then.
+void ClusterService::add_placements(ClusterView& view, WallTime now) {
+  const cluster::PlanSchedule schedule = load_->schedule();
+  if (schedule.next && schedule.next_from > now) {
+    const auto later =
+        std::ranges::lower_bound(view.steps, schedule.next_from, {}, &ClusterView::Step::from);
+    const cluster::Ring ring = later == view.steps.begin() ? view.ring : std::prev(later)->ring;
+    if (later == view.steps.end() || later->from != schedule.next_from)
+      view.steps.insert(later, {schedule.next_from, ring});
+  }
+  view.zone_label = schedule.latest().zone_label;
+  view.placement = placement_of(schedule.at(now), view.ring);
+  std::vector in_use = {view.placement};
+  for (ClusterView::Step& step : view.steps) {
+    step.placement = placement_of(schedule.at(step.from), step.ring);
+    in_use.push_back(step.placement);
+  }
+  std::erase(in_use, nullptr);
+  recent_placements_ = std::move(in_use);
+}
+
+std::shared_ptr<const cluster::Placement> ClusterService::placement_of(
+    const std::shared_ptr<const cluster::Plan>& plan, const cluster::Ring& ring) {
+  const cluster::Placement* similar = nullptr;
+  for (const auto& known : recent_placements_) {
+    const bool has_same_nodes = known->participants() == ring.names();
+    if (has_same_nodes && &known->plan() == plan.get()) return known;
+    if (has_same_nodes || similar == nullptr) similar = known.get();
+  }
+  return cluster::Placement::create(plan, ring.names(), similar);
 }
 
 cluster::Ring ClusterService::ring_of(const std::vector<std::string>& names) {
@@ -151,6 +190,10 @@ Task<> ClusterService::notify_loop(StopToken stop) {
     if (next_step_) wait = std::min(wait, *next_step_ - clock_.wall());
     if (co_await peers_changed_.wait(stop, std::max(wait, Duration::zero())) == Wake::stopped)
       co_return;
+    if (has_new_plan_.exchange(false)) {
+      update_view();
+      is_urgent_ = true;
+    }
     if (minimum_size_.deadline() && clock_.steady() >= *minimum_size_.deadline()) {
       refresh();  // The time to wait for enough nodes is over.
     } else if (next_step_ && clock_.wall() >= *next_step_) {

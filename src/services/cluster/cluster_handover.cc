@@ -4,6 +4,7 @@
 
 #include "services/callback_event.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cluster/load_sharing.h"
 
 namespace alloy {
 namespace {
@@ -36,6 +37,7 @@ Task<> ClusterService::take_part(StopToken stop) {
   if (options_.is_enabled) {
     if (co_await joined_.wait(stop, first_join_max) == Wake::stopped) co_return;
     if (!others().empty() && co_await clock_.sleep(settling_time, stop) == Wake::stopped) co_return;
+    if (load_ && co_await load_->wait_for_plan(stop) == Wake::stopped) co_return;
     co_await announce(NodeRole::participant);
   }
   co_await change_role(NodeRole::participant);
@@ -57,7 +59,8 @@ Task<> ClusterService::change_role(NodeRole to) {
 
 Task<> ClusterService::say_goodbye() {
   if (node_->role() == NodeRole::participant) co_await announce(NodeRole::terminating);
-  const auto until = next_step_;
+  std::optional<WallTime> until;
+  if (const auto last = view(); !last->steps.empty()) until = last->steps.back().from;
   co_await change_role(NodeRole::terminating);
   if (until) co_await sleep_for(*until + handed_over_margin - clock_.wall(), StopToken{});
   CallbackEvent done;

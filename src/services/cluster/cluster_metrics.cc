@@ -1,5 +1,7 @@
 // The metrics of a clustered program about its cluster.
+#include "cluster/placement.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cluster/load_sharing.h"
 
 namespace alloy {
 namespace {
@@ -78,6 +80,25 @@ void add_rejections(Adder& out, const cluster::Rejections& rejections) {
   }
 }
 
+void add_load(Adder& out, const ClusterLoadState& state, const ClusterView& view) {
+  const auto gauge = [&](std::string name, std::string help, cluster::Load value) {
+    out.add(std::move(name), std::move(help), MetricType::gauge, static_cast<double>(value));
+  };
+  gauge("alloy_cluster_placed_by_load",
+        "1 while targets are placed by load, 0 while the ring decides.", view.placement ? 1 : 0);
+  gauge("alloy_cluster_load", "Samples per minute of this node's shared targets.", state.own_load);
+  gauge("alloy_cluster_fair_load",
+        "This node's part of the cluster's samples per minute, by its weight.",
+        view.placement ? view.placement->fair_load(view.self) : 0);
+  gauge("alloy_cluster_largest_target_load",
+        "Samples per minute of this node's largest shared target.", state.own_largest);
+  for (const cluster::MoveReason reason : cluster::move_reasons)
+    out.add("alloy_cluster_moved_load_total",
+            "Total samples per minute that plans have moved in the whole cluster.",
+            MetricType::counter, static_cast<double>(state.moved[static_cast<size_t>(reason)]),
+            {{"reason", std::string(name_of(reason))}});
+}
+
 }  // namespace
 
 void ClusterService::register_metrics(MetricRegistry& registry) {
@@ -141,6 +162,7 @@ void ClusterService::collect_metrics(MetricFamilies& out) const {
                 gauge, static_cast<double>(options_.minimum_size));
   add_transport(add, transport_.stats());
   add_rejections(add, *rejections_);
+  if (load_) add_load(add, load_->state(), *now.view);
 }
 
 }  // namespace alloy

@@ -3,6 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "cluster/addresses.h"
+#include "services/cluster/load_sharing.h"
 
 namespace alloy {
 namespace {
@@ -38,12 +39,32 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
                                  .peers = [this] { return peers(); }}),
       minimum_size_(options_.is_enabled ? options_.minimum_size : 0, options_.minimum_size_timeout,
                     clock.steady()),
-      random_(random_seed()) {
+      random_(random_seed()),
+      load_strand_(executor.strand()) {
   snapshot_.is_large_enough = minimum_size_.is_ready();
   // Without a cluster everything is ours; with one nothing, until we take part.
   snapshot_.view = std::make_shared<const ClusterView>(
       ClusterView{.ring = {}, .self = options_.node_name, .is_ready = !options_.is_enabled});
+  if (!options_.is_enabled || !options_.load_profile) return;
+  load_ = std::make_unique<LoadSharing>(LoadSharing::Options{
+      .name = options_.node_name,
+      .profile = *options_.load_profile,
+      .zone_label = options_.zone_label,
+      .seed = random_(),
+      .cluster = *this,
+      .inbound = calls_,
+      .outbound = {.cluster_name = options_.cluster_name, .tls = options_.tls, .peers = {}},
+      .strand = load_strand_,
+      .clock = clock_,
+      .logger = logger_,
+      .rejections = rejections_,
+      .schedule_changed = [this] {
+        has_new_plan_ = true;
+        peers_changed_.notify();
+      }});
 }
+
+ClusterLoad* ClusterService::load() const { return load_.get(); }
 
 ClusterService::~ClusterService() = default;
 
@@ -121,6 +142,8 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
   }
+  TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
+  if (load_) sharing.spawn(load_->run(loops_stop.get_token()));
   if (co_await participate_.wait(stop) == Wake::notified) {
     co_await boost::asio::co_spawn(strand_, take_part(stop), boost::asio::use_awaitable);
     Event forever;
@@ -130,6 +153,7 @@ Task<> ClusterService::run(StopToken stop) {
     co_await boost::asio::co_spawn(strand_, say_goodbye(), boost::asio::use_awaitable);
   loops_stop.request_stop();
   co_await loops.join();
+  co_await sharing.join();
   co_await boost::asio::co_spawn(strand_, transport_.close(), boost::asio::use_awaitable);
 }
 

@@ -19,10 +19,13 @@
 #include "cluster/http_transport.h"
 #include "cluster/minimum_size.h"
 #include "cluster/node.h"
+#include "cluster/plan.h"
 #include "services/cluster/cluster.h"
 #include "services/cluster/http_cluster_calls.h"
 
 namespace alloy {
+
+class LoadSharing;
 
 struct ClusterServiceOptions {
   bool is_enabled = false;  // Otherwise, this is a cluster of one node that no other node can join.
@@ -39,6 +42,9 @@ struct ClusterServiceOptions {
   // Finds nodes in place of the join addresses: "ip" or "ip:port" each.
   std::function<Task<Result<std::vector<std::string>>>(StopToken)> discover = {};
   std::shared_ptr<const net::TlsPeerContext> tls;  // Between the nodes; null: none.
+  // Set if targets are to be placed by load instead of by the ring.
+  std::optional<cluster::NodeProfile> load_profile = {};
+  std::string zone_label = {};
 };
 
 class ClusterService final : public Cluster {
@@ -64,6 +70,7 @@ class ClusterService final : public Cluster {
 
   std::shared_ptr<const ClusterView> view() const override;
   Subscription subscribe(std::function<void()> changed) override;
+  ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
   // The names of those that have lately said that they run another configuration. From any thread.
@@ -110,6 +117,9 @@ class ClusterService final : public Cluster {
   void refresh();
   void update_view();
   std::shared_ptr<const ClusterView> make_view(const std::vector<cluster::Peer>& peers);
+  void add_placements(ClusterView& view, WallTime now);
+  std::shared_ptr<const cluster::Placement> placement_of(
+      const std::shared_ptr<const cluster::Plan>& plan, const cluster::Ring& ring);
   cluster::Ring ring_of(const std::vector<std::string>& names);
   void notify_listeners();
   void log_peers();
@@ -145,6 +155,10 @@ class ClusterService final : public Cluster {
   bool has_begun_ = false;             // We take part, or have: before that nothing is ours.
   bool are_peers_logged_ = true;
   std::vector<cluster::Ring> recent_rings_;
+  std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;
+  std::atomic<bool> has_new_plan_ = false;
+  AnyExecutor load_strand_;
+  std::unique_ptr<LoadSharing> load_;  // Null: this node uses the ring.
   std::atomic<bool> is_updating_ = false;
   Histogram* update_duration_ = nullptr;  // With metrics only.
 

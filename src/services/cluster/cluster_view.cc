@@ -1,20 +1,26 @@
 // From when until when a key is ours, as far as a view of the cluster knows.
+#include "cluster/placement.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy {
 
-std::optional<ClusterTerm> ClusterView::term(uint64_t key) const {
+const std::string* ClusterView::owner(uint64_t key, std::string_view zone) const {
+  return placement ? placement->owner(key, zone) : ring.owner(key);
+}
+
+std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone) const {
   if (!is_ready) return std::nullopt;
-  const std::string* owner = ring.owner(key);
-  bool is_own = is_self(owner);
+  const std::string* last = owner(key, zone);
+  bool is_own = is_self(last);
   ClusterTerm term;
   for (const Step& step : steps) {
-    const std::string* next = step.ring.owner(key);
+    const std::string* next =
+        step.placement ? step.placement->owner(key, zone) : step.ring.owner(key);
     if (is_self(next) == is_own) {
-      owner = next;
+      last = next;
       continue;
     }
-    const std::string* other = is_own ? next : owner;
+    const std::string* other = is_own ? next : last;
     const bool is_announced = other == nullptr || !unannounced.contains(*other);
     if (is_own) {
       // Handed over to a stranger, who has begun already.
@@ -23,7 +29,7 @@ std::optional<ClusterTerm> ClusterView::term(uint64_t key) const {
       return term;
     }
     is_own = true;
-    owner = next;
+    last = next;
     if (is_announced) term.from = step.from;
   }
   if (!is_own) return std::nullopt;

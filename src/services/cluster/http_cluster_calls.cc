@@ -59,16 +59,34 @@ Task<Result<>> HttpClusterCalls::post(std::string node, std::string id, std::str
   if (peer == peers.end()) {
     co_return fail(fmt::format("{} is no node of the cluster", node), ErrorKind::not_found);
   }
-  CO_TRY(const auto connection, co_await connected(peer->address));
+  CO_TRY(const int status, co_await post_to(peer->address, std::move(id), std::move(message)));
+  if (status == 200) co_return Result<>();
+  co_return fail(fmt::format("{} answers with status {}", node, status),
+                 status == 404 ? ErrorKind::not_found : ErrorKind::failed);
+}
+
+Task<Result<bool>> HttpClusterCalls::offer(cluster::Address to, std::string id,
+                                           std::string message) {
+  CO_TRY(const int status, co_await boost::asio::co_spawn(
+                               strand_, post_to(std::move(to), std::move(id), std::move(message)),
+                               boost::asio::use_awaitable));
+  if (status != 200 && status != 404)
+    co_return fail(fmt::format("unexpected status code {}", status));
+  co_return status == 200;
+}
+
+// Returns the status of the answer.
+Task<Result<int>> HttpClusterCalls::post_to(cluster::Address to, std::string id,
+                                            std::string message) {
+  const Gate::Pass pass = gate_.enter();
+  if (!pass) co_return fail("the program ends", ErrorKind::stopped);
+  CO_TRY(const auto connection, co_await connected(std::move(to)));
   const auto call =
       connection->call("POST", fmt::format("{}{}{}", cluster::transport_path, calls_folder, id),
                        {{"content-type", std::string(cluster::transport_content_type)}});
   call->write(cluster::label_header(options_.cluster_name) + message);
   call->finish();
-  CO_TRY(const int status, co_await call->status(call_answer_timeout));
-  if (status == 200) co_return Result<>();
-  co_return fail(fmt::format("{} answers with status {}", node, status),
-                 status == 404 ? ErrorKind::not_found : ErrorKind::failed);
+  co_return co_await call->status(call_answer_timeout);
 }
 
 Task<Result<std::shared_ptr<net::Http2Peer>>> HttpClusterCalls::connected(cluster::Address to) {

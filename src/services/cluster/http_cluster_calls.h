@@ -28,6 +28,8 @@ class HttpClusterCalls final : public ClusterCalls {
 
   Cluster::Subscription serve(std::string id, Take take) override;
   Task<Result<>> send(std::string node, std::string id, std::string message) override;
+  // Sends to a node in any role. False: it has nobody of that id, or doesn't know such calls.
+  Task<Result<bool>> offer(cluster::Address to, std::string id, std::string message);
   // Breaks off what is on its way. When nobody sends any more.
   Task<> close();
 
@@ -46,6 +48,7 @@ class HttpClusterCalls final : public ClusterCalls {
   };
 
   Task<Result<>> post(std::string node, std::string id, std::string message);
+  Task<Result<int>> post_to(cluster::Address to, std::string id, std::string message);
   Task<Result<std::shared_ptr<net::Http2Peer>>> connected(cluster::Address to);
   Task<> close_connections();
   net::ServerResponse hand_over(std::string_view id, std::string_view body) const;

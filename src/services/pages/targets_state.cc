@@ -58,7 +58,7 @@ void add_elsewhere(const std::string& component, const Value& arguments, const C
   if (!targets) return;
   for (const Target& target : (*targets)->targets()) {
     const uint64_t key = cluster_key(target);
-    const std::string* owner = view.ring.owner(key);
+    const std::string* owner = view.owner(key, view.zone_of(target));
     if (owner != nullptr && *owner != view.self)
       all.push_back({component, *owner, describe(key, target, arguments)});
   }

@@ -58,7 +58,9 @@ class Scrape final : public ComponentWith<Arguments> {
   std::string complaint_;  // The part of the health message about skipped scrapes.
   std::shared_ptr<const HttpClientArguments> client_arguments_;  // The arguments of the client.
   std::shared_ptr<net::HttpClient> client_;
-  Cluster::Subscription subscription_;  // While it runs. Last: goes before what it calls.
+  // Both exist while it runs. They come last, so that they go before what they call.
+  Cluster::Subscription subscription_;
+  Cluster::Subscription measuring_;
 };
 
 Scrape::Scrape(Options options)
@@ -142,6 +144,9 @@ Task<> Scrape::run(StopToken stop) {
       if (!is_clustered_) return;  // There may be thousands of components to wake.
       cluster_has_changed_ = true;
       targets_.wake();
+    });
+    measuring_ = measure_load(service, [this](const ClusterView& view, auto& costs) {
+      if (is_clustered_) targets_.add_costs(view, cluster_key, costs);
     });
   }
   return targets_.run(std::move(stop), [this] { return look(); });

@@ -141,6 +141,7 @@ TargetStatus TargetLoop::status() const {
   TargetStatus status = status_;
   status.url = current_->target.url;
   status.labels = labels_;
+  status.discovered = current_->target.discovered;
   status.interval = current_->target.interval;
   return status;
 }

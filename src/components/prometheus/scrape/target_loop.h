@@ -60,6 +60,7 @@ struct LoopEnvironment {
 struct TargetStatus {
   std::string url;
   LabelSet labels;
+  Target discovered;
   std::string_view health = "unknown";
   std::string last_error;
   WallTime last_scrape{};

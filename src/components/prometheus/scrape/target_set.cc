@@ -237,6 +237,23 @@ std::vector<TargetStatus> TargetSet::statuses() const {
   return statuses;
 }
 
+void TargetSet::add_costs(const ClusterView& view, uint64_t (*key_of)(const Target&),
+                          std::vector<cluster::TargetCost>& costs) const {
+  // Each scrape adds `up` and four other series, and its request costs something too.
+  constexpr double samples_per_scrape = 5;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, loop] : loops_) {
+    const TargetStatus status = loop->status();
+    const double samples = static_cast<double>(status.samples) + samples_per_scrape;
+    costs.push_back(
+        {.key = key_of(status.discovered),
+         .zone = std::string(view.zone_of(status.discovered)),
+         .name = fmt::format("{} {}", status.labels.get("job"), status.labels.get("instance")),
+         .load = status.samples == 0 ? 0 : load_of_samples(samples, status.interval),
+         .is_pending = status.health == "unknown"});
+  }
+}
+
 std::vector<ScrapedTarget> TargetSet::scraped_targets() const {
   std::vector<ScrapedTarget> targets;
   const std::lock_guard lock(mutex_);

@@ -11,6 +11,7 @@
 #include "base/executor.h"
 #include "component/component.h"
 #include "components/prometheus/scrape/target_loop.h"
+#include "services/cluster/cluster_load.h"
 #include "signals/targets.h"
 
 namespace alloy::prometheus::scrape {
@@ -45,6 +46,9 @@ class TargetSet final : private ScrapeSource {
 
   // Returns the state of all targets, sorted by URL. Thread-safe.
   std::vector<TargetStatus> statuses() const;
+  // Appends what each target costs, under the key that the cluster shares it by. Thread-safe.
+  void add_costs(const ClusterView& view, uint64_t (*key_of)(const Target&),
+                 std::vector<cluster::TargetCost>& costs) const;
 
  private:
   // The key is the target's key.

@@ -13,6 +13,7 @@ struct ProfileTarget {
   std::string url;
   Duration measuring = 0s;           // How long the target measures before it responds.
   bool has_own_differences = false;  // The target subtracts by itself.
+  Target discovered = {};            // What a cluster shares it by.
 
   std::string_view name() const { return all_labels.get(metric_name_label); }
   // Targets with one key are the same.

@@ -67,7 +67,10 @@ class Scrape final : public ComponentWith<Arguments> {
   std::shared_ptr<const LoopSettings> settings_;
   Event cluster_changed_;
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
-  Cluster::Subscription subscription_;  // While it runs. Last: goes before what it calls.
+  std::atomic<bool> is_clustered_ = false;
+  // Both exist while it runs. They come last, so that they go before what they call.
+  Cluster::Subscription subscription_;
+  Cluster::Subscription measuring_;
 };
 
 Result<std::shared_ptr<net::HttpClient>> Scrape::make_client(
@@ -97,6 +100,7 @@ Result<> Scrape::update(Arguments arguments) {
   settings_ = std::move(settings);
   fanout_.set_receivers(arguments.forward_to);
   arguments_ = std::move(arguments);
+  is_clustered_ = arguments_.clustering.enabled;
   distribute();
   return {};
 }
@@ -121,6 +125,7 @@ void Scrape::distribute() {
                        {{"target", target.describe()}, {"err", made.error()}});
         break;
       }
+      made->discovered = target;
       const std::string key = made->key();
       if (choice.has(key)) continue;
       if (TargetLoop* known = choice.keep(key)) {
@@ -139,6 +144,12 @@ void Scrape::distribute() {
 Task<> Scrape::run(StopToken stop) {
   if (auto* cluster = options().services.find<Cluster>())
     subscription_ = cluster->subscribe([this] { cluster_changed_.notify(); });
+  measuring_ = measure_load(
+      options().services.find<Cluster>(), [this](const ClusterView& view, auto& costs) {
+        if (!is_clustered_) return;
+        loops_.for_each(
+            [&](const std::string&, const TargetLoop& loop) { costs.push_back(loop.cost(view)); });
+      });
   loops_.start();
   while (co_await cluster_changed_.wait(stop) != Wake::stopped)
     if (arguments_.clustering.enabled) distribute();

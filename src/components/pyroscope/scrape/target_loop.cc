@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "components/pyroscope/scrape/profile_check.h"
+#include "services/cluster/cluster_key.h"
 
 namespace alloy::pyroscope::scrape {
 namespace {
@@ -113,6 +114,10 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
   }
   if (response->body.empty()) co_return fail(fmt::format("empty {} profile", target_.name()));
   CO_TRY(check_profile(response->body, response->headers.get("Content-Type")));
+  {
+    const std::lock_guard lock(mutex_);
+    status_.last_bytes = response->body.size();
+  }
   // A target that measures has subtracted what was there before the request.
   if (!counts_from_start(target_) || target_.measuring > 0s) co_return pass_on(response->body);
   co_return co_await run_blocking(environment_.calculating,
@@ -131,6 +136,16 @@ Result<> TargetLoop::pass_on(std::string_view profile) {
   if (counts_from_start(target_)) labels.set("__delta__", "false");
   const RawProfile raw{.id = {}, .encoded = profile};
   return environment_.receivers.receive({.labels = labels.labels(), .profiles = {&raw, 1}});
+}
+
+cluster::TargetCost TargetLoop::cost(const ClusterView& view) const {
+  const std::lock_guard lock(mutex_);
+  return {
+      .key = cluster_key(target_.discovered),
+      .zone = std::string(view.zone_of(target_.discovered)),
+      .name = fmt::format("{} {}", settings_->job, target_.discovered.get("__address__")),
+      .load = status_.last_bytes == 0 ? 0 : load_of_bytes(status_.last_bytes, settings_->interval),
+      .is_pending = status_.health == "unknown"};
 }
 
 void TargetLoop::note(const Result<>& result, WallTime begun, Duration took) {

@@ -11,6 +11,7 @@
 #include "components/pyroscope/scrape/profile_difference.h"
 #include "components/pyroscope/scrape/profile_target.h"
 #include "net/http/client/http_client.h"
+#include "services/cluster/cluster_load.h"
 
 namespace alloy::pyroscope::scrape {
 
@@ -29,6 +30,7 @@ struct TargetStatus {
   std::string last_error;
   WallTime last_scrape{};
   Duration last_duration{};
+  size_t last_bytes = 0;  // The size of the last profile.
 };
 
 class TargetLoop {
@@ -47,6 +49,7 @@ class TargetLoop {
   void update(std::shared_ptr<const LoopSettings> settings);
   void end() { stop_.request_stop(); }
   TargetStatus status() const;
+  cluster::TargetCost cost(const ClusterView& view) const;
 
   // Until end() is called or `stop` is asked.
   static Task<> run(std::shared_ptr<TargetLoop> self, StopToken stop);

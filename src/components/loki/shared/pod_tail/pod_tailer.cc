@@ -161,6 +161,11 @@ PodTailer::Status PodTailer::status() const {
   return status_;
 }
 
+std::optional<uint64_t> PodTailer::load() {
+  const std::lock_guard lock(mutex_);
+  return volume_.load(environment_.clock.wall());
+}
+
 void PodTailer::report(WallTime when, std::string error) {
   const std::lock_guard lock(mutex_);
   status_ = {.last_error = std::move(error), .last_entry = when};
@@ -278,6 +283,10 @@ Task<Result<>> PodTailer::hand_on(Stream* stream, PodLogReader* reader, StopToke
         batch->text, is_at_end ? PodLogReader::Part::last : PodLogReader::Part::more_to_come,
         environment_.clock.wall().time_since_epoch().count(), lines);
     rest = batch->text.substr(used);
+    if (!lines.empty()) {
+      const std::lock_guard lock(mutex_);
+      volume_.add(WallTime(Duration(lines.front().timestamp_ns)), used);
+    }
     for (const PodLogLine& line : lines)
       batch->builder.entries().push_back(
           {.labels = &*labels_, .timestamp_ns = line.timestamp_ns, .line = line.text});

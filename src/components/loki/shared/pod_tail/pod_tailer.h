@@ -12,6 +12,7 @@
 #include "base/metrics.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/shared/pod_tail/line_rhythm.h"
+#include "components/loki/shared/pod_tail/log_volume.h"
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
 #include "components/shared/kubernetes/api_client.h"
@@ -57,6 +58,8 @@ class PodTailer {
   const PodTarget& target() const { return target_; }
   // From any thread.
   Status status() const;
+  // Returns the load for a cluster, once it has been measured. From any thread.
+  std::optional<uint64_t> load();
 
   // Returns the key of the exact position.
   static PositionKey exact_key(const PositionKey& key);
@@ -90,8 +93,9 @@ class PodTailer {
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
 
-  mutable std::mutex mutex_;  // Guards the next one.
+  mutable std::mutex mutex_;  // Guards everything below.
   Status status_;
+  LogVolume volume_{environment_.clock.wall()};
 };
 
 }  // namespace alloy::loki

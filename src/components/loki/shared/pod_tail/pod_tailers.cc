@@ -186,6 +186,21 @@ Task<> PodTailers::learn_version(PodTailSettings settings, StopToken stop) {
   }
 }
 
+void PodTailers::add_costs(const ClusterView& view, uint64_t (*key_of)(const Target&),
+                           std::vector<cluster::TargetCost>& costs) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, running] : running_) {
+    if (running->has_ended) continue;
+    const PodTarget& target = running->tailer->target();
+    const std::optional<uint64_t> load = running->tailer->load();
+    costs.push_back({.key = key_of(target.discovered),
+                     .zone = std::string(view.zone_of(target.discovered)),
+                     .name = target.id(),
+                     .load = load.value_or(0),
+                     .is_pending = !load});
+  }
+}
+
 std::vector<PodTargetInfo> PodTailers::infos() const {
   std::vector<PodTargetInfo> infos;
   const std::lock_guard lock(mutex_);

@@ -59,6 +59,9 @@ class PodTailers {
   // Returns the state of all wanted containers, including those whose log has been read completely.
   // Thread-safe.
   std::vector<PodTargetInfo> infos() const;
+  // Appends what each container costs, under the key that the cluster shares it by. Thread-safe.
+  void add_costs(const ClusterView& view, uint64_t (*key_of)(const Target&),
+                 std::vector<cluster::TargetCost>& costs) const;
 
  private:
   struct Running;

@@ -33,6 +33,8 @@ struct DebugInfo {
   }
 };
 
+uint64_t key_in_cluster(const Target& target) { return pod_cluster_labels(target).hash(); }
+
 class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
  public:
   explicit SourceKubernetes(Options options)
@@ -54,6 +56,7 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<PositionsFile> positions_;
   std::optional<Arguments> arguments_;
   Event cluster_changed_;
+  std::atomic<bool> is_clustered_ = false;
 };
 
 Task<Result<>> SourceKubernetes::update(Arguments arguments) {
@@ -69,6 +72,7 @@ Task<Result<>> SourceKubernetes::update(Arguments arguments) {
           std::move(client).error().with_context("building Kubernetes config"));
     tailers_.update(*std::move(client), false);
   }
+  is_clustered_ = arguments.clustering.enabled;
   arguments_ = std::move(arguments);
   distribute();
   co_return Result<>();
@@ -81,13 +85,13 @@ void SourceKubernetes::distribute() {
   WantedPods wanted;
   KeySet seen;
   for (const Target& labels : arguments_->targets) {
-    const uint64_t key = pod_cluster_labels(labels).hash();
+    const uint64_t key = key_in_cluster(labels);
     if (!seen.insert(key)) continue;
     auto target = make_pod_target(labels, labels, options().global_id());
     if (!target) {
       logger().error("failed to process input target",
                      {{"target", labels.describe()}, {"err", target.error()}});
-    } else if (view != nullptr && !view->owns(key)) {
+    } else if (view != nullptr && !view->owns(key, view->zone_of(labels))) {
       wanted.elsewhere.insert(target->position_key().path);
     } else {
       wanted.own.push_back(*std::move(target));
@@ -105,6 +109,11 @@ Task<> SourceKubernetes::run(StopToken stop) {
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { cluster_changed_.notify(); });
+  const auto measuring = measure_load(options().services.find<Cluster>(),
+                                      [this](const ClusterView& view, auto& costs) {
+                                        if (is_clustered_)
+                                          tailers_.add_costs(view, key_in_cluster, costs);
+                                      });
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(follow_cluster(stop));

@@ -84,6 +84,10 @@ struct Setup {
   }
 };
 
+uint64_t key_in_cluster(const Target& target) {
+  return cluster::string_key(pod_cluster_labels(target).describe());
+}
+
 class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
  public:
   explicit SourcePodLogs(Options options)
@@ -104,6 +108,7 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   PodTailers tailers_;
   std::shared_ptr<PositionsFile> positions_;
   std::shared_ptr<const Setup> setup_;
+  std::atomic<bool> is_clustered_ = false;
   std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
   Event changed_;                                     // The setup, or who shares the work.
 
@@ -135,6 +140,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
     tailers_.update(setup->client, arguments.tail_from_end);
   setup->arguments = std::move(arguments);
   setup_ = std::move(setup);
+  is_clustered_ = setup_->arguments.clustering.enabled;
   changed_.notify();
   co_return Result<>();
 }
@@ -143,6 +149,11 @@ Task<> SourcePodLogs::run(StopToken stop) {
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { changed_.notify(); });
+  const auto measuring = measure_load(options().services.find<Cluster>(),
+                                      [this](const ClusterView& view, auto& costs) {
+                                        if (is_clustered_)
+                                          tailers_.add_costs(view, key_in_cluster, costs);
+                                      });
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(follow(stop));
@@ -240,8 +251,7 @@ WantedPods SourcePodLogs::distribute(std::vector<PodTarget> targets) const {
   const auto view = cluster->view();
   WantedPods wanted;
   for (PodTarget& target : targets) {
-    const std::string key = pod_cluster_labels(target.discovered).describe();
-    if (view->owns(cluster::string_key(key))) {
+    if (view->owns(key_in_cluster(target.discovered), view->zone_of(target.discovered))) {
       wanted.own.push_back(std::move(target));
     } else {
       wanted.elsewhere.insert(target.position_key().path);

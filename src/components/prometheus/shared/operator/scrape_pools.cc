@@ -147,7 +147,7 @@ void ScrapePools::set_targets(const std::string& job, const std::vector<Target>&
   for (const Target& target : targets) {
     if (view == nullptr) break;
     const uint64_t key = operator_cluster_key(target);
-    if (const auto term = view->term(key)) {
+    if (const auto term = view->term(key, view->zone_of(target))) {
       own.push_back(target);
       terms.push_back(*term);
     } else {
@@ -164,6 +164,13 @@ void ScrapePools::set_targets(const std::string& job, const std::vector<Target>&
   pool.targets->update(TargetList(std::move(own)), terms, pool.defaults, pool.settings,
                        pool.target_limit, TargetList(std::move(moved)));
   count_targets();
+}
+
+void ScrapePools::add_costs(const ClusterView& view,
+                            std::vector<cluster::TargetCost>& costs) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, pool] : pools_)
+    pool->targets->add_costs(view, operator_cluster_key, costs);
 }
 
 void ScrapePools::count_targets() {

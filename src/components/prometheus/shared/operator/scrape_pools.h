@@ -22,7 +22,7 @@ class ScrapePools {
   ~ScrapePools();
 
   void set_receivers(std::vector<MetricsReceiverPointer> receivers);
-  // Sets the jobs. All functions except infos() must be called on the component's strand.
+  // Sets the jobs. Unless noted otherwise, functions must be called on the component's strand.
   void update(const std::vector<ScrapeJob>& jobs, const ScrapeArguments& arguments);
   // The targets of one job. With a view of the cluster only this node's share.
   void set_targets(const std::string& job, const std::vector<Target>& targets,
@@ -34,6 +34,7 @@ class ScrapePools {
 
   // From any thread.
   std::vector<scrape::TargetInfo> infos() const;
+  void add_costs(const ClusterView& view, std::vector<cluster::TargetCost>& costs) const;
 
  private:
   struct Pool;

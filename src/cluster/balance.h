@@ -1,0 +1,69 @@
+// Decides which pieces move. A node's level is its load divided by its fair share. Only nodes above
+// `overload_level` give anything away, and then enough to end well below it, so that a load that
+// wavers doesn't make pieces go back and forth.
+#pragma once
+
+#include <set>
+
+#include "cluster/plan.h"
+
+namespace alloy::cluster {
+
+inline constexpr double overload_level = 1.12;
+
+class Balance {
+ public:
+  // The key is the name of a participant. Null stands for one without a usable report, which
+  // neither gives nor takes. The reports and the plan must outlive this object.
+  using Reports = std::map<std::string, const LoadReport*, std::less<>>;
+  Balance(const Plan& plan, const Reports& reports);
+
+  // The levels of the nodes that have reported.
+  std::map<std::string, double> levels() const;
+  // Relieves these nodes, and brings pieces back to zones that have room again. Call it once.
+  void relieve(const std::set<std::string>& overloaded);
+  // Returns the plan with the moves and the reported loads. It still has the old id.
+  Plan plan() const;
+
+ private:
+  struct Bin;
+  struct Held {
+    const Piece* piece;
+    const Bin* reporter;
+    MoveReason reason = MoveReason::overload;
+  };
+  struct Bin {
+    std::string name;
+    std::string zone;
+    double share = 0;
+    double load = 0;
+    double large_load = 0;  // The part of the load that is in large pieces.
+    size_t pins = 0;
+    std::vector<Held> pieces = {};
+
+    double level() const { return load / share; }
+  };
+  // Says which load of a node counts.
+  using Measure = double Bin::*;
+  enum class Reach : uint8_t { own_zone, anywhere };
+
+  bool is_large(const Piece& piece) const;
+  bool needs_pin(const Piece& piece, const Bin& bin) const;
+  void add(Bin& bin, const Held& held);
+  void move(Bin& from, size_t index, Bin& to, MoveReason reason);
+  Bin* find_room(const Piece& piece, Reach reach, Measure measure, double level_max);
+  bool move_one_large(Bin& from);
+  void shed(Bin& from, Reach reach, double goal);
+  void return_to_zones();
+  void describe(Plan& plan) const;
+
+  const Plan& plan_;
+  const Reports& reports_;
+  std::vector<Bin> bins_;
+  std::map<std::string, std::vector<Bin*>, std::less<>> zones_;  // The one without a name has all.
+  std::set<Bin*> to_relieve_;
+  double mean_share_ = 0;
+  size_t pins_max_ = 0;  // Per node.
+};
+
+}  // namespace alloy::cluster

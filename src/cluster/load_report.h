@@ -1,0 +1,14 @@
+// Condenses the costs of a node's targets into a report, whose size doesn't depend on their number.
+#pragma once
+
+#include "cluster/placement.h"
+#include "cluster/target_cost.h"
+
+namespace alloy::cluster {
+
+// Fills in the load, the pieces and the placement that they refer to. Targets that the placement
+// gives to other nodes are left out; those with the same key count as one.
+LoadReport make_load_report(std::vector<TargetCost> costs, const Placement& placement,
+                            std::string_view node);
+
+}  // namespace alloy::cluster
