@@ -6,11 +6,11 @@ namespace alloy::app {
 namespace {
 
 // Estimates each node's share of the work from some thousand evenly spread keys.
-std::map<std::string, double, std::less<>> shares_of(const cluster::Ring& ring) {
+std::map<std::string, double, std::less<>> shares_of(const ClusterView& view) {
   constexpr uint64_t keys = 4096;
   std::map<std::string, double, std::less<>> shares;
   for (uint64_t i = 0; i < keys; ++i)
-    if (const std::string* owner = ring.owner(i * (UINT64_MAX / keys)))
+    if (const std::string* owner = view.owner(i * (UINT64_MAX / keys)))
       shares[*owner] += 1.0 / keys;
   return shares;
 }
@@ -19,7 +19,7 @@ std::map<std::string, double, std::less<>> shares_of(const cluster::Ring& ring) 
 
 std::vector<Peer> describe_peers(const ClusterService& service) {
   std::vector<Peer> out;
-  const auto shares = shares_of(service.view()->ring);
+  const auto shares = shares_of(*service.view());
   const auto others = service.nodes_with_other_configuration();
   for (const cluster::Peer& peer : service.peers())
     out.push_back({.name = peer.name,

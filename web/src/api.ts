@@ -183,6 +183,17 @@ export interface Cluster {
     share: number;
     other_configuration: boolean;
   }[];
+  load: ClusterLoad | null;
+}
+
+/** How the work is shared with --cluster.placement=load. Loads are samples per minute. */
+export interface ClusterLoad {
+  active: boolean;
+  ring_node: string;
+  coordinator: string;
+  nodes: { name: string; zone: string; weight: number; load: number; fair_load: number }[];
+  largest: { name: string; node: string; load: number }[];
+  changes: { time_ms: number; reason: string; from: string; to: string; load: number }[];
 }
 
 /** A line behind one of the stages that were tried. */

@@ -216,6 +216,7 @@ void HttpService::State::add_pages_api(const std::string& api) {
                   .directory_of = directory_of,
                   .peers = options.peers,
                   .is_clustered = options.is_clustered,
+                  .cluster = options.cluster,
                   .last_load = options.last_load,
                   .clock = options.clock,
                   .closing = closing.get_token()}

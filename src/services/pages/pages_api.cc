@@ -13,6 +13,7 @@
 #include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_graph.h"
+#include "services/pages/load_json.h"
 #include "services/pages/shortened_json.h"
 #include "services/stop_either.h"
 
@@ -332,7 +333,8 @@ ServerResponse cluster_answer(const PagesApi& api) {
     json.key("share").number(peer.share);
     json.key("other_configuration").flag(peer.has_other_configuration).close('}');
   }
-  json.close(']').close('}');
+  write_cluster_load(json.close(']').key("load"), api.cluster);
+  json.close('}');
   return json_answer(json);
 }
 

@@ -17,6 +17,7 @@ struct PagesApi {
   std::function<const ComponentDirectory*(std::string_view id)> directory_of;
   std::function<std::vector<Peer>()> peers;
   bool is_clustered = false;
+  const Cluster* cluster = nullptr;        // May be missing.
   std::function<std::string()> last_load;  // Its outcome as JSON; may be missing.
   Clock& clock;
   // Ends every stream: they would hold up the server's end otherwise, which waits for its answers.

@@ -2,6 +2,7 @@
 import type { Cluster as Data } from '../api';
 import { useData } from '../live';
 import { Badge, State } from '../parts/basics';
+import { Load } from './cluster_load';
 
 const tones: Record<string, string> = { participant: 'good', viewer: 'muted', terminating: 'warn' };
 
@@ -9,6 +10,7 @@ export function Cluster() {
   const { data, error } = useData<Data>('cluster');
   if (!data) return <State error={error} />;
   const different = data.nodes.filter((node) => node.other_configuration).length;
+  const byLoad = data.load?.active;
   return (
     <>
       <header class="title">
@@ -33,9 +35,11 @@ export function Cluster() {
               <th scope="col">Node</th>
               <th scope="col">State</th>
               <th scope="col">Address</th>
-              <th scope="col" class="n">
-                Share of the work
-              </th>
+              {!byLoad && (
+                <th scope="col" class="n">
+                  Share of the work
+                </th>
+              )}
               <th scope="col">Configuration</th>
             </tr>
           </thead>
@@ -49,7 +53,9 @@ export function Cluster() {
                   <Badge tone={tones[node.state] ?? 'muted'}>{node.state}</Badge>
                 </td>
                 <td>{node.address}</td>
-                <td class="n">{node.share > 0 && `${Math.round(node.share * 100)} %`}</td>
+                {!byLoad && (
+                  <td class="n">{node.share > 0 && `${Math.round(node.share * 100)} %`}</td>
+                )}
                 <td>
                   {node.other_configuration ? (
                     <span class="warn">another one</span>
@@ -64,6 +70,7 @@ export function Cluster() {
           </tbody>
         </table>
       </div>
+      {data.load && <Load load={data.load} />}
     </>
   );
 }
