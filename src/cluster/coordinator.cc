@@ -24,6 +24,10 @@ constexpr Duration refresh_interval = 1min;
 constexpr Duration letter_retry_pause = 300ms;
 constexpr Duration question_pause = 2s;
 constexpr int postponements_max = 2;
+// A large change for many nodes goes out little by little, and gets more time for that.
+constexpr size_t bytes_under_way_max = 16 << 20;
+constexpr size_t sent_bytes_per_second = 30 << 20;
+constexpr Duration sending_time_max = 50s;
 
 }  // namespace
 
@@ -170,7 +174,11 @@ std::optional<Plan> Coordinator::plan_for_loads() {
 void Coordinator::publish(Plan plan) {
   plan.id = random_() | 1U;
   schedule_.next = std::make_shared<const Plan>(std::move(plan));
-  schedule_.next_from = std::chrono::floor<std::chrono::milliseconds>(clock_.wall() + plan_lead);
+  const size_t bytes = encode_update(schedule_.current->id).size() * contacts_.size();
+  const Duration sending =
+      std::min<Duration>(std::chrono::seconds(bytes / sent_bytes_per_second), sending_time_max);
+  schedule_.next_from =
+      std::chrono::floor<std::chrono::milliseconds>(clock_.wall() + plan_lead + sending);
   postponements_ = 0;
   last_plan_ = clock_.steady();
 }
@@ -210,8 +218,11 @@ std::vector<Coordinator::Letter> Coordinator::write_letters() {
   const Duration lifetime = report_lifetime * report_interval(contacts_.size());
   std::map<uint64_t, std::shared_ptr<const std::string>> updates;  // By the plan that a node has.
   std::vector<Letter> letters;
+  size_t under_way = 0;
+  for (const auto& [name, contact] : contacts_) under_way += contact.bytes_under_way;
   for (auto& [name, contact] : contacts_) {
-    if (name == options_.name || contact.is_busy || now < contact.quiet_until) continue;
+    if (under_way > bytes_under_way_max) break;
+    if (name == options_.name || contact.bytes_under_way > 0 || now < contact.quiet_until) continue;
     const bool is_told =
         contact.plan == plan.id && (!schedule_.next || contact.from == schedule_.next_from);
     // A plan from before two clusters became one must not reach the nodes that it leaves out.
@@ -225,7 +236,8 @@ std::vector<Coordinator::Letter> Coordinator::write_letters() {
     } else {
       continue;
     }
-    contact.is_busy = true;
+    contact.bytes_under_way = letters.back().body->size();
+    under_way += contact.bytes_under_way;
   }
   return letters;
 }
@@ -234,7 +246,7 @@ void Coordinator::on_delivered(const Letter& letter) {
   const auto found = contacts_.find(letter.to);
   if (found == contacts_.end()) return;
   Contact& contact = found->second;
-  contact.is_busy = false;
+  contact.bytes_under_way = 0;
   if (letter.plan != 0) {
     contact.plan = letter.plan;
     contact.from = letter.from;
@@ -246,7 +258,7 @@ void Coordinator::on_delivered(const Letter& letter) {
 void Coordinator::on_failed(const Letter& letter) {
   const auto found = contacts_.find(letter.to);
   if (found == contacts_.end()) return;
-  found->second.is_busy = false;
+  found->second.bytes_under_way = 0;
   found->second.quiet_until =
       clock_.steady() + (schedule_.next ? letter_retry_pause : question_pause);
 }

@@ -11,7 +11,7 @@
 
 namespace alloy::cluster {
 
-// A plan is sent this long before it takes effect.
+// A plan is sent at least this long before it takes effect.
 inline constexpr Duration plan_lead = 2s;
 
 // Nodes report less often in large clusters, so that the coordinator's traffic has a limit.
@@ -53,7 +53,7 @@ class Coordinator {
     std::optional<LoadReport> report = {};
     uint64_t plan = 0;  // The latest plan that it has, and the moment that it was told for it.
     WallTime from = {};
-    bool is_busy = false;
+    size_t bytes_under_way = 0;  // The size of the letter whose outcome is open.
     SteadyTime quiet_until = {};
     std::optional<SteadyTime> overloaded_since = {};
   };

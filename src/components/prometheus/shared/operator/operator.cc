@@ -155,14 +155,10 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
     discovery_metrics_.count_received();
     session.news.notify();
   });
-  Cluster::Subscription measuring;
-  if (setup->arguments.clustering.enabled)
-    measuring = measure_load(
-        options_.services.find<Cluster>(),
-        [this](const ClusterView& view, auto& costs) { pools_.add_costs(view, costs); });
+  auto* cluster = setup->arguments.clustering.enabled ? options_.services.find<Cluster>() : nullptr;
+  const Cluster::Subscription measuring = pools_.measure_for(cluster);
   Cluster::Subscription subscription;
-  if (auto* cluster = options_.services.find<Cluster>();
-      cluster != nullptr && setup->arguments.clustering.enabled)
+  if (cluster != nullptr)
     subscription = cluster->subscribe([&session] {
       session.has_new_peers = true;
       session.news.notify();
