@@ -13,9 +13,12 @@ namespace alloy::runtime {
 
 struct Lifecycle {
   bool is_enabled = true;
+  bool is_singleton = false;
 
   static constexpr auto schema() {
-    return fields(optional<&Lifecycle::is_enabled>("enabled", "Whether the component runs."));
+    return fields(optional<&Lifecycle::is_enabled>("enabled", "Whether the component runs."),
+                  optional<&Lifecycle::is_singleton>(
+                      "singleton", "Whether it runs on only one node of a cluster."));
   }
 };
 

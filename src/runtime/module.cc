@@ -5,6 +5,7 @@
 #include "base/backoff.h"
 #include "base/text.h"
 #include "runtime/lifecycle.h"
+#include "runtime/singleton_election.h"
 #include "runtime/value_nodes.h"
 #include "services/tracer.h"
 #include "text/hex.h"
@@ -70,7 +71,9 @@ Module::Module(Environment& environment, ModuleOptions options)
                   .with({{"controller_path", controller_path(options_.id)},
                          {"controller_id", controller_id(options_.id)}})),
       metrics_(options_.id),
-      tasks_(environment.options.executor.any()) {}
+      tasks_(environment.options.executor.any()),
+      election_(std::make_unique<SingletonElection>(environment.options.services.find<Cluster>())) {
+}
 
 Module::~Module() = default;
 
@@ -226,14 +229,15 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
   const auto lifecycle = decode_lifecycle(context.block->body,
                                           {.scope = *context.scope, .file = context.file->name()});
   if (!lifecycle) co_return std::unexpected(Failure::decoding(lifecycle.error()));
-  if (lifecycle->is_enabled == node->is_switched_off()) {
+  const bool runs = lifecycle->is_enabled && (!lifecycle->is_singleton || election_->is_elected());
+  if (runs == node->is_switched_off()) {
     if (extent == Extent::one_node) {
       request_evaluation_of_all();
       co_return Outcome();
     }
     node->toggle_switch();
   }
-  if (!lifecycle->is_enabled) co_return Outcome();
+  if (!runs) co_return Outcome();
   const auto own_statements = without_lifecycle(context.block->body);
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;

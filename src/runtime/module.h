@@ -33,6 +33,8 @@ struct TraceContext;
 
 namespace alloy::runtime {
 
+class SingletonElection;
+
 struct ModuleOptions {
   std::string id;  // Joined by "/" from those of the modules around it; empty at the root.
   ModuleKind kind = ModuleKind::root;
@@ -133,6 +135,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   std::atomic<bool> has_metrics_ = true;
   TaskGroup tasks_;
   StopSource stop_;
+  const std::unique_ptr<SingletonElection> election_;
   AsyncLock lock_;  // A load holds it exclusively, evaluations outside of loads share it.
   // The structures that were replaced during a tentative load, the oldest first. Their nodes go on
   // until it is decided. Guarded by `lock_`.

@@ -1,5 +1,6 @@
 // Starts and stops the nodes of a module.
 #include "runtime/module.h"
+#include "runtime/singleton_election.h"
 
 namespace alloy::runtime {
 namespace {
@@ -15,6 +16,7 @@ Task<> Module::start() {
     if (is_stopping_ || is_running_) co_return;
     is_running_ = true;
   }
+  election_->follow([this] { request_evaluation_of_all(); });
   logger_.info("scheduling loaded components and services");
   const auto present = structure();
   if (present == nullptr) co_return;
@@ -203,6 +205,7 @@ Task<> Module::stop() {
   stop_.request_stop();
   {
     const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
+    election_->end();
     if (const auto present = structure()) {
       std::vector<uint32_t> all(present->members.size());
       for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;

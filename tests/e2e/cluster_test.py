@@ -135,6 +135,37 @@ http {{
         self.assertNotIn("s", self.participants(a))
         self.assertEqual(b.stop(), 0)
 
+    def test_singletons_run_on_one_node_and_move_when_it_goes(self):
+        config = """
+discovery.relabel "first" {
+  targets = [{who = "the singleton"}]
+  lifecycle { singleton = true }
+}
+discovery.relabel "second" {
+  targets = discovery.relabel.first.output
+  lifecycle { singleton = true }
+}
+"""
+        nodes = {}
+        for name in "abc":
+            join = ",".join(f"127.0.0.1:{node.port}" for node in nodes.values())
+            nodes[name] = self.node(name, "--cluster.wait-for-size=2", "--cluster.rejoin-interval=1s",
+                                    config=config, join=join)
+
+        def runners():
+            return [name for name, node in nodes.items()
+                    if "the singleton" in json.dumps(node.component("discovery.relabel.second"))]
+
+        def only_runner():
+            agree = all(self.participants(node) == list(nodes) for node in nodes.values())
+            found = runners()
+            return agree and len(found) == 1 and found[0]
+        nodes.pop(eventually(only_runner, 60, "one runner")).kill()
+        successor = eventually(only_runner, 120, "another runner")
+        # Alone, it could be the smaller side of a split.
+        self.assertEqual(nodes.pop(next(name for name in nodes if name != successor)).stop(), 0)
+        eventually(lambda: not runners(), 60, "the last node to stop its singletons")
+
     def test_nodes_are_found_by_their_pods(self):
         a = self.node("a")
         eventually(lambda: self.participants(a) == ["a"], what="the first node")
