@@ -352,6 +352,44 @@ class Faults(KubernetesStory):
         eventually(lambda: self.send_log(self.port, "10.9.3.1") and backend.has('"late"'), what="its attributes")
 
 
+class Leases(KubernetesStory):
+    CONFIG = """
+remote.kubernetes.lease "it" {
+  namespace      = "d"
+  name           = "only-one"
+  lease_duration = "6s"
+}
+discovery.relabel "once" {
+  targets = [{who = "the holder"}]
+  lifecycle { enabled = remote.kubernetes.lease.it.held }
+}
+"""
+
+    def test_one_process_at_a_time_holds_the_lease(self):
+        permissions = {(verb, "leases.coordination.k8s.io") for verb in ("get", "create", "patch")}
+        account = api.log_in()
+        api.allow(account, permissions)
+        running = [self.enter(self.start(self.CONFIG)) for _ in range(3)]
+
+        def holder():
+            holders = [alloy for alloy in running if self.shows(alloy, "discovery.relabel.once", "the holder")]
+            most.append(len(holders))
+            return holders and holders[0]
+        most = []
+        first = eventually(holder, what="a holder")
+        for _ in range(40):  # This outlasts the duration, so the Lease must have been renewed.
+            time.sleep(0.2)
+            self.assertIs(holder(), first)
+        for end in (Alloy.stop, Alloy.kill):
+            ending = eventually(holder, what="a holder")
+            running.remove(ending)
+            end(ending)
+        eventually(holder, what="the last holder")
+        self.assertEqual(max(most), 1)
+        self.assertEqual(set(api.requests_of(account)), permissions)
+        self.assertEqual(running[0].component("remote.kubernetes.lease.it")["health"]["state"], "healthy")
+
+
 class Manifests(KubernetesStory):
 
     def test_the_api_server_accepts_them_and_alloy_their_configurations(self):
