@@ -2,7 +2,7 @@
 # itself is CMake's (CMakePresets.json).
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation fuzz asan tsan \
+.PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation cluster-trial fuzz asan tsan \
   check format lint lint-scripts bench compare conformance docs install deb image dist trials before-release clean
 
 JOBS ?= $(shell nproc)
@@ -74,6 +74,11 @@ interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with
 simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
 	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
 	@cd tests/e2e && ALLOY_SIMULATION_FLOODS=1 ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
+
+cluster-trial: deps release ## Share targets by load among real processes, and 1,000 simulated nodes
+	@cmake --build $(RELEASE) --target cluster_load_scale -j $(JOBS)
+	@cd tests/e2e && CLUSTER_TRIAL=1 python3 -B -m unittest cluster_load_test
+	@$(RELEASE)/bin/cluster_load_scale
 
 fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 	@cmake --preset fuzz
@@ -150,7 +155,7 @@ trials: release ## Try build/dist in bare systems, with real servers and under q
 	@packaging/portable/try-arm64
 
 before-release: ## Run what is too slow for each change; it takes hours
-	@$(MAKE) --no-print-directory -j1 tsan interop interop-go simulation fuzz dist trials
+	@$(MAKE) --no-print-directory -j1 tsan interop interop-go simulation cluster-trial fuzz dist trials
 
 clean: ## Remove all build folders
 	@rm -rf build

@@ -131,6 +131,15 @@ class LoadStory(Story):
         self.assertIsNone(self.page("a"))
         self.wait_until_even(excess_max=3)
 
+    def test_flags_that_would_have_no_effect_are_refused(self):
+        for flags, message in (
+                (["--cluster.placement=size"], 'must be ring or load, not "size"'),
+                (["--cluster.node-zone=east"], "need --cluster.placement=load"),
+                (["--cluster.placement=load", "--cluster.node-weight=2"], "between 10 and 1000")):
+            node = self.enter(Alloy(self.folder, "", flags).start_only())
+            eventually(lambda: not node.alive(), what="the refusal")
+            self.assertIn(message, node.log())
+
     def test_targets_stay_in_their_zone(self):
         zones = ("east", "west", "nowhere")
         for name in zones[:2]:
