@@ -65,15 +65,17 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
                         {.scope = *context.scope, .file = context.file->name()});
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   std::shared_ptr<Instance> instance;
+  Arguments running;
   {
     std::lock_guard lock(mutex_);
     instance = instance_;
+    running = arguments_;
     // A failed update may have left a partial state, which only another update can repair.
     if (instance != nullptr && !update_failed_ &&
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }
-  const TentativeLoad& tentative = environment_.tentative;
+  TentativeLoad& tentative = environment_.tentative;
   if (tentative.has_port_wish(*this)) co_return Outcome();
   if (tentative.is_judging()) {
     if (const auto guarded = check_guards(*type_.arguments, decoded->get()); !guarded)
@@ -84,6 +86,13 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (instance == nullptr || context.occasion == Occasion::load)
     log_warnings(*type_.arguments, context.block->body, context.file->name(), make_logger());
   if (instance == nullptr) co_return co_await build(*std::move(decoded));
+  if (tentative.is_judging() && loses_destination(type_, running.get(), decoded->get())) {
+    tentative.add_final_update(
+        join_path(module_id_, id()),
+        [self = std::static_pointer_cast<ComponentNode>(shared_from_this()), instance,
+         arguments = *std::move(decoded)] { return self->update(instance, arguments); });
+    co_return Outcome();
+  }
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 

@@ -47,6 +47,17 @@ std::optional<int> port_at_end(std::string_view address) {
   return port;
 }
 
+// Takes a list, or a block of lists.
+bool has_shorter_list(const Value& before, const Value& after) {
+  if (before.is_array())
+    return before.as_array()->size() > (after.is_array() ? after.as_array()->size() : 0);
+  if (!before.is_object()) return false;
+  return std::ranges::any_of(before.as_object()->members(), [&](const Object::Member& member) {
+    const Value* now = after.is_object() ? after.as_object()->find(member.key) : nullptr;
+    return has_shorter_list(member.value, now != nullptr ? *now : Value());
+  });
+}
+
 void add_ports_below(std::string_view name, const Value& value, std::set<int>& ports) {
   if (value.is_object()) {
     for (const auto& member : value.as_object()->members())
@@ -92,6 +103,16 @@ bool listens_differently(const ComponentType& type, const void* left, const void
            !equal_members(*field.type, find_member(type, left, field.name).member(),
                           find_member(type, right, field.name).member());
   });
+}
+
+bool loses_destination(const ComponentType& type, const void* before, const void* after) {
+  const auto shrinks = [&](std::string_view name) {
+    const FoundField was = find_member(type, before, name);
+    return was && has_shorter_list(
+                      encode_value(*was.field->type, was.member()),
+                      encode_value(*was.field->type, find_member(type, after, name).member()));
+  };
+  return takes_telemetry(type) && (shrinks("endpoint") || shrinks("output"));
 }
 
 void copy_outputs(const ComponentType& type, const void* from, void* to) {

@@ -28,17 +28,21 @@ std::unexpected<ModuleFailure> refused(std::string message) {
   return std::unexpected(std::move(failure));
 }
 
+Task<Loaded> make_updates(TentativeLoad::Updates updates) {
+  for (const auto& [id, update] : updates) {
+    if (const Outcome updated = co_await update(); !updated)
+      co_return refused(fmt::format("{}: {}", id, updated.error().message));
+  }
+  co_return Loaded();
+}
+
 // Does steps 1 to 3.
 Task<Loaded> try_next(Module* root, TentativeLoad* load, ModuleContent next) {
   std::set<int> ports_before;
   add_ports_of(*root, ports_before);
   load->enter(TentativeLoad::Phase::rehearsing);
   if (Loaded rehearsed = co_await root->load(next); !rehearsed) co_return rehearsed;
-  const auto moves = load->take_moves();
-  for (const auto& [id, move] : moves) {
-    if (const Outcome moved = co_await move(); !moved)
-      co_return refused(fmt::format("{}: {}", id, moved.error().message));
-  }
+  if (Loaded moved = co_await make_updates(load->take_moves()); !moved) co_return moved;
   std::set<int> ports_after;
   add_ports_of(*root, ports_after);
   std::set<int> granted;
@@ -47,7 +51,8 @@ Task<Loaded> try_next(Module* root, TentativeLoad* load, ModuleContent next) {
     if (!gets_free || !granted.insert(wish.port).second) co_return refused(wish.message);
   }
   load->enter(TentativeLoad::Phase::applying);
-  co_return co_await root->load(std::move(next));
+  if (Loaded applied = co_await root->load(std::move(next)); !applied) co_return applied;
+  co_return co_await make_updates(load->take_final_updates());
 }
 
 // Returns what has failed.
@@ -73,7 +78,9 @@ Task<std::expected<void, Refusal>> load_or_keep(Module* root, TentativeLoad* loa
   Loaded loaded = co_await try_next(root, load, next);
   const bool is_refused = !loaded;
   // A failure that nothing depends on, such as that of an unused import, also ends the applying.
-  const bool is_incomplete = load->is_rehearsing() || !load->port_wishes().empty();
+  // And a changed export may have asked for another final update meanwhile.
+  const bool is_incomplete =
+      load->is_rehearsing() || !load->port_wishes().empty() || !load->take_final_updates().empty();
   syntax::Diagnostics of_former;
   if (is_refused) of_former = co_await restore(root, load, former());
   TentativeLoad::Rest rest = load->finish();

@@ -5,7 +5,7 @@
 //
 // 1. The load is rehearsed (see TentativeLoad::Phase).
 // 2. Listeners move to their new addresses, but keep their outputs.
-// 3. The load is applied, in the usual order.
+// 3. The load is applied, in the usual order. Only the updates that drop waiting data come last.
 // 4. Removed components stop, and new ones start.
 //
 // After a failure, the former configuration goes through steps 1, 3 and 4. Its components are all

@@ -28,7 +28,8 @@ class TentativeLoad {
     applying,
   };
   using Step = std::function<Task<>()>;
-  using Move = std::function<Task<Outcome>()>;
+  using Update = std::function<Task<Outcome>()>;
+  using Updates = std::map<std::string, Update>;  // By global id.
   // A component that wants a port which is in use, perhaps by one that this load removes.
   struct PortWish {
     std::shared_ptr<Node> node;  // Its address is the key, so it must stay alive.
@@ -55,7 +56,9 @@ class TentativeLoad {
   bool postpone_stop(Step stop);
   bool postpone_start(Step start);
   // Notes an update that moves a listener to other addresses. A later one replaces it.
-  void add_move(const std::string& global_id, Move move);
+  void add_move(const std::string& global_id, Update move);
+  // The same for an update that can't be taken back, and therefore waits for all others.
+  void add_final_update(const std::string& global_id, Update update);
   void add_port_wish(PortWish wish);
   // Such a node is left alone until the components that are removed have stopped.
   bool has_port_wish(const Node& node) const;
@@ -64,7 +67,8 @@ class TentativeLoad {
 
   void enter(Phase phase) { phase_ = phase; }
   void begin_restoring();
-  std::map<std::string, Move> take_moves();
+  Updates take_moves();
+  Updates take_final_updates();
   std::vector<PortWish> port_wishes() const;
   Rest finish();
 
@@ -73,7 +77,8 @@ class TentativeLoad {
   std::atomic<bool> is_restoring_ = false;
   mutable Mutex mutex_;
   Rest rest_ GUARDED_BY(mutex_);
-  std::map<std::string, Move> moves_ GUARDED_BY(mutex_);
+  Updates moves_ GUARDED_BY(mutex_);
+  Updates final_updates_ GUARDED_BY(mutex_);
   std::map<const Node*, PortWish> port_wishes_ GUARDED_BY(mutex_);
 };
 

@@ -153,6 +153,7 @@ class Configurations:
 
 
 class ReloadStress(Story):
+    flags = ["--stability.level=experimental"]
 
     def tearDown(self):
         if self.has_failed():
@@ -171,7 +172,7 @@ class ReloadStress(Story):
             each=self.targets["each"].address, sink=self.sink.write_url,
             lines=self.writer.path, logs=self.log_sink.url)
         self.alloy = self.enter(
-            Alloy(self.folder, self.kept, ["--stability.level=experimental"], patience=PATIENCE))
+            Alloy(self.folder, self.kept, self.flags, patience=PATIENCE))
 
     def counted(self, metric):
         """Returns {job: value} of a metric that counts from the start of each scraping
@@ -222,6 +223,11 @@ class ReloadStress(Story):
             self.check_all_there(job)
         self.assertEqual(self.log_sink.repeated(), {})
         self.assertNotIn("Sanitizer", self.alloy.log())
+
+
+class ReloadStressWithKeep(ReloadStress):
+    """Each reload is rehearsed, and an invalid one is taken back."""
+    flags = [*ReloadStress.flags, "--config.on-failure=keep"]
 
 
 if __name__ == "__main__":

@@ -88,6 +88,17 @@ class Keep(WithWaitingLines):
         self.assert_all_arrive_once()
         self.assertEqual(self.alloy.stop(), 0)
 
+    def test_a_source_that_refuses_its_update_leaves_the_writer_its_endpoints(self):
+        pods = 'loki.source.kubernetes "k" {\ntargets = []\nforward_to = [loki.write.out.receiver]\nclient {\n%s\n}\n}\n'
+        server = self.enter(LogSink()).address
+        self.start(pods % f'api_server = "http://{server}"', KEEP)
+        status, answer = self.alloy.reload(writer([self.first.url]) + pods % f'kubeconfig_file = "{self.folder}/none"')
+        self.assertEqual(status, 400)
+        self.assertRegex(answer, "the former configuration goes on.*updating component")
+        self.assert_all_arrive_once()
+        self.assertEqual(self.alloy.reload(writer([self.first.url]))[0], 200)
+        self.assertNotIn(self.second.url, json.dumps(self.alloy.component("loki.write.out")["arguments"]))
+
     def test_a_good_reload_is_applied_during_an_outage_and_hands_ports_over(self):
         port, otlp_port, moved = free_port(), free_port(), free_port()
         self.start(api(port) + otlp(otlp_port), KEEP)
