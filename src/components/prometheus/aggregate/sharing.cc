@@ -6,6 +6,8 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
+// This is longer than a handover and one call without an answer.
+constexpr Duration healthy_wait_max = 20s;
 constexpr size_t message_bytes_usual = 4 << 20;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -100,8 +102,7 @@ void Sharing::distribute(TaskGroup& sending) {
   }
   waiting_.push_back(aggregator_.take_samples_for_others());
 
-  const auto oldest_s = to_unix_milliseconds(component_.clock.wall()) / 1000 -
-                        std::chrono::ceil<std::chrono::seconds>(stale_after_).count();
+  const int64_t now_s = to_unix_milliseconds(component_.clock.wall()) / 1000;
   size_t excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max;
   std::string own;
   Messages staying;
@@ -110,11 +111,16 @@ void Sharing::distribute(TaskGroup& sending) {
     const std::string* owner = owners_.other_owner(record.head.owner_key);
     if (owner == nullptr && (record.progress || owners_.is_settled(record.head.owner_key))) {
       own += bytes;
-    } else if (!record.progress && (excess_bytes > 0 || record.inputs.empty() ||
-                                    record.inputs.front().reading.arrived_s < oldest_s)) {
+      return;
+    }
+    const bool is_sample = !record.progress && !record.inputs.empty();
+    const auto waited = (is_sample ? now_s - record.inputs.front().reading.arrived_s : 0) * 1s;
+    const bool is_dropped = is_sample && (excess_bytes > 0 || waited > stale_after_);
+    if ((is_dropped || waited > healthy_wait_max) && problem_.empty())
+      problem_ = "samples don't reach the nodes that own their results" + last_error_;
+    if (is_dropped) {
       excess_bytes -= std::min(excess_bytes, bytes.size());
       dropped_.add(static_cast<double>(record.inputs.size()));
-      problem_ = "samples don't reach the nodes that own their results" + last_error_;
     } else {
       const bool must_wait = owner == nullptr || busy_nodes_.contains(*owner);
       (must_wait ? staying : leaving[*owner]).add(record, bytes);

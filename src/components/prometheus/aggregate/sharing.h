@@ -30,7 +30,7 @@ class Sharing {
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
-  // Returns why samples were dropped since the last call, or an empty text.
+  // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem() { return std::exchange(problem_, {}); }
 
  private:

@@ -152,8 +152,11 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate stays exact when targets and ow
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached") {
   set(network.is_broken, true);
   scrape_for(12);
+  pass(20);
+  CHECK(nodes.front().harness.health().message.ends_with("b: no route to host"));
   set(network.is_broken, false);
   check_totals();
+  CHECK(nodes.front().harness.health().state == HealthState::healthy);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate counts samples and totals that come twice once") {
