@@ -38,6 +38,11 @@ def attributes(**values):
     return [{"key": key, "value": {"stringValue": value}} for key, value in values.items()]
 
 
+class QuietFiles(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+
 class CollectorStory(Story):
     def write(self, name, text):
         path = pathlib.Path(self.folder) / name
@@ -63,7 +68,7 @@ class CollectorStory(Story):
 
     def serve_folder(self):
         """Returns the port."""
-        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=self.folder)
+        handler = functools.partial(QuietFiles, directory=self.folder)
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.server_close)
@@ -128,6 +133,13 @@ class Validation(CollectorStory):
         self.assertIn('(http):11: exporter "clickhouse" has an unknown type, but is not in use', said)
         self.assertIn("the feature gate a.b has no effect", said)
         self.assertIn("answered 404", self.validate(url + "none", program=[link])[1])
+
+    def test_a_detector_has_its_older_and_its_newer_name(self):
+        for name in ("k8snode", "k8s_api"):
+            done = subprocess.run([ALLOY, "convert", "-f", "otel", "-"], capture_output=True, text=True, check=True,
+                                  input=SMALL.replace("batch", "resourcedetection").replace(
+                                      "timeout: 1s", f"detectors: [{name}]"))
+            self.assertIn('detectors = ["kubernetes_node"]', done.stdout)
 
     def test_the_format_otel_converts_what_grafana_alloy_lacks(self):
         path = self.write("c.yaml", SMALL)

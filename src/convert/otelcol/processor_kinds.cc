@@ -154,6 +154,7 @@ void reshape_kubernetes(Settings settings) {
 
 void reshape_detection(Settings settings) {
   constexpr Rename detectors[] = {{"k8snode", "kubernetes_node"},
+                                  {"k8s_api", "kubernetes_node"},
                                   {"elastic_beanstalk", "elasticbeanstalk"}};
   for (const auto& [theirs, ours] : detectors) {
     settings.rename(theirs, ours);
