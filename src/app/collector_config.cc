@@ -60,7 +60,10 @@ Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
   TRY(const auto translation, Translation::create(std::move(merged), convertible_blocks()));
   CollectorConfig config{
       .source = runtime::config_from_text("translated.alloy", translation.text()),
-      .warnings = translation.warnings()};
+      .warnings = translation.warnings(),
+      .describe = [translation](const syntax::Diagnostic& mistake) {
+        return translation.describe(mistake.range.start.line, mistake.message);
+      }};
   // The Collector has no levels of stability to allow.
   const runtime::ValidateOptions rules = {.components = built_in_components(),
                                           .components_left_out = components_left_out(),
@@ -74,7 +77,7 @@ Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
   std::vector<std::string> mistakes;
   for (const syntax::Diagnostic& each : found) {
     auto& texts = each.severity == syntax::Severity::error ? mistakes : config.warnings;
-    std::string text = translation.describe(each.range.start.line, each.message);
+    std::string text = config.describe(each);
     if (!contains(texts, text)) texts.push_back(std::move(text));
   }
   if (mistakes.empty()) return config;

@@ -1,11 +1,13 @@
 // Reads the configuration of `alloy otel`: a Collector's YAML from the places that its flags name.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
 #include "runtime/config_source.h"
+#include "syntax/diagnostics.h"
 
 namespace alloy::app {
 
@@ -17,6 +19,8 @@ struct CollectorSources {
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
+  // Returns a mistake in the source as one at its place in the YAML.
+  std::function<std::string(const syntax::Diagnostic&)> describe;
 };
 
 // A trial load also finds what components only refuse when they are built. It runs a program of its

@@ -5,6 +5,7 @@
 #include "app/commands.h"
 #include "app/program.h"
 #include "app/run_options.h"
+#include "runtime/controller.h"
 
 namespace alloy::app {
 namespace {
@@ -54,6 +55,7 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   TRY(std::optional<CollectorConfig> first, read_first_config(options));
   RunOptions run = options.run;
+  std::function<std::string(const syntax::Diagnostic&)> describe;
   // Loads run one after the other, and the first one takes what has just been checked.
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
     std::optional<CollectorConfig> config = std::exchange(first, std::nullopt);
@@ -62,7 +64,15 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     }
     if (warn)
       for (const std::string& warning : config->warnings) warn(warning);
+    describe = std::move(config->describe);
     return std::move(config->source);
+  };
+  // The lines of the translated text must not be printed: they have the values of variables in
+  // them.
+  run.source.restate = [&](runtime::LoadFailure& failure) {
+    failure.message.clear();
+    for (const syntax::Diagnostic& mistake : std::exchange(failure.diagnostics, {}))
+      failure.message += (failure.message.empty() ? "" : "\n") + describe(mistake);
   };
   return run_program(run, "--config", call.console);
 }

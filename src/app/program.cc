@@ -283,6 +283,7 @@ Task<LoadResult> Program::load(Program* self) {
   if (!loaded && !loaded.error().diagnostics.empty()) {
     LoadFailure& failure = loaded.error();
     runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validation_);
+    if (self->options_.source.restate) self->options_.source.restate(failure);
   }
   self->configuration_api_.loaded(loaded, self->controller_->sources());
   if (const std::string hash = self->controller_->hash(); !hash.empty())

@@ -12,6 +12,10 @@
 #include "base/stability.h"
 #include "runtime/config_source.h"
 
+namespace alloy::runtime {
+struct LoadFailure;
+}
+
 namespace alloy::app {
 
 // Options for reading and checking the configuration, which `run` and `validate` share.
@@ -24,6 +28,8 @@ struct SourceOptions {
   // Takes the place of the path and the format if it is set. It passes on what it warns of.
   std::function<Result<runtime::ConfigSource>(const std::function<void(const std::string&)>& warn)>
       read = {};
+  // Rewrites the mistakes of a load for a user who has never seen the text that `read` returned.
+  std::function<void(runtime::LoadFailure& failure)> restate = {};
 };
 
 struct ClusterOptions {

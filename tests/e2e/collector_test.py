@@ -256,6 +256,18 @@ exporters:
         expected = [["a17", "b17"], ["a9"], ["a17", "a9"], ["b9"]]
         eventually(lambda: self.assertEqual([bodies(name) for name in names], expected) is None)
 
+    def test_a_component_that_cannot_be_built_is_named_without_the_values_of_variables(self):
+        self.write("c.yaml", """receivers:
+  hostmetrics: {root_path: none, scrapers: {disk: {include: {devices: ["${SECRET}"]}}}}
+exporters: {nop: }
+service: {pipelines: {metrics: {receivers: [hostmetrics], exporters: [nop]}}}
+""")
+        done = subprocess.run([ALLOY, "otel", "--config=c.yaml", NO_METRICS], cwd=self.folder, check=False,
+                              env={"SECRET": "hunter2"}, capture_output=True, text=True, timeout=60 * BUSY)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("c.yaml:2: receiver/hostmetrics: ", done.stderr)
+        self.assertNotIn("hunter2", done.stderr)
+
     def test_the_health_check_fails_while_a_receiver_has_no_port(self):
         self.run_collector(SMALL, NO_METRICS)
         self.config.write_text(SMALL.replace("otlp", "otlp/2").replace(":0", f":{self.health}"))
