@@ -116,20 +116,24 @@ Balance::Bin* Balance::find_room(const Piece& piece, Reach reach, Measure measur
 bool Balance::move_one_large(Bin& from) {
   const double level = from.large_load / from.share;
   if (level <= overload_level) return false;
-  std::ranges::sort(from.pieces, {}, [](const Held& held) { return held.piece->load; });
-  const auto smallest =
-      std::ranges::find_if(from.pieces, [this](const Held& held) { return is_large(*held.piece); });
-  if (smallest == from.pieces.end()) return false;
-  const Piece& piece = *smallest->piece;
-  Bin* to = find_room(piece, Reach::own_zone, &Bin::large_load, full_level);
+  // Pieces from other zones go first and those of the node's own zone last, the smaller ones first.
+  std::ranges::sort(from.pieces, {}, [&](const Held& held) {
+    const std::string& zone = held.piece->zone;
+    return std::tuple(!zone.empty() && zone == from.zone, zone.empty(), held.piece->load);
+  });
   // Where nothing fits, the move must clearly lower the highest level.
-  if (to == nullptr)
-    to = find_room(piece, Reach::anywhere, &Bin::large_load,
-                   std::max(full_level, level / overload_level));
-  if (to == nullptr) return false;
-  move(from, static_cast<size_t>(smallest - from.pieces.begin()), *to, MoveReason::overload);
-  to_relieve_.insert(to);
-  return true;
+  const double level_max = std::max(full_level, level / overload_level);
+  for (size_t i = 0; i < from.pieces.size(); ++i) {
+    const Piece& piece = *from.pieces[i].piece;
+    if (!is_large(piece)) continue;
+    Bin* to = find_room(piece, Reach::own_zone, &Bin::large_load, full_level);
+    if (to == nullptr) to = find_room(piece, Reach::anywhere, &Bin::large_load, level_max);
+    if (to == nullptr) continue;
+    move(from, i, *to, MoveReason::overload);
+    to_relieve_.insert(to);
+    return true;
+  }
+  return false;
 }
 
 // Gives away the largest pieces that fit elsewhere, until the node is down to the goal.

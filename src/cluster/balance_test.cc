@@ -53,6 +53,14 @@ TEST_CASE(
   CHECK(Placement::create(plan, {"unknown"}) == nullptr);
 }
 
+TEST_CASE("a node gives away targets without a zone before those of its own zone") {
+  LoadReport east = report_of(100, {50, 51}, 0);
+  east.profile.zone = east.pieces[0].zone = "east";
+  const Plan plan = relieve_first(east, report_of(200, {}, 50), report_of(300, {}, 50));
+  CHECK(plan.pins.at(100).node == "a");
+  CHECK(plan.pins.at(101).node != "a");
+}
+
 TEST_CASE("a large target that is down keeps its room, and a new one makes the report wait") {
   const auto plan = std::make_shared<const Plan>(
       Plan{.id = 1, .members = {{"a", {{}, 100}}}, .pins = {{1, {"a", 100}}}});

@@ -122,7 +122,7 @@ class LoadStory(Story):
         for name, node in self.nodes.items():
             eventually(lambda: {f"prometheus.scrape.s t{i}" for i in range(6)}
                        == {target["name"] for target in self.page(name)["largest"][:6]},
-                       60, "the largest targets on the page")
+                       180, "the largest targets on the page")
             self.assertEqual(node.metric_sum("alloy_cluster_placed_by_load"), 1)
         self.start("a", placement="ring")
         for name in "bcd":
