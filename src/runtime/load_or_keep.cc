@@ -55,6 +55,21 @@ Task<Loaded> try_next(Module* root, TentativeLoad* load, ModuleContent next) {
   co_return co_await make_updates(load->take_final_updates());
 }
 
+// A listener that has moved closes its old port on another thread, a moment after its update.
+Task<Loaded> load_when_ports_are_free(Module* root, ModuleContent content) {
+  constexpr Duration pause_max = 3s;
+  const auto is_about_port = [](const syntax::Diagnostic& mistake) {
+    return port_in_use(mistake.message).has_value();
+  };
+  for (Duration pause = 10ms;; pause *= 2) {
+    Loaded loaded = co_await root->load(content);
+    if (loaded || pause > pause_max ||
+        std::ranges::none_of(loaded.error().diagnostics, is_about_port))
+      co_return loaded;
+    co_await sleep_for(pause, {});
+  }
+}
+
 // Returns what has failed.
 Task<syntax::Diagnostics> restore(Module* root, TentativeLoad* load, ModuleContent former) {
   // An import then offers its last good content, whatever has become of its file.
@@ -62,7 +77,7 @@ Task<syntax::Diagnostics> restore(Module* root, TentativeLoad* load, ModuleConte
   load->begin_restoring();
   (void)co_await root->load(former);
   load->enter(TentativeLoad::Phase::applying);
-  Loaded restored = co_await root->load(std::move(former));
+  Loaded restored = co_await load_when_ports_are_free(root, std::move(former));
   co_return restored ? syntax::Diagnostics() : std::move(restored).error().diagnostics;
 }
 
@@ -85,7 +100,8 @@ Task<std::expected<void, Refusal>> load_or_keep(Module* root, TentativeLoad* loa
   if (is_refused) of_former = co_await restore(root, load, former());
   TentativeLoad::Rest rest = load->finish();
   co_await take_steps(std::move(rest.stops));
-  if (!is_refused && is_incomplete) loaded = co_await root->load(std::move(next));
+  if (!is_refused && is_incomplete)
+    loaded = co_await load_when_ports_are_free(root, std::move(next));
   co_await take_steps(std::move(rest.starts));
   if (loaded) co_return std::expected<void, Refusal>();
   co_return std::unexpected(Refusal{.failure = std::move(loaded).error(),
