@@ -92,6 +92,7 @@ class Validation(CollectorStory):
                 ("batch", "bacth", 'c.yaml:7: \'processors\' unknown type: "bacth" for id: "bacth"; '
                                    'did you mean "batch"?'),
                 ("nop", "clickhouse", "this program has datadog, debug, "),
+                ("nop", '"@metrics"', "exporter/@metrics: the type is unknown"),
                 ("timeout: 1s", "timeuot: 1s", "c.yaml:8: processor/batch: there is no counterpart"),
                 ("timeout: 1s", "timeout: soon", "c.yaml:8: not a valid duration"),
                 ("timeout: 1s", "send_batch_max_size: 5", "c.yaml:7: processor/batch: "),

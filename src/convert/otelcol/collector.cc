@@ -236,6 +236,7 @@ void CollectorConverter::write_instance(const Instance& instance, const Kind& ki
     report_substitute(kind, what, source->line);
   if (is_left_out(kind)) return;
   if (kind.type.starts_with('@')) {
+    if (!options_.fill) return reader_.mistake(source->line, what + ": the type is unknown");
     options_.fill(*source, component);
     if (!kind.signals.empty()) add_outputs(instance, kind, component.arguments);
     components_->push_back(std::move(component));

@@ -66,7 +66,8 @@ std::string text_expression(std::string_view text) {
     if (begin > 0) parts.push_back(quote(text.substr(0, begin)));
     if (begin == text.size()) break;
     text.remove_prefix(begin + variable_begin.size());
-    const size_t end = text.find(variable_end);
+    // The mark has no end if the source itself had that character.
+    const size_t end = std::min(text.find(variable_end), text.size());
     const std::string_view variable = text.substr(0, end);
     const size_t otherwise = variable.find(otherwise_begin);
     const std::string_view value = otherwise == std::string_view::npos
@@ -74,7 +75,7 @@ std::string text_expression(std::string_view text) {
                                        : variable.substr(otherwise + otherwise_begin.size());
     parts.push_back(fmt::format("coalesce(sys.env({}), {})", quote(variable.substr(0, otherwise)),
                                 quote(value)));
-    text.remove_prefix(end + variable_end.size());
+    text.remove_prefix(std::min(end + variable_end.size(), text.size()));
   }
   return fmt::format("{}", fmt::join(parts, " + "));
 }
