@@ -63,7 +63,10 @@ constexpr std::array additions = std::to_array<std::string_view>({
     "otelcol.processor.tail_sampling/waiting_traces",
     "otelcol.receiver.hostmetrics",
     "otelcol.receiver.kubeletstats",
+    "prometheus.aggregate",
+    "prometheus.budget",
     "prometheus.remote_write/endpoint/tenant",
+    "remote.kubernetes.lease",
 });
 
 class UnportableFinder {
