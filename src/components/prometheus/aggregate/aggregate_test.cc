@@ -58,7 +58,9 @@ struct Fixture {
     const auto sleeps = [this] { return harness.clock().sleepers() == 1; };
     REQUIRE(harness.wait_until(sleeps));
     harness.clock().advance(1min);
-    REQUIRE(harness.wait_until(sleeps));
+    // The health is reported after the results are saved and sent, however slow the disk is.
+    REQUIRE(harness.wait_until(
+        [&] { return harness.health().updated == harness.clock().wall() && sleeps(); }));
     return next->take();
   }
 };

@@ -43,7 +43,22 @@ struct AggregateNode final : Cluster, ClusterCalls {
     harness.start();
   }
 
+  // Each round asks for the view once, and each interval ends with a report of the health.
+  void pass_second() {
+    const auto sleeps = [this] { return harness.clock().sleepers() == 2; };
+    REQUIRE(harness.wait_until(sleeps));
+    const int views_before = views;
+    harness.clock().advance(1s);
+    const WallTime now = harness.clock().wall();
+    const bool ends_interval = now.time_since_epoch() % 10s == 0s;
+    REQUIRE(harness.wait_until([&] {
+      return views > views_before && (!ends_interval || harness.health().updated == now) &&
+             sleeps();
+    }));
+  }
+
   std::shared_ptr<const ClusterView> view() const override {
+    ++views;
     const std::lock_guard lock(network.mutex);
     return std::make_shared<const ClusterView>(ClusterView{.ring = network.ring, .self = name});
   }
@@ -67,6 +82,7 @@ struct AggregateNode final : Cluster, ClusterCalls {
 
   AggregateNetwork& network;
   const std::string name;
+  mutable std::atomic<int> views = 0;
   SeriesStore store;
   std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
   ComponentHarness harness{prometheus_aggregate};
@@ -103,10 +119,7 @@ struct Fixture {
     for (; seconds > 0; --seconds, age += 1s) {
       Texts sent;
       for (AggregateNode& node : nodes) {
-        const auto sleeps = [&] { return node.harness.clock().sleepers() == 2; };
-        REQUIRE(node.harness.wait_until(sleeps));
-        node.harness.clock().advance(1s);
-        REQUIRE(node.harness.wait_until(sleeps));
+        node.pass_second();
         for (const auto& result : node.next->take()) CHECK(sent.insert(result).second);
       }
       for (const auto& [name, text] : sent) {
