@@ -98,12 +98,21 @@ size_t closing_brace(std::string_view text, size_t begin) {
   return std::string_view::npos;
 }
 
+Result<> check_unmarked(std::string_view text) {
+  if (!has_variable(text)) return {};
+  return fail("the character U+E000 is reserved", ErrorKind::invalid);
+}
+
 Result<> mark_variables(YamlNode& node) {
+  TRY(check_unmarked(node.text));
   if (node.text.contains('$')) {
     TRY(node.text, mark_text(node.text));
   }
   for (YamlNode& item : node.items) TRY(mark_variables(item));
-  for (YamlMember& member : node.members) TRY(mark_variables(member.value));
+  for (YamlMember& member : node.members) {
+    TRY(check_unmarked(member.key));
+    TRY(mark_variables(member.value));
+  }
   return {};
 }
 

@@ -14,6 +14,8 @@ namespace alloy::convert::otelcol {
 // Marks the variables in all texts of the tree; "$$" becomes "$". Fails for what is neither.
 Result<> mark_variables(YamlNode& node);
 bool has_variable(std::string_view text);
+// Fails for a text of a source that would be taken for a marked one.
+Result<> check_unmarked(std::string_view text);
 // A variable as mark_variables() would leave it.
 std::string marked_variable(std::string_view name);
 

@@ -101,11 +101,14 @@ class References {
 
   void replace_in(YamlNode& node, size_t depth = 0) {
     for (YamlNode& item : node.items) replace_in(item, depth);
-    for (YamlMember& member : node.members) replace_in(member.value, depth);
+    for (YamlMember& member : node.members) {
+      report(check_unmarked(member.key), member.line);
+      replace_in(member.value, depth);
+    }
     if (!node.is_scalar()) return;
-    auto replaced = replace_scalar(node, depth);
-    if (replaced && has_variable(node.text)) replaced = fail("the character U+E000 is reserved");
-    if (!replaced) diagnostics_.add(Severity::critical, replaced.error().message(), node.line);
+    const size_t line = node.line;
+    report(replace_scalar(node, depth), line);
+    report(check_unmarked(node.text), line);
   }
 
  private:
@@ -113,6 +116,10 @@ class References {
   static constexpr size_t depth_max = 10;
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
+
+  void report(const Result<>& result, size_t line) {
+    if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
+  }
 
   // Returns the length of the reference at the beginning of the text, or 0 if there is none.
   static size_t reference_length(std::string_view text) {
