@@ -1,4 +1,4 @@
-// What a component has measured about one of its targets.
+// A component reports the measured cost of each of its targets in this form.
 #pragma once
 
 #include <cstdint>

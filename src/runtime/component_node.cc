@@ -135,7 +135,7 @@ Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) 
   co_return applied&& environment_.tentative.is_judging() ? std::move(started) : std::move(applied);
 }
 
-// Whether a port that is in use is a failure only shows when the whole load has been rehearsed.
+// A port that is in use may become free in the same load, so only the whole rehearsal can tell.
 Outcome ComponentNode::failure_or_port_wish(std::string_view doing, const Error& error) {
   Failure failure =
       Failure::whole(fmt::format("{} component: {}", doing, hide_url_secrets(error.message())));

@@ -1,4 +1,4 @@
-// Whether the other threads of this process have anything to do.
+// Finds out whether the other threads of this process have anything to do.
 #pragma once
 
 #include <chrono>

@@ -48,7 +48,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   void shut_down();
 
  private:
-  // What is known about the series in a slot.
+  // Each slot remembers this about its series.
   struct Place {
     uint32_t generation = 0;
     InputNumber input : 30 = 0;  // 0 for a matched series means that there was no room.

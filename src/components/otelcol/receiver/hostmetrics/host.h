@@ -30,7 +30,7 @@ class NamedNumbers {
   std::map<std::string, std::vector<double>, std::less<>> lines_;
 };
 
-// What all scrapers of one scrape share.
+// All scrapers of one scrape share these values.
 struct Host {
   const kernel::Paths& paths;
   const NamedNumbers& stat;  // It has the content of /proc/stat.
