@@ -59,12 +59,12 @@ unit: deps ## Build and run only the unit tests, without sanitizers
 	@ctest --test-dir $(BUILD) -j $(JOBS) -L 'unit|fuzz|docs'
 
 e2e: deps release ## Run only the end-to-end tests, against real peers
-	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
+	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -j $(JOBS) -L e2e
 
 interop: deps release ## Run against a real Kubernetes API server and Kafka broker; needs micromamba, Maven and Java (SERVER=kubernetes or kafka)
 	@scripts/install-dependencies trials
-	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
+	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
 	@tests/interop/servers/run $(RELEASE) $(SERVER)
 
 interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with the original's libraries; needs Go
@@ -72,7 +72,7 @@ interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with
 	@ctest --test-dir $(RELEASE) -L interop --no-tests=error
 
 simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
-	@cmake --build $(RELEASE) --target story_programs -j $(JOBS)
+	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
 	@cd tests/e2e && ALLOY_SIMULATION_FLOODS=1 ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
 
 cluster-trial: deps release ## Share targets by load among real processes, and 1,000 simulated nodes

@@ -8,8 +8,8 @@
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
+#include "components/prometheus/remote_write/encoding/request_writer.h"
 #include "components/prometheus/remote_write/outbox.h"
-#include "components/prometheus/remote_write/request_writer.h"
 #include "components/prometheus/scrape/ingest.h"
 #include "queue/reader.h"
 #include "signals/relabel_cache.h"

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
-#include "components/prometheus/remote_write/request_reader.h"
-#include "components/prometheus/remote_write/request_writer.h"
+#include "components/prometheus/remote_write/encoding/request_reader.h"
+#include "components/prometheus/remote_write/encoding/request_writer.h"
 #include "signals/series.h"
 
 namespace {

@@ -11,7 +11,7 @@ from debian_archive import DEBIAN_12
 from processes import output_of
 
 GLIBC_OLDEST = "2.28"
-# These are the libraries that a build may open on demand (base/dynamic_library.h). Oracle's client
+# These are the libraries that a build may open on demand (base/system/dynamic_library.h). Oracle's client
 # is left out because no distribution has it, and libsasl2 because only Kerberos needs it.
 ON_DEMAND = ("libbson-1.0", "libcurl", "libgit2", "libmariadb", "libmongoc-1.0", "libodbc",
              "libpg_query", "libpq", "librdkafka", "libsystemd")

@@ -1,7 +1,7 @@
-// Writes src/base/unicode_tables.inc: which code points are letters, digits and printable.
+// Writes src/base/formats/unicode_tables.inc: which code points are letters, digits and printable.
 // The Unicode version must be the one of Go's standard library, whose rules the language follows:
 //
-//	go run scripts/unicode_tables.go > src/base/unicode_tables.inc
+//	go run scripts/unicode_tables.go > src/base/formats/unicode_tables.inc
 package main
 
 import (

@@ -28,7 +28,7 @@ set_tests_properties(build PROPERTIES TIMEOUT 600 LABELS build ENVIRONMENT "CXX=
 add_test(NAME snmp_modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snmp_modules_test.py -v)
 set_tests_properties(snmp_modules PROPERTIES TIMEOUT 300 LABELS build)
 
-# Some unit tests can't run under sanitizers (base/is_sanitized.h). `make test` runs their files optimised.
+# Some unit tests can't run under sanitizers (base/system/is_sanitized.h). `make test` runs their files optimised.
 file(GLOB_RECURSE unit_test_files ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 set(unsanitized)
 foreach(file ${unit_test_files})
@@ -53,7 +53,7 @@ add_custom_target(unit_tests DEPENDS tidy_test ${unit_programs})
 add_executable(kafka_mock_cluster e2e/kafka_mock_cluster.cc)
 target_link_libraries(kafka_mock_cluster PRIVATE rdkafka)
 
-add_custom_target(story_programs DEPENDS alloy kafka_mock_cluster note_syncs outage_peer)
+add_custom_target(e2e_programs DEPENDS alloy kafka_mock_cluster note_syncs outage_peer)
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND ALLOY_HARDEN)
   add_test(NAME hardening COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hardening_test.py

@@ -17,6 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t file_lines_max = 500;
+constexpr size_t folder_sources_max = 50;
 constexpr size_t function_lines_max = 70;
 constexpr size_t line_columns_max = 100;
 
@@ -338,6 +339,53 @@ TEST_CASE("files, functions and lines stay within their limits") {
       CHECK_MESSAGE(lines <= function_lines_max,
                     fmt::format("{}:{}: a function of {} lines", file.path, line, lines));
     });
+  }
+}
+
+TEST_CASE("a folder has few enough source files to be taken in at a glance") {
+  std::map<std::string, size_t> counts;
+  for (const auto& file : project()) {
+    if (is_code(file.path)) ++counts[fs::path(file.path).parent_path().generic_string()];
+  }
+  for (const auto& [folder, count] : counts)
+    CHECK_MESSAGE(count <= folder_sources_max, fmt::format("{}: {} source files", folder, count));
+}
+
+TEST_CASE("code has none of the names that gave way to plain ones") {
+  // A part of an identifier, and what to write instead.
+  const std::map<std::string_view, std::string_view> retired = {{"Authorities", "CaCertificates"},
+                                                                {"books_of", "flow_signal_of"},
+                                                                {"BooksSink", "FlowCounterSink"},
+                                                                {"Courier", "RequestRetrier"},
+                                                                {"Entrance", "ReceiverServers"},
+                                                                {"Errand", "OneShotRun"},
+                                                                {"Fleet", "EndpointSet"},
+                                                                {"Habit", "Quirk"},
+                                                                {"LoneThread", "ManualExecutor"},
+                                                                {"Mistake", "<Thing>Error"},
+                                                                {"Parcel", "OwnedBatch"},
+                                                                {"Patience", "RetryPolicy"},
+                                                                {"patience", "timeout"},
+                                                                {"Safekeeping", "RecordOwner"},
+                                                                {"Sheet", "MetricsBuilder"},
+                                                                {"Stretch", "RecordRange"},
+                                                                {"Surroundings", "<Thing>Context"},
+                                                                {"surroundings", "context"},
+                                                                {" Cast ", "TestDoubles"},
+                                                                {" Direct ", "WriteBehind"},
+                                                                {" Intake ", "Forwarder"},
+                                                                {" Question ", "Query or Request"},
+                                                                {" Turns ", "RequestOrder"},
+                                                                {"write_lent", "write_borrowed"}};
+  for (const auto& file : project()) {
+    if (!is_code(file.path)) continue;
+    // With blanks between all identifiers, an entry in blanks matches only a whole one.
+    std::string code = Blanker()(file);
+    std::ranges::replace_if(
+        code, [](unsigned char c) { return c != '_' && !std::isalnum(c); }, ' ');
+    for (const auto& [old, plain] : retired) {
+      if (code.contains(old)) FAIL_CHECK(fmt::format("{}: {}: write {}", file.path, old, plain));
+    }
   }
 }
 

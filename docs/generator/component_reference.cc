@@ -155,7 +155,7 @@ int main(int argc, char** argv) try {
     if (!check) fs::remove(entry.path());
   }
   return check && stale ? 1 : 0;
-} catch (const std::exception& mistake) {
-  fmt::print(stderr, "{}\n", mistake.what());
+} catch (const std::exception& error) {
+  fmt::print(stderr, "{}\n", error.what());
   return 1;
 }

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "app/commands.h"
+#include "app/commands/commands.h"
 #include "app/service_blocks.h"
 #include "app/testing/test_file.h"
 #include "lsp/standard_library.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 #include "schema/reference.h"
 #include "syntax/parser.h"
 #include "values/evaluate.h"

@@ -128,7 +128,7 @@ struct Example {
 
 Example compile_example(const ottl::Node& node, const ottl::Node* condition = nullptr) {
   using enum ottl::Dialect;
-  std::string mistakes;
+  std::string errors;
   for (int level = 0; level < ottl::level_count; ++level) {
     for (const ottl::Dialect dialect : {statements, conditions, values}) {
       const ottl::Environment environment{
@@ -136,10 +136,10 @@ Example compile_example(const ottl::Node& node, const ottl::Node* condition = nu
       auto value = ottl::compile_value(node, environment);
       auto holds = condition ? ottl::compile_condition(*condition, environment) : nullptr;
       if (value && holds) return {*std::move(value), *std::move(holds), environment.level};
-      mistakes += (value ? holds : value).error().message() + '\n';
+      errors += (value ? holds : value).error().message() + '\n';
     }
   }
-  FAIL(mistakes);
+  FAIL(errors);
   return {};
 }
 

@@ -22,7 +22,7 @@ def objects_of(build: Path) -> list[Path]:
 
 
 def _table_of_functions(objects: list[Path], replacements: dict[str, Path]) -> str:
-    """Returns the source of base/linked_functions.h's table. It has only the functions whose names
+    """Returns the source of base/system/linked_functions.h's table. It has only the functions whose names
     are texts in our code, so that the linker can drop the rest of each library."""
     code = b"".join(path.read_bytes() for path in objects)
     functions = []
@@ -34,7 +34,7 @@ def _table_of_functions(objects: list[Path], replacements: dict[str, Path]) -> s
         names = set(map(bytes.decode, texts)) & set(re.findall(r" T (\w+)$", symbols, re.M))
         functions += [(file, name) for name in sorted(names)]
     return "".join([
-        '#include "base/linked_functions.h"\n',
+        '#include "base/system/linked_functions.h"\n',
         *(f'extern "C" void {name}();\n' for _, name in functions),
         "const alloy::LinkedFunction alloy::linked_functions[] = {\n",
         *(f'    {{"{file}", "{name}", {name}}},\n' for file, name in functions),

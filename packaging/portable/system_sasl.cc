@@ -4,7 +4,7 @@
 #include <mutex>
 #include <sasl/sasl.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 
 namespace {
 

@@ -13,7 +13,7 @@
 #include "component/registry.h"
 #include "convert/otelcol/translation.h"
 #include "net/http/client/http_client.h"
-#include "runtime/validate.h"
+#include "runtime/validation/validate.h"
 
 namespace alloy::app {
 namespace {
@@ -69,15 +69,15 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
                                           .is_strict = true};
   syntax::Diagnostics found = runtime::validate(config.source, rules);
   if (check == CollectorCheck::trial_load && !found.has_errors())
-    found.merge(find_mistakes_by_loading(config.source, rules));
-  std::vector<std::string> mistakes;
+    found.merge(find_errors_by_loading(config.source, rules));
+  std::vector<std::string> errors;
   for (const syntax::Diagnostic& each : found) {
-    auto& texts = each.severity == syntax::Severity::error ? mistakes : config.warnings;
+    auto& texts = each.severity == syntax::Severity::error ? errors : config.warnings;
     std::string text = config.describe(each);
     if (!contains(texts, text)) texts.push_back(std::move(text));
   }
-  if (mistakes.empty()) return config;
-  return fail(fmt::format("{}", fmt::join(mistakes, "\n")), ErrorKind::invalid);
+  if (errors.empty()) return config;
+  return fail(fmt::format("{}", fmt::join(errors, "\n")), ErrorKind::invalid);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ struct CollectorSources {
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
-  // Returns a mistake in the source as one at its place in the YAML.
+  // Returns an error in the source as one at its place in the YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };
 
@@ -27,7 +27,7 @@ struct CollectorConfig {
 // own, so it is for the time before the real one starts.
 enum class CollectorCheck : unsigned char { text, trial_load };
 
-// Blocks. The error has a line for each mistake, with its place in the YAML.
+// Blocks. The error has a line for each error, with its place in the YAML.
 Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
                                               CollectorCheck check);
 

@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "runtime/config_source.h"
-#include "runtime/config_watch.h"
+#include "runtime/reload/config_watch.h"
 
 namespace alloy::app {
 namespace {

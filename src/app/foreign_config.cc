@@ -7,7 +7,7 @@
 #include "app/service_blocks.h"
 #include "component/registry.h"
 #include "convert/convert.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 
 namespace alloy::app {
 

@@ -1,7 +1,7 @@
 // The program: its commands are in commands.cc.
 #include <string_view>
 
-#include "app/commands.h"
+#include "app/commands/commands.h"
 
 int main(int count, char** words) {
   using namespace alloy::app;

@@ -8,7 +8,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "component/registry.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 
 namespace alloy::app {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "components/shared/kubernetes/connection.h"
+#include "components/shared/kubernetes/api/connection.h"
 #include "net/http/client/http_client.h"
 #include "net/socket/dns.h"
 #include "net/url_escape.h"
@@ -129,14 +129,14 @@ struct Discovery {
     if (is_listed_provider(provider))
       co_return co_await find_listed_peers(self.executor, *std::move(arguments), std::move(stop));
     if (has_machine_list(provider)) {
-      CO_TRY(auto surroundings, clouds::make_surroundings(*self.executor, real_clock()));
-      co_return co_await find_machines(std::move(surroundings), *std::move(arguments),
+      CO_TRY(auto cloud_context, clouds::make_context(*self.executor, real_clock()));
+      co_return co_await find_machines(std::move(cloud_context), *std::move(arguments),
                                        std::move(stop));
     }
     if (provider == "azure" || provider == "gce") {
-      CO_TRY(auto surroundings, clouds::make_surroundings(*self.executor, real_clock()));
+      CO_TRY(auto cloud_context, clouds::make_context(*self.executor, real_clock()));
       co_return co_await (provider == "azure" ? find_azure_peers : find_google_peers)(
-          std::move(surroundings), *std::move(arguments), std::move(stop));
+          std::move(cloud_context), *std::move(arguments), std::move(stop));
     }
     co_return fail("discover: unknown provider " + provider);
   }

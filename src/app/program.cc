@@ -11,8 +11,8 @@
 #include "app/config_watcher.h"
 #include "app/deploy_mode.h"
 #include "app/foreign_config.h"
-#include "app/load_report.h"
-#include "app/masked_source.h"
+#include "app/output/load_report.h"
+#include "app/output/masked_source.h"
 #include "app/pages/configuration_api.h"
 #include "app/pages/trial_api.h"
 #include "app/peer_list.h"
@@ -27,7 +27,7 @@
 #include "app/version.h"
 #include "base/linux/program_code.h"
 #include "base/linux/signals.h"
-#include "base/memory_limit.h"
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "component/registry.h"
 #include "component/start_failures.h"
@@ -39,15 +39,15 @@
 #include "components/shared/outgoing/sync_demand.h"
 #include "components/shared/shared_http_clients.h"
 #include "runtime/controller.h"
-#include "runtime/module_lock.h"
-#include "runtime/validate.h"
+#include "runtime/imports/module_lock.h"
+#include "runtime/validation/validate.h"
 #include "services/cluster/cluster_service.h"
 #include "services/http/http_service.h"
 #include "services/identity.h"
 #include "services/memory_watch.h"
 #include "services/own_logs.h"
-#include "services/pages/books_sink.h"
 #include "services/pages/cost_api.h"
+#include "services/pages/flow_counter_sink.h"
 #include "services/pages/page_files.h"
 #include "services/pages/recent_log.h"
 #include "services/program_metrics.h"
@@ -69,10 +69,10 @@ class Program {
   Program(const RunOptions& options, std::string config_path, Console& console, Signals& signals,
           std::unique_ptr<Executor> executor,
           std::shared_ptr<const net::TlsPeerContext> cluster_tls, MemoryLimit memory_limit,
-          const Errand* errand)
+          const OneShotRun* one_shot_run)
       : options_(options),
         config_path_(std::move(config_path)),
-        errand_(errand),
+        one_shot_run_(one_shot_run),
         console_(console),
         cluster_tls_(std::move(cluster_tls)),
         memory_limit_(std::move(memory_limit)),
@@ -125,9 +125,9 @@ class Program {
     controller_ = Controller::create(controller_options());
     for (const Controller* controller : {controller_.get(), remote_controller_.get()})
       metrics_.add_source([=](MetricSink& out) {
-        pages::BooksSink books(out);
-        controller->collect_metrics(books);
-        books.finish();
+        pages::FlowCounterSink flow_counters(out);
+        controller->collect_metrics(flow_counters);
+        flow_counters.finish();
       });
     http_.set_components(*controller_, *remote_controller_);
   }
@@ -145,13 +145,13 @@ class Program {
   Task<bool> load_first();
   Task<> work(TaskGroup* group);
   Task<> follow_reloads();
-  Task<> finish_errand();
+  Task<> finish_one_shot_run();
   static Task<Result<>> reload(Program* self);
   std::optional<SupportBundleParts> support_bundle();
 
   const RunOptions& options_;
   const std::string config_path_;
-  const Errand* const errand_;
+  const OneShotRun* const one_shot_run_;
   const runtime::ValidateOptions validation_ = strict_validation(options_.source);
   Console& console_;
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
@@ -268,7 +268,7 @@ runtime::ControllerOptions Program::controller_options() {
           .module_lock = &module_lock_,
           .lock_file = options_.lock_file,
           .read = [this](const std::string& path) -> Result<runtime::ConfigSource> {
-            if (errand_ != nullptr) return errand_->source;
+            if (one_shot_run_ != nullptr) return one_shot_run_->source;
             return read_any_config(options_.source, path, [this](const std::string& loss) {
               logger_.warn("converting the configuration: " + loss);
             });
@@ -423,7 +423,7 @@ Task<> Program::work(TaskGroup* group) {
   group->spawn(remotecfg_->run(stop_.get_token()));
   group->spawn(unowned_folders_.run(executor_.blocking(), stop_.get_token()));
   if (options_.watches_config) group->spawn(watcher_.run(stop_.get_token()));
-  co_await (errand_ != nullptr ? finish_errand() : follow_reloads());
+  co_await (one_shot_run_ != nullptr ? finish_one_shot_run() : follow_reloads());
 }
 
 Task<> Program::follow_reloads() {
@@ -432,9 +432,9 @@ Task<> Program::follow_reloads() {
   while (co_await reload_requested_.wait(stop) == Wake::notified) (void)co_await reload(this);
 }
 
-Task<> Program::finish_errand() {
+Task<> Program::finish_one_shot_run() {
   while (co_await real_clock().sleep(250ms, stop_.get_token()) == Wake::elapsed)
-    if (co_await run_blocking(executor_.blocking(), errand_->is_done)) stop_.request_stop();
+    if (co_await run_blocking(executor_.blocking(), one_shot_run_->is_done)) stop_.request_stop();
 }
 
 Task<Result<>> Program::reload(Program* self) {
@@ -480,7 +480,7 @@ std::optional<SupportBundleParts> Program::support_bundle() {
 }  // namespace
 
 Result<int> run_program(const RunOptions& options, const std::string& config_path, Console& console,
-                        const Errand* errand) {
+                        const OneShotRun* one_shot_run) {
   std::shared_ptr<const net::TlsPeerContext> tls;
   if (const ClusterOptions& o = options.cluster; o.enable_tls) {
     TRY(tls, net::TlsPeerContext::create({.ca_path = o.tls_ca_path,
@@ -493,7 +493,7 @@ Result<int> run_program(const RunOptions& options, const std::string& config_pat
   Signals signals;  // Before any thread, so that all of them have the signals blocked.
   TRY(auto executor, Executor::create());
   return Program(options, config_path, console, signals, std::move(executor), std::move(tls),
-                 std::move(memory_limit), errand)
+                 std::move(memory_limit), one_shot_run)
       .run();
 }
 

@@ -6,20 +6,20 @@
 #include <memory>
 #include <string>
 
-#include "app/console.h"
+#include "app/output/console.h"
 #include "app/run_options.h"
 #include "runtime/config_source.h"
 
 namespace alloy::app {
 
 // Work that ends by itself, for commands that need running components.
-struct Errand {
+struct OneShotRun {
   runtime::ConfigSource source;   // Takes the place of the files.
   std::function<bool()> is_done;  // It is asked again and again, and may block.
 };
 
 // The exit status, or the error that ends the command. Uses the process's signals.
 Result<int> run_program(const RunOptions& options, const std::string& config_path, Console& console,
-                        const Errand* errand = nullptr);
+                        const OneShotRun* one_shot_run = nullptr);
 
 }  // namespace alloy::app

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "app/flags.h"
+#include "app/commands/flags.h"
 #include "base/duration.h"
 #include "base/error.h"
 #include "base/stability.h"
@@ -28,7 +28,7 @@ struct SourceOptions {
   // Takes the place of the path and the format if it is set. It passes on what it warns of.
   std::function<Result<runtime::ConfigSource>(const std::function<void(const std::string&)>& warn)>
       read = {};
-  // Rewrites the mistakes of a load for a user who has never seen the text that `read` returned.
+  // Rewrites the errors of a load for a user who has never seen the text that `read` returned.
   std::function<void(runtime::LoadFailure& failure)> restate = {};
 };
 

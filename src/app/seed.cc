@@ -8,7 +8,7 @@
 #include <simdjson.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::app {
 namespace {

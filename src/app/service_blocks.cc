@@ -4,7 +4,7 @@
 
 #include "app/remotecfg/service.h"
 #include "component/registry.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 
 namespace alloy::app {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "app/run_options.h"
 #include "runtime/controller.h"
-#include "runtime/validate.h"
+#include "runtime/validation/validate.h"
 #include "services/http/http_service.h"
 
 namespace alloy::app {

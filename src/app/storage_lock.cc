@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view lock_name = "alloy.lock";
 // A process that has been asked to stop may need some seconds to hand over what it has.
-constexpr Duration patience = 10s;
+constexpr Duration lock_timeout = 10s;
 constexpr Duration interval = 100ms;
 constexpr Duration watch_interval = 5s;
 
@@ -69,7 +69,7 @@ bool StorageLock::is_lost(const std::string& folder) const {
 Task<Result<StorageLock>> take_storage(std::string folder, Clock& clock,
                                        std::function<void(std::string_view, const Error&)> tell,
                                        StopToken stop) {
-  const SteadyTime end = clock.steady() + patience;
+  const SteadyTime end = clock.steady() + lock_timeout;
   for (bool is_told = false;; is_told = true) {
     auto lock = StorageLock::take(folder);
     if (!lock) {
@@ -79,8 +79,9 @@ Task<Result<StorageLock>> take_storage(std::string folder, Clock& clock,
     if (lock->is_held()) co_return lock;
     if (clock.steady() >= end) co_return std::unexpected(in_use(folder));
     if (!is_told)
-      tell(fmt::format("waiting up to {} for another process to end", format_duration(patience)),
-           in_use(folder));
+      tell(
+          fmt::format("waiting up to {} for another process to end", format_duration(lock_timeout)),
+          in_use(folder));
     if (co_await clock.sleep(interval, stop) == Wake::stopped)
       co_return fail("stopped", ErrorKind::stopped);
   }

@@ -38,7 +38,7 @@ enum class Dependence : unsigned char {
 // built, but it matters to an expression that looks into them.
 enum class Lists : unsigned char { are_wiring, are_values };
 
-// Decides which mistakes of a trial the running program would find too.
+// Decides which errors of a trial the running program would find too.
 class TrialJudge {
  public:
   TrialJudge(const runtime::ConfigSource& source, const runtime::ValidateOptions& options) {
@@ -69,16 +69,15 @@ class TrialJudge {
     if (failure.stage == runtime::LoadFailure::Stage::structure)
       return has_outside_import_ ? syntax::Diagnostics() : failure.diagnostics;
     // A module that fails only in the trial leaves its users without its exports.
-    const bool are_all_certain =
-        std::ranges::all_of(failure.diagnostics, [&](const syntax::Diagnostic& mistake) {
-          return dependence_of(mistake) <= known_at_most();
-        });
+    const bool are_all_certain = std::ranges::all_of(
+        failure.diagnostics,
+        [&](const syntax::Diagnostic& error) { return dependence_of(error) <= known_at_most(); });
     const Dependence limit = are_all_certain ? known_at_most() : Dependence::text;
     syntax::Diagnostics certain;
-    std::set<std::string> seen;  // Each instance of a module finds the same mistake.
-    for (const syntax::Diagnostic& mistake : failure.diagnostics) {
-      if (dependence_of(mistake) <= limit && seen.insert(mistake.to_string()).second)
-        certain.add(placed_in_files(mistake));
+    std::set<std::string> seen;  // Each instance of a module finds the same error.
+    for (const syntax::Diagnostic& error : failure.diagnostics) {
+      if (dependence_of(error) <= limit && seen.insert(error.to_string()).second)
+        certain.add(placed_in_files(error));
     }
     return certain;
   }
@@ -205,24 +204,24 @@ class TrialJudge {
     return found;
   }
 
-  Dependence dependence_of(const syntax::Diagnostic& mistake) const {
-    const std::vector<Block> blocks = blocks_at(mistake.range);
-    if (blocks.size() != 1 || is_about_files(mistake.message)) return Dependence::outside;
+  Dependence dependence_of(const syntax::Diagnostic& error) const {
+    const std::vector<Block> blocks = blocks_at(error.range);
+    if (blocks.size() != 1 || is_about_files(error.message)) return Dependence::outside;
     const Block& block = blocks.front();
     if (settings_.contains(block.statement->name)) return Dependence::outside;
-    if (block.statement->start.offset == mistake.range.start.offset)
+    if (block.statement->start.offset == error.range.start.offset)
       return dependence_of(block, Lists::are_wiring);
     // An expression also fails if a component that it refers to has failed.
     return std::max(dependence_of(block, Lists::are_values), Dependence::modules);
   }
 
   // The text of an import.string is no file that the user could open.
-  syntax::Diagnostic placed_in_files(syntax::Diagnostic mistake) const {
-    const auto& import = texts_[blocks_at(mistake.range).front().text].import;
-    if (!import) return mistake;
-    mistake.message = "in the imported text, " + mistake.to_string();
-    mistake.range = *import;
-    return mistake;
+  syntax::Diagnostic placed_in_files(syntax::Diagnostic error) const {
+    const auto& import = texts_[blocks_at(error.range).front().text].import;
+    if (!import) return error;
+    error.message = "in the imported text, " + error.to_string();
+    error.range = *import;
+    return error;
   }
 
   std::vector<Text> texts_;
@@ -236,22 +235,22 @@ class TrialJudge {
 
 }  // namespace
 
-syntax::Diagnostics find_mistakes_by_loading(const runtime::ConfigSource& source,
-                                             const runtime::ValidateOptions& options) {
+syntax::Diagnostics find_errors_by_loading(const runtime::ConfigSource& source,
+                                           const runtime::ValidateOptions& options) {
   runtime::ConfigSource configuration = source;
   std::erase_if(configuration.files,
                 [](const syntax::SourcePointer& file) { return runtime::is_test_file(*file); });
   SeriesStore store;
-  testing::LoneThread thread;
-  testing::Surroundings surroundings{.thread = thread,
-                                     .store = store,
-                                     .storage_path = std::string(no_storage),
-                                     .services = options.services,
-                                     .stability_min = options.stability_min,
-                                     .community_enabled = options.community_enabled};
+  testing::ManualExecutor thread;
+  testing::TestContext context{.thread = thread,
+                               .store = store,
+                               .storage_path = std::string(no_storage),
+                               .services = options.services,
+                               .stability_min = options.stability_min,
+                               .community_enabled = options.community_enabled};
   const TrialJudge judge(configuration, options);
-  testing::TestedConfig trial(surroundings, real_clock().wall());
-  trial.cast().apply_start_rules(judge.known_components());
+  testing::TestedConfig trial(context, real_clock().wall());
+  trial.doubles().apply_start_rules(judge.known_components());
   const runtime::LoadResult loaded = trial.load(configuration);
   return loaded ? syntax::Diagnostics() : judge.certain_of(loaded.error());
 }

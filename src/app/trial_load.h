@@ -4,12 +4,12 @@
 #pragma once
 
 #include "runtime/config_source.h"
-#include "runtime/validate.h"
+#include "runtime/validation/validate.h"
 
 namespace alloy::app {
 
-// Returns the mistakes that follow from the text alone.
-syntax::Diagnostics find_mistakes_by_loading(const runtime::ConfigSource& source,
-                                             const runtime::ValidateOptions& options);
+// Returns the errors that follow from the text alone.
+syntax::Diagnostics find_errors_by_loading(const runtime::ConfigSource& source,
+                                           const runtime::ValidateOptions& options);
 
 }  // namespace alloy::app

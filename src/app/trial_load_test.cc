@@ -6,9 +6,8 @@ namespace alloy::app {
 namespace {
 
 std::string found_by_loading(std::string text, Stability allowed = Stability::experimental) {
-  const auto found =
-      find_mistakes_by_loading(runtime::config_from_text("f", std::move(text)),
-                               {.stability_min = allowed, .community_enabled = true});
+  const auto found = find_errors_by_loading(runtime::config_from_text("f", std::move(text)),
+                                            {.stability_min = allowed, .community_enabled = true});
   return found.empty() ? "" : found.to_string();
 }
 

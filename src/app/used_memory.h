@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "base/memory_limit.h"
+#include "base/memory/memory_limit.h"
 
 namespace alloy::app {
 

@@ -1,5 +1,5 @@
 // Classes and case of ASCII characters. Unlike <cctype>, these don't depend on the locale, take
-// any `char`, and leave all other bytes alone. base/unicode.h has the same for code points.
+// any `char`, and leave all other bytes alone. base/formats/unicode.h has the same for code points.
 #pragma once
 
 #include <algorithm>

@@ -13,8 +13,8 @@
 #include <boost/asio/use_future.hpp>
 
 #include "base/strand.h"
-#include "base/thread.h"
-#include "base/usable_cores.h"
+#include "base/system/thread.h"
+#include "base/system/usable_cores.h"
 
 namespace alloy {
 namespace asio = boost::asio;
@@ -23,9 +23,9 @@ namespace {
 
 // A call may hold its thread for ever: a network file system without its server does that. When all
 // threads have been held for so long, there is one more, up to a limit.
-constexpr std::chrono::seconds patience{1};
+constexpr std::chrono::seconds timeout{1};
 constexpr size_t blocking_threads_max = 64;
-constexpr std::chrono::seconds end_patience{10};
+constexpr std::chrono::seconds end_timeout{10};
 // Work waits at most for an interval while there is a spare thread. It doubles as long as the looks
 // find nothing, because they are most of what an idle program does.
 constexpr std::chrono::milliseconds look_interval_min{20};
@@ -175,7 +175,7 @@ struct Executor::State {
 // Looks now and then whether the threads for blocking calls come back, as long as there are calls.
 void Executor::State::watch() {
   is_watched = true;
-  timer.expires_after(patience);
+  timer.expires_after(timeout);
   timer.async_wait([this](boost::system::error_code error) {
     const std::lock_guard lock(mutex);
     is_watched = false;
@@ -220,7 +220,7 @@ Executor::~Executor() {
   state_->pool.stop();
   const bool is_idle = state_->pool.join(std::chrono::hours(1));
   // The end of the program does not wait for a file system that doesn't answer.
-  if (!state_->blocking.join(end_patience) || !is_idle) (void)state_.release();
+  if (!state_->blocking.join(end_timeout) || !is_idle) (void)state_.release();
 }
 
 AnyExecutor Executor::any() const { return state_->pool.io().get_executor(); }

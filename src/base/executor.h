@@ -7,8 +7,8 @@
 
 #include <boost/asio/co_spawn.hpp>
 
+#include "base/system/thread.h"
 #include "base/task.h"
-#include "base/thread.h"
 
 namespace alloy {
 

@@ -7,7 +7,7 @@
 #include <boost/asio/post.hpp>
 #include <doctest/doctest.h>
 
-#include "base/thread_shortage.h"
+#include "base/system/thread_shortage.h"
 
 namespace alloy {
 namespace {

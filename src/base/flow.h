@@ -1,5 +1,5 @@
-// The meaning of one of the program's own metrics in the books: it counts data that came in, went
-// out, waits or was lost. The overview and the alerts are made from these declarations.
+// The meaning of one of the program's own metrics in the flow counters: it counts data that came
+// in, went out, waits or was lost. The overview and the alerts are made from these declarations.
 #pragma once
 
 #include <compare>

@@ -7,8 +7,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
-#include "base/url_credentials.h"
 
 namespace alloy {
 namespace {

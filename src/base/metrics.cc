@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/float_text.h"
-#include "base/shared_value.h"
+#include "base/formats/float_text.h"
+#include "base/memory/shared_value.h"
 
 namespace alloy {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "cluster/messages.h"
+#include "cluster/gossip/messages.h"
 
 namespace alloy::cluster {
 

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/task.h"
-#include "cluster/messages.h"
+#include "cluster/gossip/messages.h"
 
 namespace alloy::cluster {
 

@@ -1,7 +1,7 @@
 #include "cluster/configuration_notice.h"
 
+#include "cluster/gossip/msgpack.h"
 #include "cluster/limits.h"
-#include "cluster/msgpack.h"
 
 namespace alloy::cluster {
 namespace {

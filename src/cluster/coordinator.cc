@@ -13,16 +13,16 @@ constexpr Duration report_interval_per_node = 20ms;
 // A report is outdated after so many intervals.
 constexpr int report_lifetime = 3;
 // Plans are made without a node that hasn't answered for this long.
-constexpr Duration first_report_patience = 10s;
+constexpr Duration first_report_timeout = 10s;
 // Loads are balanced after this long even if some reports aren't usable.
-constexpr Duration round_patience = 1min;
+constexpr Duration round_timeout = 1min;
 // In a calm cluster, an overload must last this long, unless it is as high as the second value.
-constexpr Duration overload_patience = 1min;
+constexpr Duration overload_timeout = 1min;
 constexpr double urgent_level = 1.5;
 // The interval of plans that move nothing and only update the loads.
 constexpr Duration refresh_interval = 1min;
 constexpr Duration letter_retry_pause = 300ms;
-constexpr Duration question_pause = 2s;
+constexpr Duration query_pause = 2s;
 constexpr int postponements_max = 2;
 // A large change for many nodes goes out little by little, and gets more time for that.
 constexpr size_t bytes_under_way_max = 16 << 20;
@@ -92,7 +92,7 @@ std::optional<Plan> Coordinator::plan_for_members() const {
       continue;
     }
     // A node that hasn't answered yet may be one that uses the ring.
-    if (roster_.ring_node.empty() && clock_.steady() < contact.heard + first_report_patience)
+    if (roster_.ring_node.empty() && clock_.steady() < contact.heard + first_report_timeout)
       return std::nullopt;
     if (ring_node.empty() && name == current.ring_node) ring_node = name;
   }
@@ -113,7 +113,7 @@ std::optional<Plan> Coordinator::plan_for_members() const {
 
 Balance::Reports Coordinator::usable_reports() const {
   const SteadyTime now = clock_.steady();
-  const bool is_patient = now < last_round_ + round_patience;
+  const bool may_wait = now < last_round_ + round_timeout;
   const uint64_t participants = hash_of_participants(roster_.participants);
   const Duration lifetime = report_lifetime * report_interval(contacts_.size());
   Balance::Reports reports;
@@ -123,8 +123,8 @@ Balance::Reports Coordinator::usable_reports() const {
     const bool is_usable = report && report->plan == schedule_.current->id && report->is_settled &&
                            now < contact.heard + lifetime &&
                            schedule_.current->members.contains(name) &&
-                           (report->participants == participants || !is_patient);
-    if (!is_usable && is_patient) return {};
+                           (report->participants == participants || !may_wait);
+    if (!is_usable && may_wait) return {};
     reports.emplace(name, is_usable ? &*report : nullptr);
   }
   return reports;
@@ -140,7 +140,7 @@ std::set<std::string> Coordinator::find_overloaded(const Balance& balance) {
       continue;
     }
     if (!since) since = now;
-    if (!is_calm_ || level > urgent_level || now >= *since + overload_patience)
+    if (!is_calm_ || level > urgent_level || now >= *since + overload_timeout)
       overloaded.insert(name);
   }
   return overloaded;
@@ -250,8 +250,8 @@ void Coordinator::on_delivered(const Letter& letter) {
   if (letter.plan != 0) {
     contact.plan = letter.plan;
     contact.from = letter.from;
-  } else if (!contact.report || clock_.steady() >= contact.heard + question_pause) {
-    contact.quiet_until = clock_.steady() + question_pause;
+  } else if (!contact.report || clock_.steady() >= contact.heard + query_pause) {
+    contact.quiet_until = clock_.steady() + query_pause;
   }
 }
 
@@ -259,8 +259,7 @@ void Coordinator::on_failed(const Letter& letter) {
   const auto found = contacts_.find(letter.to);
   if (found == contacts_.end()) return;
   found->second.bytes_under_way = 0;
-  found->second.quiet_until =
-      clock_.steady() + (schedule_.next ? letter_retry_pause : question_pause);
+  found->second.quiet_until = clock_.steady() + (schedule_.next ? letter_retry_pause : query_pause);
 }
 
 }  // namespace alloy::cluster

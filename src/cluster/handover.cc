@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/gossip/msgpack.h"
 #include "cluster/limits.h"
-#include "cluster/msgpack.h"
 
 namespace alloy::cluster {
 namespace {

@@ -4,13 +4,13 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "cluster/gossip/inbound_budget.h"
+#include "cluster/gossip/lzw.h"
+#include "cluster/gossip/msgpack.h"
+#include "cluster/gossip/stream_scanner.h"
 #include "cluster/handover.h"
-#include "cluster/inbound_budget.h"
 #include "cluster/limits.h"
-#include "cluster/lzw.h"
-#include "cluster/msgpack.h"
 #include "cluster/node.h"
-#include "cluster/stream_scanner.h"
 
 namespace alloy::cluster {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "cluster/membership.h"
+#include "cluster/gossip/membership.h"
 #include "cluster/ring.h"
 #include "cluster/roles.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "cluster/messages.h"
+#include "cluster/gossip/messages.h"
 
 namespace alloy::cluster {
 

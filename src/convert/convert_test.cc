@@ -44,7 +44,7 @@ constexpr ComponentType outer_type = {
     .name = "test.outer", .doc = "A test.", .arguments = &schema_of<Outer>};
 const ComponentType* const types[] = {&outer_type};
 
-// Returns the converted configuration, or the mistakes in the YAML.
+// Returns the converted configuration, or the errors in the YAML.
 std::string converted(const std::string& yaml, std::span<const Rename> renames = {}) {
   auto node = read_source_file(yaml);
   if (!node) return node.error().message();

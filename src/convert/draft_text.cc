@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "convert/converter_quirks.h"
 #include "convert/draft.h"
-#include "convert/habits.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
@@ -117,16 +117,16 @@ bool has_collection(const Draft& draft) {
 // Writes statements in the order of a schema.
 class Writer {
  public:
-  Writer(std::string& out, std::string path, Habit habit = Habit::usual)
-      : out_(out), path_(std::move(path)), habit_(habit) {}
+  Writer(std::string& out, std::string path, Quirk quirk = Quirk::usual)
+      : out_(out), path_(std::move(path)), quirk_(quirk) {}
 
   Result<> block(std::string_view name, const Schema& schema, const Draft& draft,
-                 Habit habit = Habit::usual) {
+                 Quirk quirk = Quirk::usual) {
     if (!is_first_) out_ += '\n';
     out_ += name;
     if (!draft.label.empty()) out_ += " " + quote(draft.label);
     out_ += " {";
-    Writer body(out_, path_of(name), habit);
+    Writer body(out_, path_of(name), quirk);
     const std::shared_ptr<void> standard = schema.create();
     TRY(body.statements(schema, standard.get(), draft));
     if (body.is_first_) out_ += ' ';
@@ -141,7 +141,7 @@ class Writer {
   }
 
   bool shows_all_values() const {
-    return habit_ == Habit::all_values || habit_ == Habit::all_but_zero;
+    return quirk_ == Quirk::all_values || quirk_ == Quirk::all_but_zero;
   }
 
   struct Place {
@@ -253,7 +253,7 @@ class Writer {
   Result<> inner(std::string_view name, const MemberType& type, const Draft& draft) {
     if (type.kind == MemberKind::structure) {
       if (is_first_) out_ += '\n';
-      return block(name, type.schema(), draft, habit_of(path_of(name)));
+      return block(name, type.schema(), draft, quirk_of(path_of(name)));
     }
     out_ += fmt::format("\n{} {{\n", name);
     for (const Draft::Entry& entry : draft.entries()) {
@@ -278,9 +278,9 @@ class Writer {
     const Value after = encode_value(type, standard);
     const bool is_collection = after.is_array() || after.is_object();
     const bool is_nothing = is_zero(type, standard);
-    const bool is_usual = habit_ == Habit::usual
+    const bool is_usual = quirk_ == Quirk::usual
                               ? (was_zero && is_nothing) || same(before, after)
-                              : (was_zero || habit_ == Habit::all_but_zero) && is_nothing;
+                              : (was_zero || quirk_ == Quirk::all_but_zero) && is_nothing;
     if (field.presence == Presence::optional && is_usual && !(is_collection && is_nothing) &&
         !has_no_default(path_of(field.name)))
       return {};
@@ -306,7 +306,7 @@ class Writer {
 
   std::string& out_;
   const std::string path_;  // "prometheus.exporter.unix/disk"
-  const Habit habit_;
+  const Quirk quirk_;
   bool is_first_ = true;
 };
 

@@ -40,9 +40,9 @@ struct OutlineCheck {
       if (has_word(outline.left_out, member.key)) {
         diagnostics.add_ignored(name_of(member), member.line);
       } else if (outline.keys != "*" && !has_word(outline.keys, member.key)) {
-        report_mistake(member.line,
-                       fmt::format("field {} not found in type {}", member.key, outline.type),
-                       purpose, reader, diagnostics);
+        report_error(member.line,
+                     fmt::format("field {} not found in type {}", member.key, outline.type),
+                     purpose, reader, diagnostics);
       }
     }
   }
@@ -56,9 +56,9 @@ struct OutlineCheck {
   }
 
   void refuse_type(const YamlNode& node, std::string_view type) const {
-    report_mistake(node.line,
-                   fmt::format("cannot unmarshal {} into {}", stdlib::describe_yaml(node), type),
-                   purpose, reader, diagnostics);
+    report_error(node.line,
+                 fmt::format("cannot unmarshal {} into {}", stdlib::describe_yaml(node), type),
+                 purpose, reader, diagnostics);
   }
 };
 
@@ -70,8 +70,8 @@ void check_outlines(const YamlNode& root, std::span<const Outline> outlines, Pur
     OutlineCheck{outline, purpose, reader, diagnostics}.descend(root, outline.path);
 }
 
-void report_mistake(size_t line, std::string what, Purpose purpose, SourceReader& reader,
-                    Diagnostics& diagnostics) {
+void report_error(size_t line, std::string what, Purpose purpose, SourceReader& reader,
+                  Diagnostics& diagnostics) {
   if (purpose == Purpose::text) return reader.mistake(line, std::move(what));
   diagnostics.add(Severity::warning, std::move(what), line);
 }

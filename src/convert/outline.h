@@ -18,13 +18,13 @@ struct Outline {
   std::string_view left_out = {};  // Valid, but not converted: these get a warning.
 };
 
-// An unknown key is a mistake for the reader. In a configuration that is to run it is a warning,
+// An unknown key is an error for the reader. In a configuration that is to run it is a warning,
 // because such a configuration may be in service.
 void check_outlines(const YamlNode& root, std::span<const Outline> outlines, Purpose purpose,
                     SourceReader& reader, Diagnostics& diagnostics);
 
-// Reports a mistake in the same way.
-void report_mistake(size_t line, std::string what, Purpose purpose, SourceReader& reader,
-                    Diagnostics& diagnostics);
+// Reports an error in the same way.
+void report_error(size_t line, std::string what, Purpose purpose, SourceReader& reader,
+                  Diagnostics& diagnostics);
 
 }  // namespace alloy::convert

@@ -82,9 +82,9 @@ Value duration_value(Duration duration) { return Value::string(format_duration(d
 
 void SourceReader::mistake(size_t line, std::string what) {
   // Parts that several components share are read several times.
-  const auto same_line = std::ranges::equal_range(mistakes_, line, {}, &Mistake::first);
-  if (std::ranges::find(same_line, what, &Mistake::second) == same_line.end())
-    mistakes_.emplace(same_line.end(), line, std::move(what));
+  const auto same_line = std::ranges::equal_range(errors_, line, {}, &SourceError::first);
+  if (std::ranges::find(same_line, what, &SourceError::second) == same_line.end())
+    errors_.emplace(same_line.end(), line, std::move(what));
 }
 
 void SourceReader::unknown_field(const YamlMember& member, std::string_view type) {
@@ -95,16 +95,16 @@ void SourceReader::refuse(std::string what, size_t line) {
   if (refusal_.second.empty()) refusal_ = {line, std::move(what)};
 }
 
-std::vector<SourceReader::Mistake> SourceReader::mistakes() const {
-  std::vector<Mistake> all = mistakes_;
+std::vector<SourceReader::SourceError> SourceReader::errors() const {
+  std::vector<SourceError> all = errors_;
   if (!refusal_.second.empty()) all.push_back(refusal_);
   return all;
 }
 
 Result<> SourceReader::result() const {
-  if (!mistakes_.empty()) {
+  if (!errors_.empty()) {
     std::string all = "yaml: unmarshal errors:";
-    for (const auto& [line, what] : mistakes_) all += fmt::format("\n  line {}: {}", line, what);
+    for (const auto& [line, what] : errors_) all += fmt::format("\n  line {}: {}", line, what);
     return fail(std::move(all), ErrorKind::invalid);
   }
   if (!refusal_.second.empty()) return fail(refusal_.second, ErrorKind::invalid);

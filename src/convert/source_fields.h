@@ -28,7 +28,7 @@ struct SourceMap {
 
 class SourceReader {
  public:
-  // Reads the members of the map into the block. Mistakes go to errors().
+  // Reads the members of the map into the block. Errors go to errors().
   void read(const YamlNode& map, const SourceMap& source, Draft& into);
   // The same for a map whose fields are all taken care of elsewhere: only looks for unknown ones.
   void check_names(const YamlNode& map, std::string_view type,
@@ -38,20 +38,20 @@ class SourceReader {
   Value value(const YamlNode& node, const MemberType& type);
   // A map of texts, the members in the order of their keys.
   Value text_map(const YamlNode& node);
-  // The items of the list; none for null, a mistake for anything else.
+  // The items of the list; none for null, an error for anything else.
   std::span<const YamlNode> items(const YamlNode* node, std::string_view type);
 
   // "line 7: field x not found in type config.plain" and the like.
   void mistake(size_t line, std::string what);
   void unknown_field(const YamlMember& member, std::string_view type);
-  // A mistake that is the whole error, whatever else there is.
+  // An error that is the whole error, whatever else there is.
   void refuse(std::string what, size_t line = 0);
 
-  // Nothing, or one error with all mistakes.
+  // Nothing, or one error with all errors.
   Result<> result() const;
-  // Returns the same mistakes one by one, each with its line or 0.
-  using Mistake = std::pair<size_t, std::string>;
-  std::vector<Mistake> mistakes() const;
+  // Returns the same errors one by one, each with its line or 0.
+  using SourceError = std::pair<size_t, std::string>;
+  std::vector<SourceError> errors() const;
 
  private:
   void read_member(const YamlMember& member, const SourceMap& source, Draft& into);
@@ -61,8 +61,8 @@ class SourceReader {
   Value object_value(const YamlNode& node, const MemberType& type);
   void wrong_type(const YamlNode& node, std::string_view type);
 
-  std::vector<Mistake> mistakes_;  // In the order of their lines.
-  Mistake refusal_;
+  std::vector<SourceError> errors_;  // In the order of their lines.
+  SourceError refusal_;
 };
 
 // A duration with the units of Prometheus (ms, s, m, h, d, w, y) or of Go.

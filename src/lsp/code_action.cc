@@ -22,8 +22,8 @@ struct Correction {
 // name that it quotes before that, or else all that it is about, which is a name then.
 std::optional<Correction> find_correction(const OpenText& text, Extent extent,
                                           std::string_view message) {
-  constexpr std::string_view question = "\ndid you mean \"";
-  const size_t at = message.find(question);
+  constexpr std::string_view query = "\ndid you mean \"";
+  const size_t at = message.find(query);
   if (at == std::string_view::npos) return std::nullopt;
   const std::string_view by = last_quoted(message.substr(at));
   const std::string_view marked = text.text(extent);

@@ -5,7 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 #include "runtime/testing/test_files.h"
 #include "syntax/parser.h"
 
@@ -109,7 +109,7 @@ void Diagnosis::judge(const Configuration& configuration, std::set<std::string>&
   }
 }
 
-// A mistake in the syntax hides all others, which would vanish and come back with every statement
+// An error in the syntax hides all others, which would vanish and come back with every statement
 // that is typed. So those outside of what has changed since stay.
 Diagnosis::List Diagnosis::remembered(const OpenText& text) const {
   const auto last = judgements_.find(text.uri);

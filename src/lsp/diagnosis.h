@@ -1,4 +1,4 @@
-// Finds the mistakes in the texts of an editor: the same ones as `alloy validate --strict`.
+// Finds the errors in the texts of an editor: the same ones as `alloy validate --strict`.
 #pragma once
 
 #include <functional>

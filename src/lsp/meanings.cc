@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 #include "runtime/lifecycle.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"

@@ -15,7 +15,7 @@ namespace alloy::lsp {
 
 class MessageReader {
  public:
-  // More than any configuration; a length beyond that is a mistake.
+  // More than any configuration; a length beyond that is an error.
   static constexpr size_t body_bytes_max = size_t{256} << 20;
   static constexpr size_t head_bytes_max = 4096;
 
@@ -34,7 +34,7 @@ class MessageReader {
   size_t at_ = 0;                 // The end of the part that has been read.
   std::optional<size_t> wanted_;  // The length of the body, once its head has been read.
   size_t searched_ = 0;           // The part of an incomplete body that contains no other header.
-  bool is_skipping_ = false;      // Set after a mistake has been reported.
+  bool is_skipping_ = false;      // Set after an error has been reported.
 };
 
 }  // namespace alloy::lsp

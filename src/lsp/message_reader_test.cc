@@ -5,7 +5,7 @@
 namespace alloy::lsp {
 namespace {
 
-// Bodies, and "!" for what is reported as a mistake.
+// Bodies, and "!" for what is reported as an error.
 std::vector<std::string> read_all(MessageReader& reader) {
   std::vector<std::string> read;
   while (auto next = reader.next()) read.push_back(next->has_value() ? **next : "!");

@@ -5,7 +5,7 @@
 #include "lsp/descriptions.h"
 #include "lsp/program_blocks.h"
 #include "lsp/proposals.h"
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "schema/reference.h"

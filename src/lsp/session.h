@@ -7,7 +7,7 @@
 
 #include "lsp/json_making.h"
 #include "lsp/workspace.h"
-#include "runtime/validate.h"
+#include "runtime/validation/validate.h"
 
 namespace alloy::lsp {
 

@@ -329,7 +329,7 @@ Result<ExpressionPointer> compile_any(const Node& node, const Environment& envir
 
 Result<ExpressionPointer> compile_value(const Node& node, const Environment& environment) {
   auto compiled = compile_any(node, environment);
-  std::optional<uint32_t>* place = environment.mistake_at;
+  std::optional<uint32_t>* place = environment.error_at;
   if (!compiled && place != nullptr && !*place) *place = node.offset;
   return compiled;
 }

@@ -20,7 +20,7 @@ struct Environment {
   bool needs_context = false;
   // Gets the byte of the text that the error is about: of the innermost part that can't be
   // compiled.
-  std::optional<uint32_t>* mistake_at = nullptr;
+  std::optional<uint32_t>* error_at = nullptr;
   // Gets what Function::find_warning() says of each call.
   std::vector<Warning>* warnings = nullptr;
 };

@@ -9,7 +9,7 @@
 
 namespace alloy::ottl {
 
-// Mistakes become part of the text, as in Go: "%!d(string=x)", "%!d(MISSING)".
+// Errors become part of the text, as in Go: "%!d(string=x)", "%!d(MISSING)".
 std::string format_text(std::string_view format, std::span<const Value> arguments);
 
 }  // namespace alloy::ottl

@@ -1,7 +1,7 @@
 // The functions of OTTL, and calls of them.
 //
 // A function says in `parameters` what it takes, in order: "target:map key:text start?:int". A
-// parameter with two names is written "first|second". Mistakes in literal arguments show when the
+// parameter with two names is written "first|second". Errors in literal arguments show when the
 // statement is compiled, all others when it runs. The kinds:
 //
 //   path            something that can be set
@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "ottl/expression.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::ottl {
 
@@ -51,7 +51,7 @@ struct Function {
   Result<std::shared_ptr<const void>> (*prepare)(const Call& call) = nullptr;
   uint8_t levels = every_level;
   std::optional<Dialect> only_in = std::nullopt;
-  // Describes a mistake in literal arguments that doesn't keep the statement from being compiled,
+  // Describes an error in literal arguments that doesn't keep the statement from being compiled,
   // because configurations with it have always loaded. Returns an empty text if there is none.
   std::string (*find_warning)(const Call& call) = nullptr;
 

@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "ottl/find_used_fields.h"
-#include "ottl/infer_level.h"
+#include "ottl/functions/infer_level.h"
 #include "ottl/key_index.h"
 
 namespace alloy::ottl {
@@ -34,11 +34,11 @@ Result<Environment> environment_of(const Source& source, const std::vector<State
   return Environment{.level = *source.context, .dialect = source.dialect};
 }
 
-// A text with a mistake of syntax gives an empty tree.
+// A text with an error of syntax gives an empty tree.
 template <class Tree>
 std::vector<Tree> parse_each(const std::vector<std::string>& texts,
-                             Result<Tree> (*parse)(std::string_view, uint32_t*), Mistake::In in,
-                             std::vector<Mistake>& mistakes) {
+                             Result<Tree> (*parse)(std::string_view, uint32_t*),
+                             StatementError::In in, std::vector<StatementError>& mistakes) {
   std::vector<Tree> trees;
   for (const std::string& text : texts) {
     uint32_t place = 0;
@@ -92,44 +92,45 @@ Tally::~Tally() {
 }
 
 Result<Group> Group::compile(const Source& source) {
-  std::vector<Mistake> mistakes;
+  std::vector<StatementError> mistakes;
   return compile(source, mistakes);
 }
 
-std::vector<Mistake> Group::find_mistakes(const Source& source) {
-  std::vector<Mistake> mistakes;
+std::vector<StatementError> Group::find_errors(const Source& source) {
+  std::vector<StatementError> mistakes;
   const auto group = compile(source, mistakes);
   if (!group && mistakes.empty()) {
     const bool has_statements = !source.statements.empty();
-    mistakes.push_back({.in = has_statements ? Mistake::In::statements : Mistake::In::conditions,
-                        .message = group.error().message()});
+    mistakes.push_back(
+        {.in = has_statements ? StatementError::In::statements : StatementError::In::conditions,
+         .message = group.error().message()});
   }
   if (group) mistakes = group->warnings_;
   return mistakes;
 }
 
-Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistakes) {
+Result<Group> Group::compile(const Source& source, std::vector<StatementError>& mistakes) {
   std::vector<std::string> errors;
   const auto statements =
-      parse_each(source.statements, parse_statement, Mistake::In::statements, mistakes);
+      parse_each(source.statements, parse_statement, StatementError::In::statements, mistakes);
   const auto conditions =
-      parse_each(source.conditions, parse_condition, Mistake::In::conditions, mistakes);
-  for (const Mistake& mistake : mistakes) errors.push_back(mistake.message);
+      parse_each(source.conditions, parse_condition, StatementError::In::conditions, mistakes);
+  for (const StatementError& mistake : mistakes) errors.push_back(mistake.message);
   if (!errors.empty()) return fail(joined(errors), ErrorKind::invalid);
 
   TRY(Environment environment, environment_of(source, statements, conditions));
   std::optional<uint32_t> place;
-  environment.mistake_at = &place;
+  environment.error_at = &place;
   std::vector<Warning> warnings;
   environment.warnings = &warnings;
   Group group;
   group.level_ = environment.level;
-  const auto keep = [&](auto compiled, const Node& node, Mistake::In in, size_t index) {
+  const auto keep = [&](auto compiled, const Node& node, StatementError::In in, size_t index) {
     for (Warning& warning : std::exchange(warnings, {})) {
       group.warnings_.push_back({in, index, warning.offset, std::move(warning.message)});
     }
     if (compiled) return ExpressionPointer(*std::move(compiled));
-    const bool is_statement = in == Mistake::In::statements;
+    const bool is_statement = in == StatementError::In::statements;
     mistakes.push_back(
         {in, index, std::exchange(place, {}).value_or(node.offset), compiled.error().message()});
     errors.push_back(
@@ -143,10 +144,11 @@ Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistake
     Compiled& compiled = group.statements_.emplace_back();
     compiled.text = source.statements[i];
     compiled.is_set = editor.text == "set";
-    compiled.editor = keep(compile_call(editor, environment), editor, Mistake::In::statements, i);
+    compiled.editor =
+        keep(compile_call(editor, environment), editor, StatementError::In::statements, i);
     if (has_condition && compiled.editor) {
-      compiled.condition =
-          keep(compile_condition(condition, environment), condition, Mistake::In::statements, i);
+      compiled.condition = keep(compile_condition(condition, environment), condition,
+                                StatementError::In::statements, i);
     }
   }
   // Conditions of a group have other functions than those of its statements.
@@ -155,7 +157,7 @@ Result<Group> Group::compile(const Source& source, std::vector<Mistake>& mistake
     Compiled& compiled = group.conditions_.emplace_back();
     compiled.text = source.conditions[i];
     compiled.condition = keep(compile_condition(conditions[i], environment), conditions[i],
-                              Mistake::In::conditions, i);
+                              StatementError::In::conditions, i);
   }
   if (!errors.empty()) return fail(joined(errors), ErrorKind::invalid);
   group.used_fields_ = find_used_fields(group.level_, statements, conditions);
@@ -231,8 +233,8 @@ std::vector<Group::Total> Group::totals() const {
 
 void Group::log_warnings_once(const Logger& logger) const {
   if (warnings_.empty() || has_warned_->exchange(true)) return;
-  for (const Mistake& warning : warnings_) {
-    const auto& texts = warning.in == Mistake::In::statements ? statements_ : conditions_;
+  for (const StatementError& warning : warnings_) {
+    const auto& texts = warning.in == StatementError::In::statements ? statements_ : conditions_;
     logger.warn("statement has a mistake",
                 {{"statement", texts[warning.index].text}, {"err", warning.message}});
   }

@@ -83,8 +83,8 @@ struct Source {
   Dialect dialect = Dialect::statements;
 };
 
-// A mistake in one of the texts of a source.
-struct Mistake {
+// An error in one of the texts of a source.
+struct StatementError {
   enum class In : uint8_t { statements, conditions };
   In in = In::statements;
   size_t index = 0;     // The index of the text.
@@ -94,10 +94,10 @@ struct Mistake {
 
 class Group {
  public:
-  // All mistakes at once, joined by "; "; one of syntax hides the others.
+  // All errors at once, joined by "; "; one of syntax hides the others.
   static Result<Group> compile(const Source& source);
-  // The same mistakes, each with its place. If there are none, the warnings.
-  static std::vector<Mistake> find_mistakes(const Source& source);
+  // The same errors, each with its place. If there are none, the warnings.
+  static std::vector<StatementError> find_errors(const Source& source);
 
   Level level() const { return level_; }
   // The fields of its items that it reads or changes, for Telemetry::visit(). Null if it can be
@@ -120,7 +120,7 @@ class Group {
   std::vector<Total> totals() const;
   // From any thread.
   void add_to_totals(std::span<const Tally::Count> counts) const;
-  // Warnings are mistakes that don't keep a configuration from loading. From any thread.
+  // Warnings are errors that don't keep a configuration from loading. From any thread.
   void log_warnings_once(const Logger& logger) const;
 
  private:
@@ -136,8 +136,8 @@ class Group {
     bool is_set = false;
   };
 
-  // Fails without mistakes if it is the whole that is wrong.
-  static Result<Group> compile(const Source& source, std::vector<Mistake>& mistakes);
+  // Fails without errors if it is the whole that is wrong.
+  static Result<Group> compile(const Source& source, std::vector<StatementError>& errors);
   Result<> run_statements(Context& context, ErrorMode mode, Tally& tally) const;
 
   Level level_ = Level::log;
@@ -145,7 +145,7 @@ class Group {
   std::vector<Compiled> statements_;
   std::vector<Compiled> conditions_;
   mutable std::vector<AtomicCount> totals_;  // One for each condition, then for each statement.
-  std::vector<Mistake> warnings_;
+  std::vector<StatementError> warnings_;
   std::unique_ptr<std::atomic<bool>> has_warned_ = std::make_unique<std::atomic<bool>>(false);
 };
 

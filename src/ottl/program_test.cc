@@ -109,14 +109,14 @@ TEST_CASE("ottl: mistakes that have always loaded are found, and still load") {
     CAPTURE(statement);
     const Source source{.context = Level::log, .statements = {"set(body, 1)", statement}};
     CHECK(Group::compile(source));
-    const std::vector<Mistake> mistakes = Group::find_mistakes(source);
-    REQUIRE(mistakes.size() == 1);
-    CHECK(mistakes[0].index == 1);
-    CHECK(mistakes[0].message.contains(message));
+    const std::vector<StatementError> errors = Group::find_errors(source);
+    REQUIRE(errors.size() == 1);
+    CHECK(errors[0].index == 1);
+    CHECK(errors[0].message.contains(message));
   }
-  CHECK(Group::find_mistakes({.context = Level::log,
-                              .statements = {R"(replace_match(body, "[a]\\[", "x"))",
-                                             R"(set(time, Time(body, "%%L %S,%f")))"}})
+  CHECK(Group::find_errors({.context = Level::log,
+                            .statements = {R"(replace_match(body, "[a]\\[", "x"))",
+                                           R"(set(time, Time(body, "%%L %S,%f")))"}})
             .empty());
 }
 

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/civil_time.h"
+#include "base/time/time_layout.h"
 #include "text/base64.h"
 #include "text/hex.h"
 #include "text/number_text.h"

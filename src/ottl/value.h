@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/scratch.h"
-#include "base/time_zone.h"
+#include "base/memory/scratch.h"
+#include "base/time/time_zone.h"
 #include "signals/otlp/any_value.h"
 
 namespace alloy::ottl {

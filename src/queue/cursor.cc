@@ -60,8 +60,9 @@ std::string finished_file_name(std::string_view key) {
   return fmt::format("{:016x}.finished", checksum(key));
 }
 
-// The file has the stretches and then their checksum.
-Result<> store_finished(FileSystem& files, const std::string& path, std::span<const Stretch> all) {
+// The file has the ranges and then their checksum.
+Result<> store_finished(FileSystem& files, const std::string& path,
+                        std::span<const RecordRange> all) {
   const std::string_view bytes(reinterpret_cast<const char*>(all.data()), all.size_bytes());
   const uint64_t sum = checksum(bytes);
   const std::string_view parts[] = {bytes, {reinterpret_cast<const char*>(&sum), sizeof sum}};
@@ -70,18 +71,18 @@ Result<> store_finished(FileSystem& files, const std::string& path, std::span<co
   return file->write_at(0, parts);
 }
 
-std::vector<Stretch> load_finished(FileSystem& files, const std::string& path) {
+std::vector<RecordRange> load_finished(FileSystem& files, const std::string& path) {
   constexpr uint64_t bytes_max = 64 << 20;
   uint64_t sum = 0;
   const auto file = files.open(path, OpenMode::read_only);
   const uint64_t size = file ? (*file)->size().value_or(0) : 0;
-  if (size <= sizeof sum || size > bytes_max || size % sizeof(Stretch) != sizeof sum) return {};
+  if (size <= sizeof sum || size > bytes_max || size % sizeof(RecordRange) != sizeof sum) return {};
   std::string bytes(size, '\0');
   if ((*file)->read_at(0, bytes).value_or(0) != size) return {};
   std::memcpy(&sum, bytes.data() + size - sizeof sum, sizeof sum);
   bytes.resize(size - sizeof sum);
   if (checksum(bytes) != sum) return {};
-  std::vector<Stretch> all(bytes.size() / sizeof(Stretch));
+  std::vector<RecordRange> all(bytes.size() / sizeof(RecordRange));
   std::memcpy(all.data(), bytes.data(), bytes.size());
   return all;
 }

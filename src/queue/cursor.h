@@ -22,7 +22,7 @@ struct Cursor {
 };
 
 // The records from one position up to another.
-struct Stretch {
+struct RecordRange {
   Cursor begin;
   Cursor end;
 };
@@ -30,9 +30,10 @@ struct Stretch {
 // A file beside that of a cursor names the later records that the reader has finished, so that they
 // aren't repeated after a clean stop. It is only a hint: without it, nothing is lost.
 std::string finished_file_name(std::string_view key);
-Result<> store_finished(FileSystem& files, const std::string& path, std::span<const Stretch> all);
+Result<> store_finished(FileSystem& files, const std::string& path,
+                        std::span<const RecordRange> all);
 // Returns nothing if the file is missing or damaged.
-std::vector<Stretch> load_finished(FileSystem& files, const std::string& path);
+std::vector<RecordRange> load_finished(FileSystem& files, const std::string& path);
 
 class CursorFile {
  public:

@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::queue {
 namespace {

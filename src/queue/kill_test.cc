@@ -22,7 +22,7 @@ namespace {
 struct Progress {
   std::atomic<uint64_t> committed = 0;     // All numbers below are.
   std::atomic<uint64_t> acknowledged = 0;  // All numbers below are.
-  std::atomic<uint64_t> lent = 0;          // The number of records that the log has borrowed.
+  std::atomic<uint64_t> borrowed = 0;      // The number of records that the log has borrowed.
 };
 
 Log::Options options_of(const std::string& folder) {
@@ -53,22 +53,23 @@ class Batches {
   bool hand_over() {
     OpenBatch& full = *current_;
     const std::string_view payload(full.bytes().data(), full.committed());
-    auto lent = std::make_unique<Lent>(std::move(current_), free_);
-    std::unique_ptr<Safekeeping> kept = std::move(lent);
+    auto borrowed = std::make_unique<Borrowed>(std::move(current_), free_);
+    std::unique_ptr<RecordOwner> kept = std::move(borrowed);
     if (full.lend(log_, payload, full.info(), kept)) {
       next();
       return true;
     }
-    current_ = static_cast<Lent&>(*kept).take_back();
+    current_ = static_cast<Borrowed&>(*kept).take_back();
     seal();
     return false;
   }
 
  private:
   using Free = std::vector<std::unique_ptr<OpenBatch>>;
-  class Lent final : public Safekeeping {
+  class Borrowed final : public RecordOwner {
    public:
-    Lent(std::unique_ptr<OpenBatch> batch, Free& free) : batch_(std::move(batch)), free_(free) {}
+    Borrowed(std::unique_ptr<OpenBatch> batch, Free& free)
+        : batch_(std::move(batch)), free_(free) {}
     void done() override {
       batch_->forget();
       free_.push_back(std::move(batch_));
@@ -100,7 +101,7 @@ class Batches {
   uint64_t begun_ = 0;
 };
 
-enum class Way : unsigned char { sealed, lent };
+enum class Way : unsigned char { sealed, borrowed };
 
 // Runs until killed.
 [[noreturn]] void work(const std::string& folder, Progress& progress, Way way) {
@@ -117,14 +118,14 @@ enum class Way : unsigned char { sealed, lent };
     batch.commit(batch.committed() + sizeof number, info);
     progress.committed.store(number + 1);
     if (number % 8 == 7) {
-      if (way == Way::lent) {
-        if (batches.hand_over()) ++progress.lent;
+      if (way == Way::borrowed) {
+        if (batches.hand_over()) ++progress.borrowed;
       } else {
         batches.seal();
       }
     }
-    // Lent records need a reader that keeps up, mostly.
-    if (random() % (way == Way::lent ? 7 : 16) != 0) continue;
+    // Borrowed records need a reader that keeps up, mostly.
+    if (random() % (way == Way::borrowed ? 7 : 16) != 0) continue;
     const auto record = reader->next();
     if (!record || !*record) continue;
     reader->acknowledge((**record).header.sequence);
@@ -135,7 +136,7 @@ enum class Way : unsigned char { sealed, lent };
 TEST_CASE("what was committed when the process was killed is delivered, nothing twice") {
   Way way = Way::sealed;
   SUBCASE("written into the log") {}
-  SUBCASE("read where it is") { way = Way::lent; }
+  SUBCASE("read where it is") { way = Way::borrowed; }
   std::string folder = "/tmp/queue_kill_test_XXXXXX";
   REQUIRE(mkdtemp(folder.data()));
   auto* progress = new (mmap(nullptr, sizeof(Progress), PROT_READ | PROT_WRITE,
@@ -183,7 +184,7 @@ TEST_CASE("what was committed when the process was killed is delivered, nothing 
     CHECK((*log)->reader_stats("r").dropped[static_cast<size_t>(DropReason::damaged)] == Counts{});
   }
   CHECK(progress->committed.load() > 100);
-  CHECK((progress->lent.load() > 25) == (way == Way::lent));
+  CHECK((progress->borrowed.load() > 25) == (way == Way::borrowed));
   munmap(progress, sizeof(Progress));
   std::filesystem::remove_all(folder);
 }

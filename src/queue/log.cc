@@ -193,7 +193,7 @@ bool Log::has_locked(uint64_t sequence) const {
   return after != segments_.begin() && sequence < std::prev(after)->end_sequence;
 }
 
-void Log::keep(uint64_t sequence, std::unique_ptr<Safekeeping> kept) {
+void Log::keep(uint64_t sequence, std::unique_ptr<RecordOwner> kept) {
   MutexLock lock(mutex_);
   const auto record = std::ranges::find(memory_, sequence, &UnwrittenRecord::sequence);
   if (record != memory_.end() && !has_locked(sequence))

@@ -71,9 +71,9 @@ inline constexpr std::string_view end_file_name = "log.end";
 
 // Keeps a record safe while the log has it only in memory. If it is destroyed before done(), the
 // log has ended and lost the record.
-class Safekeeping {
+class RecordOwner {
  public:
-  virtual ~Safekeeping() = default;
+  virtual ~RecordOwner() = default;
   // The record is on disk, or no reader needs it any more, or it was dropped and counted. Called
   // from whoever uses the log at that time, so it only lets go.
   virtual void done() = 0;
@@ -119,17 +119,17 @@ class Log : public std::enable_shared_from_this<Log> {
   // happened, to `kept` neither: the record has to be appended, because there are several readers,
   // or a slow one.
   bool lend(const RecordInfo& info, std::string_view payload, std::atomic<uint64_t>& announced,
-            std::unique_ptr<Safekeeping>& kept);
+            std::unique_ptr<RecordOwner>& kept);
   // Takes a record whose payload ends with `record.shared`, which readers get without a copy. As a
-  // lent one, it is only written when write_lent() is called or the next one is appended, and
-  // `kept` is done then, or as soon as all readers have finished it. `announced` may be null.
+  // borrowed one, it is only written when write_borrowed() is called or the next one is appended,
+  // and `kept` is done then, or as soon as all readers have finished it. `announced` may be null.
   uint64_t share(Record record, std::atomic<uint64_t>* announced,
-                 std::unique_ptr<Safekeeping> kept);
+                 std::unique_ptr<RecordOwner> kept);
   // Tells whether that is worth it: the readers have got all written records, and fewer than this
   // many shared ones are unfinished.
   bool can_share(size_t records_max) const;
-  // Writes all records that were lent or shared.
-  void write_lent();
+  // Writes all records that were borrowed or shared.
+  void write_borrowed();
 
   // Counts, for every reader, what was meant for the log and is lost.
   void lose(const Counts& counts);
@@ -139,7 +139,7 @@ class Log : public std::enable_shared_from_this<Log> {
   // Tells whether every reader has finished the record, or lost it.
   bool is_finished(uint64_t sequence) const;
   // Keeps this for as long as the log has the record only in memory.
-  void keep(uint64_t sequence, std::unique_ptr<Safekeeping> kept);
+  void keep(uint64_t sequence, std::unique_ptr<RecordOwner> kept);
 
   // The reader of this name, at its cursor; a new one starts at the end. One handle at a time: an
   // older one must no longer be used. `appended` is notified of each new record.
@@ -185,8 +185,8 @@ class Log : public std::enable_shared_from_this<Log> {
     bool follows_disk_hole = false;  // The disk refused what came before, in this life.
   };
   struct UnwrittenRecord {
-    Record record;  // If it is lent, `shared` has no `memory`.
-    std::vector<std::unique_ptr<Safekeeping>> kept = {};
+    Record record;  // If it is borrowed, `shared` has no `memory`.
+    std::vector<std::unique_ptr<RecordOwner>> kept = {};
 
     uint64_t sequence() const { return record.header.sequence; }
     uint64_t own_bytes() const { return record.shared.empty() ? record.payload.size() : 0; }
@@ -281,11 +281,11 @@ class Log : public std::enable_shared_from_this<Log> {
   // The last segment, while records are appended to it.
   std::unique_ptr<File> current_ GUARDED_BY(mutex_);
   std::deque<UnwrittenRecord> memory_ GUARDED_BY(mutex_);
-  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Without lent and shared ones.
+  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Without borrowed and shared ones.
   size_t shared_records_ GUARDED_BY(mutex_) = 0;  // Those in memory that aren't finished.
   // A shared record that the only reader gets next.
   std::optional<Record> just_written_ GUARDED_BY(mutex_);
-  std::vector<std::unique_ptr<Safekeeping>> released_ GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<RecordOwner>> released_ GUARDED_BY(mutex_);
   std::optional<Error> folder_problem_ GUARDED_BY(mutex_);
   bool is_synced_ GUARDED_BY(mutex_) = false;
   uint64_t bytes_ GUARDED_BY(mutex_) = 0;

@@ -75,7 +75,7 @@ void Log::align_cursors() {
                    ->second->progress.cursor());
   for (const auto& [key, reader] : readers_) {
     const std::string path = path_of(finished_file_name(key));
-    const std::vector<Stretch> finished = load_finished(*options_.files, path);
+    const std::vector<RecordRange> finished = load_finished(*options_.files, path);
     (void)options_.files->remove(path);
     if (reader->progress.cursor().sequence > next_sequence_) {
       reader->progress = Progress({next_sequence_, counted_});

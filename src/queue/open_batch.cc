@@ -30,7 +30,7 @@ class PlainMemory final : public Mapping {
 };
 
 // The file of a batch that only the log's memory has otherwise.
-class KeptFile final : public Safekeeping {
+class KeptFile final : public RecordOwner {
  public:
   KeptFile(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
   void done() override { (void)files_.remove(path_); }
@@ -176,7 +176,7 @@ uint64_t OpenBatch::seal(Log& log, std::string_view payload, const RecordInfo& i
 }
 
 bool OpenBatch::lend(Log& log, std::string_view payload, const RecordInfo& info,
-                     std::unique_ptr<Safekeeping>& kept) {
+                     std::unique_ptr<RecordOwner>& kept) {
   return durable_ && log.lend(info, payload, header().announced, kept);
 }
 

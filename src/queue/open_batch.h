@@ -64,7 +64,7 @@ class OpenBatch {
   // Lets the log read `payload`, which is made of the batch's bytes, until `kept` is done (see
   // Log::lend). After that, forget() the batch. False: it has to be sealed.
   bool lend(Log& log, std::string_view payload, const RecordInfo& info,
-            std::unique_ptr<Safekeeping>& kept);
+            std::unique_ptr<RecordOwner>& kept);
   // Where a log notes the sequence that it gives the batch.
   std::atomic<uint64_t>& announcement();
   // Returns when the batch, as it is now, survives a loss of power.

@@ -14,14 +14,14 @@ Cursor distance_between(const Cursor& begin, const Cursor& end) {
 
 Cursor Progress::unfinished_before(const Cursor& end) const {
   Cursor open = distance_between(next_, end);
-  for (const Stretch& done : finished_)
+  for (const RecordRange& done : finished_)
     open = distance_between(distance_between(done.begin, done.end), open);
   return {open.sequence + out_.size(), open.counted + out_counts_};
 }
 
 void Progress::hand_out(const RecordHeader& header) {
   ASSERT(header.sequence == next_.sequence);
-  const Stretch record{next_, {header.sequence + 1, header.counted_after()}};
+  const RecordRange record{next_, {header.sequence + 1, header.counted_after()}};
   const bool is_new = out_.emplace(header.sequence, record).second;
   ASSERT(is_new);
   out_counts_ = out_counts_ + (record.end.counted - record.begin.counted);
@@ -61,7 +61,7 @@ void Progress::rewind() {
   out_counts_ = {};
 }
 
-void Progress::set_finished(std::span<const Stretch> finished) {
+void Progress::set_finished(std::span<const RecordRange> finished) {
   finished_.assign(finished.begin(), finished.end());
   pass_finished();
 }

@@ -38,16 +38,16 @@ class Progress {
   void rewind();
 
   // The finished records behind next().
-  std::vector<Stretch> finished() const { return {finished_.begin(), finished_.end()}; }
-  void set_finished(std::span<const Stretch> finished);
+  std::vector<RecordRange> finished() const { return {finished_.begin(), finished_.end()}; }
+  void set_finished(std::span<const RecordRange> finished);
 
  private:
   void pass_finished();
 
   Cursor next_;
-  std::map<uint64_t, Stretch> out_;  // The key is the sequence number.
+  std::map<uint64_t, RecordRange> out_;  // The key is the sequence number.
   Counts out_counts_ = {};
-  std::deque<Stretch> finished_;  // In order.
+  std::deque<RecordRange> finished_;  // In order.
 };
 
 }  // namespace alloy::queue

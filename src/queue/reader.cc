@@ -56,7 +56,7 @@ std::string Reader::take_buffer() {
   return buffer;
 }
 
-// A lent payload is only valid while the log has it.
+// A borrowed payload is only valid while the log has it.
 Record Reader::copy_of(const Record& unwritten) {
   if (unwritten.memory) return unwritten;
   std::string payload = take_buffer();
@@ -215,10 +215,10 @@ void Reader::acknowledge(uint64_t sequence) {
 void Reader::close() {
   const MutexLock lock(log_->mutex_);
   state_->progress.rewind();
-  std::vector<Stretch> finished = state_->progress.finished();
+  std::vector<RecordRange> finished = state_->progress.finished();
   // The next process gives other records the numbers of those that are only in memory.
   const uint64_t end = log_->written_end();
-  std::erase_if(finished, [&](const Stretch& each) { return each.end.sequence > end; });
+  std::erase_if(finished, [&](const RecordRange& each) { return each.end.sequence > end; });
   if (finished.empty() || state_->removed) return;
   (void)store_finished(*log_->options_.files, log_->path_of(finished_file_name(state_->key)),
                        finished);

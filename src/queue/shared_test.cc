@@ -7,7 +7,7 @@
 namespace alloy::queue {
 namespace {
 
-struct NotedKeeping final : Safekeeping {
+struct NotedKeeping final : RecordOwner {
   explicit NotedKeeping(std::string& all, std::string own) : notes(all), name(std::move(own)) {}
   void done() override { notes += name; }
   std::string& notes;
@@ -47,7 +47,7 @@ TEST_CASE_FIXTURE(SharingFixture, "a shared record is released when it is finish
   CHECK(released == "b");
   CHECK(log->reader_stats("r").pending[0] == 2);
   CHECK(log->stats().bytes_appended == 0);
-  log->write_lent();
+  log->write_borrowed();
   CHECK(released == "bac");
   open();
   CHECK(read(*log->reader("r")) == "a-c");

@@ -1,18 +1,18 @@
 #include "runtime/controller.h"
 
-#include "runtime/blocks.h"
 #include "runtime/config_metrics.h"
 #include "runtime/environment.h"
+#include "runtime/graph/blocks.h"
 #include "runtime/heap_room.h"
-#include "runtime/load_or_keep.h"
+#include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
-#include "runtime/module_lock.h"
+#include "runtime/reload/load_or_keep.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
 namespace {
 
-// Parses all files; the mistakes of all of them together.
+// Parses all files; the errors of all of them together.
 syntax::Diagnosed<ModuleContent> parse(const ConfigSource& source) {
   ModuleContent content{.module_path = source.module_path};
   syntax::Diagnostics diagnostics;

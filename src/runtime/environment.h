@@ -8,7 +8,7 @@
 #include <unordered_map>
 
 #include "runtime/controller.h"
-#include "runtime/tentative_load.h"
+#include "runtime/reload/tentative_load.h"
 
 namespace alloy::runtime {
 

@@ -1,14 +1,14 @@
 // Tests local values, switched components, typed arguments and `validate --portable`.
 #include "runtime/testing/test_program.h"
-#include "runtime/validate.h"
-#include "runtime/validate_portable.h"
+#include "runtime/validation/validate.h"
+#include "runtime/validation/validate_portable.h"
 
 namespace alloy::runtime {
 namespace {
 
 using Entries = std::vector<std::string>;
 
-// Returns the mistakes of a load, after checking that validate has the same words for them.
+// Returns the errors of a load, after checking that validate has the same words for them.
 std::string refusal_of(const std::string& text, std::string_view words) {
   const std::array types = {&test::value_type};
   CHECK(validate(config_from_text("config.alloy", text), {.components = types})

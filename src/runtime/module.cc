@@ -5,8 +5,8 @@
 #include "base/backoff.h"
 #include "base/text.h"
 #include "runtime/lifecycle.h"
+#include "runtime/nodes/value_nodes.h"
 #include "runtime/singleton_election.h"
-#include "runtime/value_nodes.h"
 #include "services/tracer.h"
 #include "text/hex.h"
 
@@ -265,10 +265,10 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
   co_await self->run_instead(present, present);
 }
 
-// Components and services show the place of a mistake, config blocks put it into their own message.
+// Components and services show the place of an error, config blocks put it into their own message.
 void Module::report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const {
   {
-    // The mistake is that of the node that it waits for, which reports it.
+    // The error is that of the node that it waits for, which reports it.
     std::lock_guard lock(mutex_);
     if (member.node->schedule.is_waiting) return;
   }

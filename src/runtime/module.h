@@ -23,8 +23,8 @@
 #include "component/directory.h"
 #include "runtime/async_lock.h"
 #include "runtime/environment.h"
+#include "runtime/graph/structure.h"
 #include "runtime/module_metrics.h"
-#include "runtime/structure.h"
 
 namespace alloy {
 class Span;

@@ -1,7 +1,7 @@
 #include "runtime/module_copies.h"
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "text/digest.h"
 
 namespace alloy::runtime {

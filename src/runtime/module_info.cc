@@ -3,8 +3,8 @@
 #include <set>
 #include <unordered_map>
 
-#include "runtime/component_node.h"
 #include "runtime/module.h"
+#include "runtime/nodes/component_node.h"
 
 namespace alloy::runtime {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/metrics.h"
-#include "runtime/structure.h"
+#include "runtime/graph/structure.h"
 
 namespace alloy::runtime {
 

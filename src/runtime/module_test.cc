@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "runtime/node_health.h"
+#include "runtime/nodes/node_health.h"
 #include "runtime/testing/test_program.h"
 
 namespace alloy::runtime {

@@ -1,6 +1,6 @@
 // The block `tracing`: who gets the program's own traces, and which of them.
-#include "runtime/blocks.h"
-#include "runtime/config_nodes.h"
+#include "runtime/graph/blocks.h"
+#include "runtime/nodes/config_nodes.h"
 #include "schema/decode.h"
 #include "services/tracer.h"
 

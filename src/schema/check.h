@@ -8,7 +8,7 @@
 namespace alloy {
 
 // Unknown, missing, repeated and misused attributes and blocks, and literals of a wrong type. All
-// mistakes, not only the first.
+// errors, not only the first.
 syntax::Diagnostics check_block(const Schema& schema, const syntax::BlockStatement& block,
                                 std::string_view file);
 

@@ -67,9 +67,9 @@ bool is_wiring(const MemberType& type) {
   return plain.name == "list(target)" || plain.name == "relabel.Rules";
 }
 
-std::optional<EvaluationError> find_certain_mistake(const Schema& schema, syntax::Body body,
-                                                    const Evaluation& evaluation,
-                                                    const IsKnownExpression& is_known) {
+std::optional<EvaluationError> find_certain_error(const Schema& schema, syntax::Body body,
+                                                  const Evaluation& evaluation,
+                                                  const IsKnownExpression& is_known) {
   const Trial filled = try_decoding(schema, body, evaluation, is_known, Filling::filled);
   if (!filled.mistake || !filled.has_stand_ins) return filled.mistake;
   if (!filled.is_possible || filled.mistake->has_place()) return std::nullopt;

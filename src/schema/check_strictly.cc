@@ -73,7 +73,7 @@ bool StrictChecker::is_known(const syntax::Expression& expression) const {
   });
 }
 
-bool StrictChecker::has_mistake_in(syntax::Span span) const {
+bool StrictChecker::has_error_in(syntax::Span span) const {
   return std::ranges::any_of(found_, [&](const syntax::Diagnostic& known) {
     const uint32_t place = known.range.start.offset;
     return known.severity == syntax::Severity::error && known.range.file == file_ &&
@@ -84,7 +84,7 @@ bool StrictChecker::has_mistake_in(syntax::Span span) const {
 void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes notes) {
   syntax::Diagnostic diagnostic = error.diagnostic();
   diagnostic.notes = std::move(notes);
-  // Mistakes about a block as a whole have no place of their own, nor have those about a null.
+  // Errors about a block as a whole have no place of their own, nor have those about a null.
   if (!diagnostic.range.start.valid()) {
     diagnostic.range = {std::string(file_), span.start, span.end};
   }
@@ -94,7 +94,7 @@ void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes n
 // The largest parts that are known are evaluated: nothing else can be said about the others.
 bool StrictChecker::check_parts(const syntax::Expression& expression) {
   if (is_known(expression)) {
-    if (has_mistake_in(expression.span())) return false;
+    if (has_error_in(expression.span())) return false;
     const auto value = evaluate(expression, {.scope = no_variables(), .file = file_});
     if (!value) add(expression.span(), value.error());
     return value.has_value();
@@ -136,10 +136,10 @@ void StrictChecker::check_types(const MemberType& type, const syntax::Expression
 
 StrictChecker::Knowledge StrictChecker::check_attribute(
     const FoundField& found, const syntax::AttributeStatement& attribute) {
-  if (has_mistake_in(attribute.span())) return Knowledge::wrong;
+  if (has_error_in(attribute.span())) return Knowledge::wrong;
   if (!check_parts(*attribute.value)) {
     check_types(*found.field->type, *attribute.value);
-    return has_mistake_in(attribute.span()) ? Knowledge::wrong : Knowledge::unknown;
+    return has_error_in(attribute.span()) ? Knowledge::wrong : Knowledge::unknown;
   }
   const Evaluation evaluation{.scope = no_variables(), .file = file_};
   const auto value = evaluate(*attribute.value, evaluation);
@@ -167,7 +167,7 @@ void StrictChecker::check_refused(const Schema& schema, const void* object,
 void StrictChecker::check_map(const syntax::BlockStatement& block) {
   for (const syntax::Statement* statement : block.body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
-    if (attribute != nullptr && !has_mistake_in(attribute->span())) check_parts(*attribute->value);
+    if (attribute != nullptr && !has_error_in(attribute->span())) check_parts(*attribute->value);
   }
 }
 
@@ -221,10 +221,10 @@ void StrictChecker::check_content(const Schema& schema, const syntax::BlockState
   }
   if (!iterators_.empty() || syntax::has_dynamic_block(block.body)) return;
   if (are_settings_known) ask_strictly(schema, block, object.get());
-  if (has_mistake_in(block.span())) return;
+  if (has_error_in(block.span())) return;
   const auto mistake =
-      find_certain_mistake(schema, block.body, {.scope = no_variables(), .file = file_},
-                           [this](const syntax::Expression& value) { return is_known(value); });
+      find_certain_error(schema, block.body, {.scope = no_variables(), .file = file_},
+                         [this](const syntax::Expression& value) { return is_known(value); });
   if (mistake) add(block.header_span(), *mistake);
 }
 
@@ -236,7 +236,7 @@ void StrictChecker::ask_strictly(const Schema& schema, const syntax::BlockStatem
     }
   }
   if (schema.check_strictly == nullptr) return;
-  for (FieldMistake& mistake : schema.check_strictly(object)) {
+  for (FieldError& mistake : schema.check_strictly(object)) {
     const auto* attribute = find_attribute(block, mistake.field);
     const syntax::Span span =
         attribute != nullptr

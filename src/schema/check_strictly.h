@@ -59,7 +59,7 @@ class StrictChecker {
 
   void ask_strictly(const Schema& schema, const syntax::BlockStatement& block, const void* object);
   bool is_known(const syntax::Expression& expression) const;
-  bool has_mistake_in(syntax::Span span) const;
+  bool has_error_in(syntax::Span span) const;
   void add(syntax::Span span, const EvaluationError& error, Notes notes = {});
 
   std::string_view file_;

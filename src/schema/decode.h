@@ -12,7 +12,7 @@
 namespace alloy {
 
 // Evaluates the statements of a body into `into`, a struct that the schema describes: defaults
-// first, then what is given, then its validate(). The label of the block is not looked at. Mistakes
+// first, then what is given, then its validate(). The label of the block is not looked at. Errors
 // stop it at the first one, like Grafana Alloy.
 Evaluated<void> decode_into(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                             void* into);

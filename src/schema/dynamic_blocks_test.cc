@@ -89,9 +89,9 @@ TEST_CASE(
   })");
   REQUIRE(file.has_value());
   const auto& recipe = *syntax::as<syntax::BlockStatement>(*(*file)->body().front());
-  const std::string mistakes = check_block(schema_of<Recipe>, recipe, "f").to_string();
-  CHECK(mistakes.contains("f:4:17: unrecognized attribute name \"nam\""));
-  CHECK(mistakes.contains("f:6:5: missing required attribute \"for_each\""));
+  const std::string errors = check_block(schema_of<Recipe>, recipe, "f").to_string();
+  CHECK(errors.contains("f:4:17: unrecognized attribute name \"nam\""));
+  CHECK(errors.contains("f:6:5: missing required attribute \"for_each\""));
   std::string names;
   for (const Reference& each : references(recipe.body)) names += each.to_string() + " ";
   CHECK(names == "step.list other.name ");

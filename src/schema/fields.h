@@ -15,12 +15,12 @@
 //     }
 //     Result<> validate() const;  // If more than the types has to be right.
 //     // What only `validate --strict` asks: texts that mean something when the component runs.
-//     std::vector<FieldMistake> check_strictly() const;
+//     std::vector<FieldError> check_strictly() const;
 //     // If the API is to leave out only what is zero, not all that equals its default.
 //     static constexpr bool shows_defaults = true;
 //   };
 //
-// Defaults are the member initialisers. Mistakes in a schema (duplicate names, missing
+// Defaults are the member initialisers. Errors in a schema (duplicate names, missing
 // documentation, members of a type no schema knows) do not compile. describe.h lists the types of
 // attributes. From the declaration come decoding (decode.h), comparing and encoding (encode.h), the
 // JSON of the API (json.h), static checks (check.h) and the reference documentation (reference.h).
@@ -103,9 +103,9 @@ struct Field {
   }
 };
 
-// Describes a mistake in an attribute's text, such as a regular expression, selector or template
+// Describes an error in an attribute's text, such as a regular expression, selector or template
 // that can't be parsed. The type of the attribute accepts any text.
-struct FieldMistake {
+struct FieldError {
   std::string_view field;
   std::string message;
 };
@@ -119,7 +119,7 @@ struct Schema {
   // Null if there is nothing to check.
   Result<> (*validate)(void* object);
   // Looks at attributes only, never at blocks: called even if those are not known. May be null.
-  std::vector<FieldMistake> (*check_strictly)(const void* object);
+  std::vector<FieldError> (*check_strictly)(const void* object);
   // Tells whether the API also shows values that equal their default.
   bool shows_defaults = false;
 };
@@ -166,7 +166,7 @@ inline constexpr bool is_block_list<std::vector<T>> = Structure<T>;
 template <class T>
 inline constexpr auto field_table = T::schema();
 
-// Called, while compiling, only to name a mistake in a schema: none of them is a constant.
+// Called, while compiling, only to name an error in a schema: none of them is a constant.
 void schema_has_a_field_without_a_name();
 void schema_has_a_field_without_documentation();
 void schema_has_a_name_that_is_no_identifier();
@@ -339,7 +339,7 @@ consteval auto validate_function() -> Result<> (*)(void*) {
 }
 
 template <class T>
-consteval auto strict_function() -> std::vector<FieldMistake> (*)(const void*) {
+consteval auto strict_function() -> std::vector<FieldError> (*)(const void*) {
   if constexpr (requires(const T& object) { object.check_strictly(); }) {
     return [](const void* object) { return static_cast<const T*>(object)->check_strictly(); };
   } else {

@@ -1,6 +1,6 @@
 #include "schema/hidden.h"
 
-#include "base/url_credentials.h"
+#include "base/formats/url_credentials.h"
 #include "schema/find_field.h"
 #include "values/credential_header.h"
 #include "values/secret.h"

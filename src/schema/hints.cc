@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "base/closest_name.h"
+#include "base/formats/closest_name.h"
 #include "base/text.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"

@@ -1,4 +1,4 @@
-// Notes for the mistakes that beginners make. The messages are those of Grafana Alloy, and a note
+// Notes for the errors that beginners make. The messages are those of Grafana Alloy, and a note
 // says what to write instead. Each function returns no note if it has nothing to add.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Finds the position of a part of an attribute's text in the configuration.
 //
-// A FieldMistake can point at the wrong part of a text instead of the whole attribute. The part is
+// A FieldError can point at the wrong part of a text instead of the whole attribute. The part is
 // a view into the struct's own string, or into one of its list of strings.
 #pragma once
 

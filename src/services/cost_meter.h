@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "signals/id_table.h"
 #include "signals/log_batch.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy {
 

@@ -6,7 +6,7 @@
 
 #include "base/executor.h"
 #include "base/log.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "base/metrics.h"
 
 namespace alloy {

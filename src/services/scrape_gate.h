@@ -21,7 +21,7 @@
 #include <optional>
 
 #include "base/clock.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "base/metrics.h"
 
 namespace alloy {

@@ -5,8 +5,8 @@
 
 #include <string_view>
 
-#include "signals/declared_types.h"
 #include "signals/labels.h"
+#include "signals/metrics/declared_types.h"
 
 namespace alloy {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "text/regular_expression.h"
-#include "text/search_expression.h"
+#include "text/patterns/regular_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/metrics.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/receiver.h"
 
 namespace alloy {

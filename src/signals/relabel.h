@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "schema/fields.h"
 #include "signals/labels.h"
-#include "text/regular_expression.h"
+#include "text/patterns/regular_expression.h"
 #include "values/capsule.h"
 
 namespace alloy {

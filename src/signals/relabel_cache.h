@@ -7,7 +7,7 @@
 #include <mutex>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/relabel.h"
 #include "signals/series.h"
 

@@ -1,4 +1,4 @@
-// Mistakes in a configuration: many at once, each with the place it is about.
+// Errors in a configuration: many at once, each with the place it is about.
 #pragma once
 
 #include <expected>
@@ -22,7 +22,7 @@ struct Range {
   Position end;  // The last character, included; invalid means one character.
 };
 
-// One mistake (or warning) with its place.
+// One error (or warning) with its place.
 struct Diagnostic {
   Severity severity = Severity::error;
   Range range;
@@ -34,7 +34,7 @@ struct Diagnostic {
   std::string to_string() const;
 };
 
-// All mistakes of a check, in the order they were found.
+// All errors of a check, in the order they were found.
 class Diagnostics {
  public:
   Diagnostics() = default;
@@ -69,7 +69,7 @@ class Diagnostics {
   std::vector<Diagnostic> list_;
 };
 
-// A value, or the mistakes that stand in its way.
+// A value, or the errors that stand in its way.
 template <class T>
 using Diagnosed = std::expected<T, Diagnostics>;
 

@@ -24,7 +24,7 @@ namespace {
 
 constexpr size_t tab_width = 4;
 constexpr uint32_t context_lines = 1;
-// Further mistakes are only counted. Long lines are shortened around the position. After this much
+// Further errors are only counted. Long lines are shortened around the position. After this much
 // text, only messages are printed.
 constexpr size_t diagnostics_max = 100;
 constexpr size_t line_bytes_max = 400;

@@ -9,8 +9,8 @@
 namespace alloy::syntax {
 namespace {
 
-std::unexpected<DynamicBlock::Mistake> mistake_in(Span span, std::string message) {
-  return std::unexpected(DynamicBlock::Mistake{span, std::move(message)});
+std::unexpected<DynamicBlock::BlockError> error_in(Span span, std::string message) {
+  return std::unexpected(DynamicBlock::BlockError{span, std::move(message)});
 }
 
 // Returns the name in `x` or "x", or an empty text.
@@ -31,16 +31,17 @@ bool has_dynamic_block(Body body) {
   });
 }
 
-std::expected<DynamicBlock, DynamicBlock::Mistake> DynamicBlock::read(const BlockStatement& block) {
+std::expected<DynamicBlock, DynamicBlock::BlockError> DynamicBlock::read(
+    const BlockStatement& block) {
   if (block.label.empty())
-    return mistake_in(block.header_span(), "dynamic needs the name of a block as its label");
+    return error_in(block.header_span(), "dynamic needs the name of a block as its label");
   DynamicBlock dynamic{.iterator = block.label.substr(block.label.rfind('.') + 1)};
   const Expression* iterator = nullptr;
   const BlockStatement* content = nullptr;
   for (const Statement* statement : block.body) {
     if (const auto* inner = as<BlockStatement>(*statement)) {
       if (inner->name != "content" || !inner->label.empty() || std::exchange(content, inner))
-        return mistake_in(inner->header_span(), "dynamic takes one block: content");
+        return error_in(inner->header_span(), "dynamic takes one block: content");
       continue;
     }
     const auto& attribute = static_cast<const AttributeStatement&>(*statement);
@@ -50,22 +51,22 @@ std::expected<DynamicBlock, DynamicBlock::Mistake> DynamicBlock::read(const Bloc
                                      : name == "iterator" ? &iterator
                                                           : nullptr;
     if (value == nullptr) {
-      return mistake_in(attribute.span(),
-                        fmt::format("unrecognized attribute name \"{}\": dynamic takes for_each, "
-                                    "iterator and label, and the others belong into content",
-                                    name));
+      return error_in(attribute.span(),
+                      fmt::format("unrecognized attribute name \"{}\": dynamic takes for_each, "
+                                  "iterator and label, and the others belong into content",
+                                  name));
     }
     if (std::exchange(*value, attribute.value) != nullptr)
-      return mistake_in(attribute.span(),
-                        fmt::format("attribute \"{}\" may only be provided once", name));
+      return error_in(attribute.span(),
+                      fmt::format("attribute \"{}\" may only be provided once", name));
   }
   if (dynamic.for_each == nullptr)
-    return mistake_in(block.header_span(), "missing required attribute \"for_each\"");
+    return error_in(block.header_span(), "missing required attribute \"for_each\"");
   if (content == nullptr)
-    return mistake_in(block.header_span(), "missing required block \"content\"");
+    return error_in(block.header_span(), "missing required block \"content\"");
   if (iterator != nullptr) dynamic.iterator = name_in(*iterator);
   if (iterator != nullptr && dynamic.iterator.empty())
-    return mistake_in(iterator->span(), "iterator must be a name, such as \"item\"");
+    return error_in(iterator->span(), "iterator must be a name, such as \"item\"");
   dynamic.generated = block;
   dynamic.generated.name = block.label;
   dynamic.generated.label = dynamic.label != nullptr ? "label" : "";

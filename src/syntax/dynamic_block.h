@@ -19,11 +19,11 @@ bool has_dynamic_block(Body body);
 
 // Its parts belong to the file of the block.
 struct DynamicBlock {
-  struct Mistake {
+  struct BlockError {
     Span span;
     std::string message;
   };
-  static std::expected<DynamicBlock, Mistake> read(const BlockStatement& block);
+  static std::expected<DynamicBlock, BlockError> read(const BlockStatement& block);
 
   const Expression* for_each = nullptr;
   const Expression* label = nullptr;  // Null if the generated blocks have none.

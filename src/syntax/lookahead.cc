@@ -7,7 +7,7 @@
 namespace alloy::syntax {
 namespace {
 
-// The tokens behind a word, without comments. The parser reports their mistakes when it gets there.
+// The tokens behind a word, without comments. The parser reports their errors when it gets there.
 class TokensBehind {
  public:
   TokensBehind(const Source& source, Position word)

@@ -1,4 +1,4 @@
-// Text to tree. The parser carries on after a mistake, so that one run reports them all, but at
+// Text to tree. The parser carries on after an error, so that one run reports them all, but at
 // most one syntax error a line.
 #pragma once
 

@@ -109,8 +109,8 @@ const Expression* Parser::parse_call(const Expression* value) {
   return make_expression(CallExpression{{}, value, arguments, left}, value->start, right, height);
 }
 
-// `name = block "label" { ... }` is a frequent mistake. This function reads the block and reports
-// the mistake. It returns false if no block follows; the rest of the statement is then skipped.
+// `name = block "label" { ... }` is a frequent error. This function reads the block and reports
+// the error. It returns false if no block follows; the rest of the statement is then skipped.
 bool Parser::reject_block_as_expression(const Expression* value) {
   if (token_.kind == TokenKind::string) next();
   const bool is_opened = token_.kind == TokenKind::left_curly;

@@ -1,6 +1,6 @@
 // The parser's insides; use parser.h.
 //
-// A recursive descent, one function a rule of the grammar. After a mistake it skips to a token from
+// A recursive descent, one function a rule of the grammar. After an error it skips to a token from
 // which it can go on; trees built on the way are thrown away when anything was reported.
 #pragma once
 

@@ -5,7 +5,7 @@
 namespace alloy::syntax {
 namespace {
 
-std::string mistakes(std::string text) {
+std::string errors(std::string text) {
   const auto file = parse_file("f", std::move(text));
   return file ? "" : file.error().to_string();
 }
@@ -65,50 +65,49 @@ TEST_CASE("comments without an empty line between them are one group") {
 }
 
 TEST_CASE("columns count bytes, and a byte order mark is three of them") {
-  CHECK(mistakes("\xEF\xBB\xBF"
-                 "a = )\n") == "f:1:8: expected expression, got )");
-  CHECK(mistakes("é = é é\n").starts_with("f:1:9: expected TERMINATOR, got IDENT"));
+  CHECK(errors("\xEF\xBB\xBF"
+               "a = )\n") == "f:1:8: expected expression, got )");
+  CHECK(errors("é = é é\n").starts_with("f:1:9: expected TERMINATOR, got IDENT"));
 }
 
 TEST_CASE("a line has at most one syntax error, and later lines are still looked at") {
-  CHECK(mistakes("a = = = 1\nb = 2\nc = )\n") ==
+  CHECK(errors("a = = = 1\nb = 2\nc = )\n") ==
         "f:1:5: expected expression, got =; f:3:5: expected expression, got )");
 }
 
 TEST_CASE("a block where a value should be is named as such") {
-  CHECK(mistakes("a = b \"c\" {\n d = 1\n}\n") == "f:1:5: cannot use a block as an expression");
+  CHECK(errors("a = b \"c\" {\n d = 1\n}\n") == "f:1:5: cannot use a block as an expression");
 }
 
 TEST_CASE("labels are identifiers in double quotes") {
-  CHECK(mistakes("a `b` {}\n") ==
+  CHECK(errors("a `b` {}\n") ==
         "f:1:3: expected block label to be a double quoted string, but got \"`b`\"");
-  CHECK(mistakes("a \"b-c\" {}\n") ==
+  CHECK(errors("a \"b-c\" {}\n") ==
         "f:1:3: expected block label to be a valid identifier, but got \"b-c\"");
-  CHECK(mistakes("a \"b\" = 1\n") == "f:1:3: attribute names may not have labels");
+  CHECK(errors("a \"b\" = 1\n") == "f:1:3: attribute names may not have labels");
 }
 
 TEST_CASE("strings end on their line, escapes are checked") {
-  CHECK(mistakes("a = \"b\n").starts_with("f:1:5: string literal not terminated"));
-  CHECK(mistakes("a = \"\\q\"\n") == "f:1:7: unknown escape sequence");
-  CHECK(mistakes("a = \"\\uD800\"\n") == "f:1:7: escape sequence is invalid Unicode code point");
-  CHECK(
-      mistakes("a = 'b'\n").starts_with("f:1:5: illegal single-quoted string; use double quotes"));
+  CHECK(errors("a = \"b\n").starts_with("f:1:5: string literal not terminated"));
+  CHECK(errors("a = \"\\q\"\n") == "f:1:7: unknown escape sequence");
+  CHECK(errors("a = \"\\uD800\"\n") == "f:1:7: escape sequence is invalid Unicode code point");
+  CHECK(errors("a = 'b'\n").starts_with("f:1:5: illegal single-quoted string; use double quotes"));
 }
 
 TEST_CASE("what no text may contain is reported") {
-  CHECK(mistakes("// \xFF\n") == "f:1:4: illegal UTF-8 encoding");
-  CHECK(mistakes(std::string("// \0\n", 5)) == "f:1:4: illegal character NUL");
-  CHECK(mistakes("a = 1 ~\n").starts_with("f:1:7: illegal character U+007E '~'"));
+  CHECK(errors("// \xFF\n") == "f:1:4: illegal UTF-8 encoding");
+  CHECK(errors(std::string("// \0\n", 5)) == "f:1:4: illegal character NUL");
+  CHECK(errors("a = 1 ~\n").starts_with("f:1:7: illegal character U+007E '~'"));
 }
 
 TEST_CASE("nesting without end is refused, as deep as it may be it is not") {
   const std::string deep(100000, '[');
-  CHECK(mistakes("a = " + deep) == "f:1:1003: nested more than 1000 levels deep");
-  CHECK(mistakes("a = " + std::string(100000, '-') + "1\n").contains("nested more than"));
+  CHECK(errors("a = " + deep) == "f:1:1003: nested more than 1000 levels deep");
+  CHECK(errors("a = " + std::string(100000, '-') + "1\n").contains("nested more than"));
   std::string powers = "a = 1";
   for (int i = 0; i < 2000; ++i) powers += " ^ 1";
-  CHECK(mistakes(powers + "\n").contains("nested more than"));
-  CHECK(mistakes("a = " + std::string(990, '(') + "1" + std::string(990, ')') + "\n").empty());
+  CHECK(errors(powers + "\n").contains("nested more than"));
+  CHECK(errors("a = " + std::string(990, '(') + "1" + std::string(990, ')') + "\n").empty());
 }
 
 TEST_CASE("a block parsed again on its own has the same places") {

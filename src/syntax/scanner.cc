@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 
 namespace alloy::syntax {
 

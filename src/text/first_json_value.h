@@ -6,7 +6,7 @@
 
 namespace alloy {
 
-// Returns the text up to the end of its first object or array. Mistakes in the value are left to
+// Returns the text up to the end of its first object or array. Errors in the value are left to
 // the parser.
 inline std::string_view first_json_value(std::string_view text) {
   int depth = 0;

@@ -10,8 +10,8 @@
 #include <simdjson.h>
 
 #include "base/ascii.h"
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "text/whole_characters.h"
 
 namespace alloy {

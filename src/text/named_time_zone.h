@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 
 namespace alloy {
 

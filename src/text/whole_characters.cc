@@ -4,7 +4,7 @@
 #include <charconv>
 #include <cstdint>
 
-#include "base/unicode.h"
+#include "base/formats/unicode.h"
 
 namespace alloy {
 

@@ -189,7 +189,7 @@ Result<> YamlTreeBuilder::place(Measured finished, const std::string& anchor) {
 }
 
 // The parser's lines start at 0, so an error in the first line has no number.
-std::unexpected<Error> mistake_of(const yaml_parser_t& parser) {
+std::unexpected<Error> error_of(const yaml_parser_t& parser) {
   size_t line = parser.context_mark.line != 0 ? parser.context_mark.line : parser.problem_mark.line;
   if (line != 0 && parser.error == YAML_SCANNER_ERROR) ++line;
   const std::string_view problem = parser.problem == nullptr ? "unknown problem" : parser.problem;
@@ -287,7 +287,7 @@ Result<YamlNode> parse_yaml_strictly(std::string_view text) {
   YamlTreeBuilder builder;
   for (bool is_done = false; !is_done;) {
     yaml_event_t event;
-    if (yaml_parser_parse(&parser, &event) == 0) return mistake_of(parser);
+    if (yaml_parser_parse(&parser, &event) == 0) return error_of(parser);
     const std::unique_ptr<yaml_event_t, decltype(&yaml_event_delete)> event_end(&event,
                                                                                 &yaml_event_delete);
     is_done = event.type == YAML_DOCUMENT_END_EVENT || event.type == YAML_STREAM_END_EVENT;

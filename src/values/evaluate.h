@@ -23,7 +23,7 @@ struct Evaluation {
   EvaluationBudget* budget = nullptr;
 };
 
-// The reason why a block or expression could not be evaluated: a mistake with a position, or one
+// The reason why a block or expression could not be evaluated: an error with a position, or one
 // that concerns the whole block ("missing required attribute"). The caller knows the block.
 class EvaluationError {
  public:
@@ -32,7 +32,7 @@ class EvaluationError {
     return {{.message = std::move(message)}, false};
   }
 
-  // Tells whether the diagnostic is complete. Its range can still be unknown if the mistake is
+  // Tells whether the diagnostic is complete. Its range can still be unknown if the error is
   // about a null.
   bool has_place() const { return has_place_; }
   const std::string& message() const { return diagnostic_.message; }

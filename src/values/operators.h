@@ -6,7 +6,7 @@
 
 namespace alloy {
 
-// The mistake in an operation, and the operand that caused it.
+// The error in an operation, and the operand that caused it.
 struct OperandError {
   enum class Operand : unsigned char { left, right };
 

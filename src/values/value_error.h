@@ -10,7 +10,7 @@
 
 namespace alloy {
 
-// A mistake in a value. The evaluator turns it into a diagnostic: it follows the path into the
+// An error in a value. The evaluator turns it into a diagnostic: it follows the path into the
 // expression of the value and reports the most precise position.
 struct ValueError {
   enum class Kind : unsigned char {

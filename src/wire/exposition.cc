@@ -310,7 +310,7 @@ ExpositionParser::Entry ExpositionParser::read_open_metrics_end(Token first) {
     case Token::eof:
       return fail_with("data does not end with # EOF");
     default:
-      // Mistakes in the rest of the line are reported with the next entry, but the sample counts.
+      // Errors in the rest of the line are reported with the next entry, but the sample counts.
       return Entry::series;
   }
 }

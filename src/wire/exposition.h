@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "wire/float_text.h"
 
 namespace alloy::wire {

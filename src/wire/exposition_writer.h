@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/series.h"
 
 namespace alloy::wire {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 
 namespace alloy::wire {
 

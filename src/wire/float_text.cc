@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "base/ascii.h"
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "base/text.h"
 
 namespace alloy::wire {

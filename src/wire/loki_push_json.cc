@@ -5,8 +5,8 @@
 
 #include <simdjson.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "text/first_json_value.h"
 #include "wire/loki_push_reader.h"
 

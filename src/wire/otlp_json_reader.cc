@@ -19,13 +19,13 @@ using simdjson::ondemand::object;
 using simdjson::ondemand::value;
 using namespace otlp;
 
-// Thrown and caught in this file only: simdjson's own way to report mistakes is an exception, too.
-struct Mistake {
+// Thrown and caught in this file only: simdjson's own way to report errors is an exception, too.
+struct JsonError {
   std::string message;
 };
 
 [[noreturn]] void refuse_field(std::string_view field, std::string_view expected) {
-  throw Mistake{fmt::format("{}: expected {}", field, expected)};
+  throw JsonError{fmt::format("{}: expected {}", field, expected)};
 }
 
 // "resource_spans" is "resourceSpans": readers of protobuf's JSON take both.
@@ -294,7 +294,7 @@ std::string convert(std::string_view json) {
     simdjson::ondemand::value inner = member.value();
     if (!is_null(inner)) Telemetry<Item>::visit(telemetry.edit(), ReadField{key, inner, scratch});
   }
-  if (!document.current_location().error()) throw Mistake{"extra characters behind the object"};
+  if (!document.current_location().error()) throw JsonError{"extra characters behind the object"};
   std::string encoded;
   telemetry.append_to(encoded);
   return encoded;
@@ -309,7 +309,7 @@ std::string convert(otlp::Signal signal, std::string_view json) {
     case otlp::Signal::logs:
       return convert<LogRecord>(json);
   }
-  throw Mistake{"unknown signal"};
+  throw JsonError{"unknown signal"};
 }
 
 // Tells whether a text can't be read, maybe because it was cut in the middle of a character.
@@ -329,7 +329,7 @@ Result<std::string> otlp_from_json(otlp::Signal signal, std::string_view json) {
       if (!is_about_text(error.error())) throw;
     }
     return convert(signal, with_whole_characters(json));
-  } catch (const Mistake& mistake) {
+  } catch (const JsonError& mistake) {
     return fail("invalid JSON: " + mistake.message, ErrorKind::invalid);
   } catch (const simdjson::simdjson_error& error) {
     return fail(std::string("invalid JSON: ") + error.what(), ErrorKind::invalid);

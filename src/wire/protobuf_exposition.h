@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 #include "wire/exposition.h"
 
 namespace alloy::wire {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 
 namespace alloy::wire {
 

@@ -13,8 +13,8 @@
 
 #include "base/error.h"
 #include "base/protobuf.h"
-#include "signals/metric_batch.h"
-#include "signals/native_histogram.h"
+#include "signals/metrics/metric_batch.h"
+#include "signals/metrics/native_histogram.h"
 
 namespace alloy::wire {
 
@@ -45,7 +45,7 @@ class WriteRequest {
     Range labels;
     double value = 0;
     int64_t timestamp_ms = 0;
-    std::string problem;  // The mistake in its references, or empty.
+    std::string problem;  // The error in its references, or empty.
   };
   struct Series {
     Range labels;  // As sent: perhaps neither sorted nor unique.
@@ -53,7 +53,7 @@ class WriteRequest {
     Range histograms;
     Range exemplars;
     FamilyMetadata metadata;  // Only in protocol 2.0.
-    std::string problem;      // The mistake in its references, or empty.
+    std::string problem;      // The error in its references, or empty.
   };
 
   // Replaces the content. Errors: what is wrong with the message.

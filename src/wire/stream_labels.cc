@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "wire/loki_push_reader.h"
 
 namespace alloy::wire {

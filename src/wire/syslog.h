@@ -42,7 +42,7 @@ struct SyslogMessage {
   std::string_view severity_name() const;
 };
 
-// RFC 5424. On failure the message has what came before the mistake: priority and version, if the
+// RFC 5424. On failure the message has what came before the error: priority and version, if the
 // front was one of a syslog message at all.
 Result<> parse_rfc5424(std::string_view text, SyslogMessage& message);
 // The message as RFC 5424 has it: absent parts as "-".

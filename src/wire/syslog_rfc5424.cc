@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "wire/syslog.h"
 #include "wire/syslog_text.h"
 

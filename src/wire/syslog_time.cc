@@ -4,8 +4,8 @@
 #include <array>
 
 #include "base/ascii.h"
-#include "base/civil_time.h"
-#include "base/time_layout.h"
+#include "base/time/civil_time.h"
+#include "base/time/time_layout.h"
 #include "wire/syslog_text.h"
 
 namespace alloy::wire {

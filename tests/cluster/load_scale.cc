@@ -12,7 +12,7 @@
 namespace alloy::cluster {
 namespace {
 
-bool run_story(const LoadScenario& scenario) {
+bool run_scenario(const LoadScenario& scenario) {
   LoadSimulation simulation(scenario);
   bool is_even = true;
   const auto row = [&](std::string_view event) {
@@ -64,9 +64,9 @@ int main(int argc, char** argv) {
       "move after | plans "
       "differ for | bytes/s per node | kB/s at the coordinator | plan, kB |\n"
       "| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n");
-  return alloy::cluster::run_story({.seed = argument(3, 1),
-                                    .nodes = argument(1, 1000),
-                                    .targets = argument(2, 1'000'000)})
+  return alloy::cluster::run_scenario({.seed = argument(3, 1),
+                                       .nodes = argument(1, 1000),
+                                       .targets = argument(2, 1'000'000)})
              ? 0
              : 1;
 }

@@ -25,7 +25,7 @@
 
 namespace {
 
-constexpr int patience_ms = 20'000;
+constexpr int timeout_ms = 20'000;
 constexpr int32_t broker = 1;
 
 class Cluster {
@@ -95,7 +95,7 @@ class Cluster {
         rd_kafka_NewTopic_new(name.c_str(), partitions, 1, why, sizeof why);
     rd_kafka_queue_t* queue = rd_kafka_queue_new(producer_);
     rd_kafka_CreateTopics(producer_, &topic, 1, nullptr, queue);
-    rd_kafka_event_t* event = rd_kafka_queue_poll(queue, patience_ms);
+    rd_kafka_event_t* event = rd_kafka_queue_poll(queue, timeout_ms);
     auto error = event == nullptr ? RD_KAFKA_RESP_ERR__TIMED_OUT : rd_kafka_event_error(event);
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
       size_t count = 0;
@@ -117,7 +117,7 @@ class Cluster {
           RD_KAFKA_V_KEY("k", 1), RD_KAFKA_V_VALUE(value.data(), value.size()),
           RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_END);
       if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) return error;
-      const auto flushed = rd_kafka_flush(producer_, patience_ms);
+      const auto flushed = rd_kafka_flush(producer_, timeout_ms);
       if (flushed != RD_KAFKA_RESP_ERR_NO_ERROR) return flushed;
     }
   }
@@ -137,7 +137,7 @@ class Cluster {
       const auto error = produce_one(topic, partition, value);
       if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return told(error);
     }
-    return told(rd_kafka_flush(producer_, patience_ms));
+    return told(rd_kafka_flush(producer_, timeout_ms));
   }
 
   std::string produce(std::istringstream& words, bool numbered) {
@@ -153,7 +153,7 @@ class Cluster {
       const auto error = produce_one(topic, partition, value);
       if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return told(error);
     }
-    return told(rd_kafka_flush(producer_, patience_ms));
+    return told(rd_kafka_flush(producer_, timeout_ms));
   }
 
   // Asks as a consumer of the group would that is no member.
@@ -169,7 +169,7 @@ class Cluster {
     rd_kafka_topic_partition_list_t* list = rd_kafka_topic_partition_list_new(1);
     rd_kafka_topic_partition_t* asked =
         rd_kafka_topic_partition_list_add(list, topic.c_str(), partition);
-    const auto error = rd_kafka_committed(reader, list, patience_ms);
+    const auto error = rd_kafka_committed(reader, list, timeout_ms);
     const std::string answer = told(error) + " " + std::to_string(asked->offset);
     rd_kafka_topic_partition_list_destroy(list);
     return answer;

@@ -1,13 +1,14 @@
-# One fuzz target for each parser of outside input: <thing>_fuzz.cc with seeds in corpus/<thing>/.
+# One fuzz target for each parser of outside input: <topic>/<thing>_fuzz.cc with seeds in corpus/<thing>/.
 # The fuzz preset links each of them with libFuzzer, to search. Otherwise all of them are one program,
 # since each contains the whole of Alloy. It replays the seeds and mutations of them as ordinary tests.
-file(GLOB targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_fuzz.cc)
+file(GLOB targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*_fuzz.cc)
 set(libraries alloy_app alloy_components alloy_runtime alloy_wire alloy_queue)
 
 if(ALLOY_FUZZERS)
   foreach(source ${targets})
-    string(REPLACE ".cc" "" name ${source})
+    cmake_path(GET source STEM name)
     add_executable(${name} ${source})
+    target_include_directories(${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
     target_link_libraries(${name} PRIVATE ${libraries})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     alloy_use_pch(${name})
@@ -18,7 +19,7 @@ endif()
 set(declarations "")
 set(entries "")
 foreach(source ${targets})
-  string(REPLACE "_fuzz.cc" "" thing ${source})
+  string(REGEX REPLACE "^.*/|_fuzz\\.cc$" "" thing ${source})
   # libFuzzer gives the entry points of all targets the same name.
   set_source_files_properties(${source} PROPERTIES COMPILE_DEFINITIONS LLVMFuzzerTestOneInput=fuzz_${thing})
   string(APPEND declarations "int fuzz_${thing}(const uint8_t* data, size_t size);\n")

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "app/diagnostics_formats.h"
-#include "app/unified_diff.h"
+#include "app/output/diagnostics_formats.h"
+#include "app/output/unified_diff.h"
 #include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "app/masked_source.h"
+#include "app/output/masked_source.h"
 #include "base/clock.h"
 #include "base/executor.h"
 #include "runtime/controller.h"
@@ -22,7 +22,7 @@ class ConfigurationApi {
  public:
   using Sources = std::vector<syntax::SourcePointer>;
 
-  // `judge` finds mistakes without running anything. It runs on `blocking`: a large text takes
+  // `judge` finds errors without running anything. It runs on `blocking`: a large text takes
   // long.
   ConfigurationApi(Clock& clock, AnyExecutor blocking, FindSchema find_schema,
                    std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge,

@@ -56,11 +56,11 @@ void add_addresses(JsonNode interfaces, const Wanted& wanted, PeerAddresses& fou
   }
 }
 
-Task<Result<PeerAddresses>> find_interfaces(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_interfaces(std::shared_ptr<clouds::CloudContext> cloud_context,
                                             PeerDiscoveryArguments arguments, StopToken stop) {
   const auto setting = [&](std::string_view name, const char* variable) {
     const std::string_view given = find(arguments, name);
-    return given.empty() ? surroundings->variable(variable) : std::string(given);
+    return given.empty() ? cloud_context->variable(variable) : std::string(given);
   };
   const std::string tenant = setting("tenant_id", "ARM_TENANT_ID");
   const std::string client = setting("client_id", "ARM_CLIENT_ID");
@@ -74,11 +74,11 @@ Task<Result<PeerAddresses>> find_interfaces(std::shared_ptr<clouds::Surroundings
   if (!tenant.empty() && !client.empty() && !secret.empty())
     login = cloud_tokens::AzureSecret{tenant, client, secret};
   auto tokens =
-      cloud_tokens::azure_tokens(surroundings,
-                                 {.authority = cloud_tokens::azure_authority(*surroundings),
+      cloud_tokens::azure_tokens(cloud_context,
+                                 {.authority = cloud_tokens::azure_authority(*cloud_context),
                                   .scope = fmt::format("{}/.default", management)},
                                  std::move(login));
-  const CloudClient cloud{surroundings, std::move(tokens)};
+  const CloudClient cloud{cloud_context, std::move(tokens)};
   PeerAddresses found;
   for (std::string url = wanted.url; !url.empty();) {
     CO_TRY(const auto page, co_await ask_cloud(cloud, url, stop));
@@ -91,10 +91,10 @@ Task<Result<PeerAddresses>> find_interfaces(std::shared_ptr<clouds::Surroundings
 
 }  // namespace
 
-Task<Result<PeerAddresses>> find_azure_peers(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_azure_peers(std::shared_ptr<clouds::CloudContext> cloud_context,
                                              PeerDiscoveryArguments arguments, StopToken stop) {
   auto found =
-      co_await find_interfaces(std::move(surroundings), std::move(arguments), std::move(stop));
+      co_await find_interfaces(std::move(cloud_context), std::move(arguments), std::move(stop));
   if (!found) co_return fail("discover-azure: " + found.error().message());
   co_return found;
 }

@@ -9,9 +9,9 @@
 
 namespace alloy::app {
 
-// Each question goes through these surroundings and carries one of the tokens.
+// Each question goes through these context and carries one of the tokens.
 struct CloudClient {
-  std::shared_ptr<clouds::Surroundings> surroundings;
+  std::shared_ptr<clouds::CloudContext> cloud_context;
   std::shared_ptr<cloud_tokens::TokenSource> tokens;
 };
 

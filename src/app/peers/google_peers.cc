@@ -25,10 +25,10 @@ Result<std::string> instance_filter(const PeerDiscoveryArguments& arguments) {
   return tag.empty() ? labelled : fmt::format("({}) AND ({})", tagged, labelled);
 }
 
-Task<Result<std::string>> find_project(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<std::string>> find_project(std::shared_ptr<clouds::CloudContext> cloud_context,
                                        StopToken stop) {
-  auto question = cloud_tokens::ask_google_machine(*surroundings, "/project/project-id");
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+  auto request = cloud_tokens::ask_google_machine(*cloud_context, "/project/project-id");
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
   if (!answer.is_success())
     co_return fail(fmt::format("invalid status code {} when fetching project id", answer.status));
   co_return answer.body;
@@ -83,14 +83,14 @@ Task<Result<PeerAddresses>> find_instances(CloudClient client, std::string proje
 
 }  // namespace
 
-Task<Result<PeerAddresses>> find_google_peers(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_google_peers(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               PeerDiscoveryArguments arguments, StopToken stop) {
   Result<std::string> project = std::string(find(arguments, "project_name"));
-  if (project->empty()) project = co_await find_project(surroundings, stop);
+  if (project->empty()) project = co_await find_project(cloud_context, stop);
   if (!project) co_return fail("discover-gce: " + project.error().message());
   auto tokens = cloud_tokens::google_tokens(
-      surroundings, std::string(find(arguments, "credentials_file")), std::string(scope));
-  auto found = co_await find_instances({std::move(surroundings), std::move(tokens)},
+      cloud_context, std::string(find(arguments, "credentials_file")), std::string(scope));
+  auto found = co_await find_instances({std::move(cloud_context), std::move(tokens)},
                                        *std::move(project), std::move(arguments), std::move(stop));
   if (!found) co_return fail("discover-gce: " + found.error().message());
   co_return found;

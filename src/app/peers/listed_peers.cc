@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "app/peers/one_look.h"
+#include "app/peers/discover_once.h"
 #include "app/peers/providers.h"
 #include "base/text.h"
 #include "components/shared/target_groups.h"
@@ -220,8 +220,8 @@ Task<Result<PeerAddresses>> find_listed_peers(Executor* executor, PeerDiscoveryA
   const ListedProvider& provider = *find_provider(is_about_tasks ? "aws/ecs" : name);
   Variables variables;
   variables.set("wanted", values_of(arguments));
-  const auto targets = co_await look_once(executor, provider.component, provider.body,
-                                          std::move(variables), std::move(stop));
+  const auto targets = co_await discover_once(executor, provider.component, provider.body,
+                                              std::move(variables), std::move(stop));
   if (!targets) co_return std::unexpected(Error(targets.error()).with_context(prefix));
   PeerAddresses found;
   for (const Target& target : *targets)

@@ -7,7 +7,7 @@
 #include "app/peers/providers.h"
 #include "app/peers/signed_request.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "net/url_escape.h"
 #include "text/base64.h"
 #include "text/digest.h"
@@ -17,7 +17,7 @@
 namespace alloy::app {
 namespace {
 
-using Around = std::shared_ptr<clouds::Surroundings>;
+using Around = std::shared_ptr<clouds::CloudContext>;
 
 constexpr int64_t page_size = 100;
 
@@ -46,9 +46,9 @@ void add_addresses(JsonNode addresses, PeerAddresses& found) {
     if (!address.empty()) found.emplace_back(address);
 }
 
-Task<Result<JsonDocument>> ask(Around around, clouds::Question question, StopToken stop) {
-  const std::string place = question.url.substr(0, question.url.find('?'));
-  CO_TRY(const auto answer, co_await around->ask(std::move(question), std::move(stop)));
+Task<Result<JsonDocument>> ask(Around around, clouds::CloudRequest request, StopToken stop) {
+  const std::string place = request.url.substr(0, request.url.find('?'));
+  CO_TRY(const auto answer, co_await around->ask(std::move(request), std::move(stop)));
   auto document = JsonDocument::parse(answer.body);
   if (answer.is_success()) co_return document;
   const std::string_view reason = document ? document->root()["Message"].text() : "";
@@ -63,21 +63,21 @@ Task<Result<PeerAddresses>> find_in_alibaba(Around around, PeerDiscoveryArgument
   PeerAddresses found;
   std::string next;
   do {
-    clouds::Question question{
+    clouds::CloudRequest request{
         .url = fmt::format("https://ecs.{}.aliyuncs.com/?MaxResults={}&NextToken={}&RegionId={}"
                            "&Status=Running&Tag.1.Key={}&Tag.1.Value={}",
                            region, page_size, query_part(next), query_part(region),
                            query_part(find(arguments, "tag_key")),
                            query_part(find(arguments, "tag_value")))};
-    question.headers.add("x-acs-action", "DescribeInstances");
-    question.headers.add("x-acs-content-sha256", sha256_hex(""));
-    question.headers.add(
+    request.headers.add("x-acs-action", "DescribeInstances");
+    request.headers.add("x-acs-content-sha256", sha256_hex(""));
+    request.headers.add(
         "x-acs-date",
         format_rfc3339(WallTime(std::chrono::floor<std::chrono::seconds>(around->clock().wall()))));
-    question.headers.add("x-acs-signature-nonce", one_time_name());
-    question.headers.add("x-acs-version", "2014-05-26");
-    sign_for_alibaba(question, key_of(arguments));
-    CO_TRY(const auto page, co_await ask(around, std::move(question), stop));
+    request.headers.add("x-acs-signature-nonce", one_time_name());
+    request.headers.add("x-acs-version", "2014-05-26");
+    sign_for_alibaba(request, key_of(arguments));
+    CO_TRY(const auto page, co_await ask(around, std::move(request), stop));
     for (const JsonNode& machine : page.root()["Instances"]["Instance"].elements()) {
       const bool is_classic = machine["InstanceNetworkType"].text() == "classic";
       add_addresses(is_classic ? machine["InnerIpAddress"]["IpAddress"]
@@ -101,20 +101,20 @@ Task<Result<PeerAddresses>> find_in_tencent(Around around, PeerDiscoveryArgument
   PeerAddresses found;
   int64_t total = 0;
   for (int64_t offset = 0; offset <= total; offset += page_size) {
-    clouds::Question question{.method = "POST", .url = "https://cvm.tencentcloudapi.com/"};
-    question.body = fmt::format(R"({{"Offset":{},"Limit":{},"Filters":[)"
-                                R"({{"Name":"instance-state","Values":["RUNNING"]}},{{"Name":)",
-                                offset, page_size);
-    append_json_string(question.body, fmt::format("tag:{}", find(arguments, "tag_key")));
-    question.body += R"(,"Values":[)";
-    append_json_string(question.body, find(arguments, "tag_value"));
-    question.body += "]}]}";
-    question.headers.add("Content-Type", "application/json");
-    question.headers.add("X-TC-Action", "DescribeInstances");
-    question.headers.add("X-TC-Version", "2017-03-12");
-    question.headers.add("X-TC-Region", std::string(region));
-    sign_for_tencent(question, key_of(arguments), "cvm", around->clock().wall());
-    CO_TRY(const auto page, co_await ask(around, std::move(question), stop));
+    clouds::CloudRequest request{.method = "POST", .url = "https://cvm.tencentcloudapi.com/"};
+    request.body = fmt::format(R"({{"Offset":{},"Limit":{},"Filters":[)"
+                               R"({{"Name":"instance-state","Values":["RUNNING"]}},{{"Name":)",
+                               offset, page_size);
+    append_json_string(request.body, fmt::format("tag:{}", find(arguments, "tag_key")));
+    request.body += R"(,"Values":[)";
+    append_json_string(request.body, find(arguments, "tag_value"));
+    request.body += "]}]}";
+    request.headers.add("Content-Type", "application/json");
+    request.headers.add("X-TC-Action", "DescribeInstances");
+    request.headers.add("X-TC-Version", "2017-03-12");
+    request.headers.add("X-TC-Region", std::string(region));
+    sign_for_tencent(request, key_of(arguments), "cvm", around->clock().wall());
+    CO_TRY(const auto page, co_await ask(around, std::move(request), stop));
     const JsonNode response = page.root()["Response"];
     if (const JsonNode error = response["Error"])
       co_return fail(fmt::format("DescribeInstances failed, {}: {}", error["Code"].text(),
@@ -140,16 +140,15 @@ Task<Result<PeerAddresses>> find_in_softlayer(Around around, PeerDiscoveryArgume
       fmt::format(R"({{"virtualGuests":{{"datacenter":{{"name":{}}},)"
                   R"("tagReferences":{{"tag":{{"name":{}}}}}}}}})",
                   equals(find(arguments, "datacenter")), equals(find(arguments, "tag_value")));
-  clouds::Question question{
+  clouds::CloudRequest request{
       .url = fmt::format("https://api.softlayer.com/rest/v3.1/SoftLayer_Account/"
                          "getVirtualGuests.json?objectMask={}&objectFilter={}",
                          query_part("mask[primaryBackendIpAddress]"), query_part(filter))};
-  question.headers.add("Authorization",
-                       "Basic " + encode_base64(fmt::format("{}:{}", find(arguments, "username"),
-                                                            find(arguments, "api_key")),
-                                                Base64Alphabet::standard));
-  CO_TRY(const auto machines,
-         co_await ask(std::move(around), std::move(question), std::move(stop)));
+  request.headers.add("Authorization",
+                      "Basic " + encode_base64(fmt::format("{}:{}", find(arguments, "username"),
+                                                           find(arguments, "api_key")),
+                                               Base64Alphabet::standard));
+  CO_TRY(const auto machines, co_await ask(std::move(around), std::move(request), std::move(stop)));
   PeerAddresses found;
   for (const JsonNode& machine : machines.root().elements()) {
     const std::string_view address = machine["primaryBackendIpAddress"].text();
@@ -175,10 +174,10 @@ Finder find_finder(std::string_view provider) {
 
 bool has_machine_list(std::string_view provider) { return find_finder(provider) != nullptr; }
 
-Task<Result<PeerAddresses>> find_machines(Around surroundings, PeerDiscoveryArguments arguments,
+Task<Result<PeerAddresses>> find_machines(Around cloud_context, PeerDiscoveryArguments arguments,
                                           StopToken stop) {
   const std::string provider(find(arguments, "provider"));
-  auto found = co_await find_finder(provider)(std::move(surroundings), std::move(arguments),
+  auto found = co_await find_finder(provider)(std::move(cloud_context), std::move(arguments),
                                               std::move(stop));
   if (!found) co_return fail(fmt::format("discover-{}: {}", provider, found.error().message()));
   co_return found;

@@ -2,14 +2,14 @@
 #include "app/peer_discovery.h"
 #include "app/peers/signed_request.h"
 #include "components/discovery/shared/testing/fake_server.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "text/digest.h"
 
 namespace alloy::app {
 namespace {
 
 using clouds::run_now;
-using clouds::TestSurroundings;
+using clouds::TestCloudContext;
 
 // Returns the addresses that the flag finds, joined with blanks, or the error.
 std::string peers(std::string text) {
@@ -67,7 +67,7 @@ TEST_CASE("provider=aws says what AWS refuses, and what has to come from the env
 }
 
 TEST_CASE("provider=gce finds instances of all zones by tag or label") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   const std::string project = "https://compute.googleapis.com/compute/v1/projects/p/zones";
   around->answers = {
       {"GET http://169.254.169.254/computeMetadata/v1/project/project-id", {{.body = "p"}}},
@@ -91,25 +91,25 @@ TEST_CASE("provider=gce finds instances of all zones by tag or label") {
 }
 
 TEST_CASE("requests to Alibaba's cloud are signed as its documentation shows") {
-  clouds::Question question{
+  clouds::CloudRequest request{
       .method = "POST",
       .url =
           "https://ecs.cn-shanghai.aliyuncs.com/?ImageId=win2019_1809_x64_dtc_zh-cn_40G_alibase_"
           "20230811.vhd&RegionId=cn-shanghai"};
-  question.headers = {{"x-acs-action", "RunInstances"},
-                      {"x-acs-content-sha256", sha256_hex("")},
-                      {"x-acs-date", "2023-10-26T10:22:32Z"},
-                      {"x-acs-signature-nonce", "3156853299f313e23d1673dc12e1703d"},
-                      {"x-acs-version", "2014-05-26"}};
-  sign_for_alibaba(question, {"YourAccessKeyId", "YourAccessKeySecret"});
-  CHECK(question.headers.get("Authorization") ==
+  request.headers = {{"x-acs-action", "RunInstances"},
+                     {"x-acs-content-sha256", sha256_hex("")},
+                     {"x-acs-date", "2023-10-26T10:22:32Z"},
+                     {"x-acs-signature-nonce", "3156853299f313e23d1673dc12e1703d"},
+                     {"x-acs-version", "2014-05-26"}};
+  sign_for_alibaba(request, {"YourAccessKeyId", "YourAccessKeySecret"});
+  CHECK(request.headers.get("Authorization") ==
         "ACS3-HMAC-SHA256 Credential=YourAccessKeyId,SignedHeaders=host;x-acs-action;"
         "x-acs-content-sha256;x-acs-date;x-acs-signature-nonce;x-acs-version,Signature="
         "06563a9e1b43f5dfe96b81484da74bceab24a1d853912eee15083a6f0f3283c0");
 }
 
 TEST_CASE("provider=aliyun, softlayer and tencentcloud find machines by their tag") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   around->answers = {
       {"GET https://ecs.r.aliyuncs.com/",
        {{.body = R"({"NextToken":"n","Instances":{"Instance":[{"InstanceNetworkType":"vpc",
@@ -136,7 +136,7 @@ TEST_CASE("provider=aliyun, softlayer and tencentcloud find machines by their ta
 }
 
 TEST_CASE("provider=azure finds network interfaces by tag or scale set") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   const std::string subscription = "https://management.azure.com/subscriptions/s";
   around->answers = {
       {"POST https://login.microsoftonline.com/t/oauth2/v2.0/token",

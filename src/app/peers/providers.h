@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/executor.h"
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::app {
 
@@ -27,16 +27,16 @@ Task<Result<PeerAddresses>> find_listed_peers(Executor* executor, PeerDiscoveryA
 // Returns true if find_machines() knows the provider.
 bool has_machine_list(std::string_view provider);
 // Returns the addresses of the machines with a tag, as the provider's own API lists them.
-Task<Result<PeerAddresses>> find_machines(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_machines(std::shared_ptr<clouds::CloudContext> cloud_context,
                                           PeerDiscoveryArguments arguments, StopToken stop);
 
 // Returns the private addresses of Azure's network interfaces that have a tag or belong to a scale
 // set.
-Task<Result<PeerAddresses>> find_azure_peers(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_azure_peers(std::shared_ptr<clouds::CloudContext> cloud_context,
                                              PeerDiscoveryArguments arguments, StopToken stop);
 
 // Returns the private addresses of Google's instances that have a tag or label.
-Task<Result<PeerAddresses>> find_google_peers(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<PeerAddresses>> find_google_peers(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               PeerDiscoveryArguments arguments, StopToken stop);
 
 }  // namespace alloy::app

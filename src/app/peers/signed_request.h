@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/clock.h"
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::app {
 
@@ -18,11 +18,11 @@ struct CloudKey {
 
 // https://www.alibabacloud.com/help/en/sdk/product-overview/v3-request-structure-and-signature
 // Adds the header Authorization. The others must be complete, and the query encoded and sorted.
-void sign_for_alibaba(clouds::Question& question, const CloudKey& key);
+void sign_for_alibaba(clouds::CloudRequest& request, const CloudKey& key);
 
 // https://www.tencentcloud.com/document/api/213/31575
 // Adds the headers X-TC-Timestamp and Authorization. `service` is "cvm" and the like.
-void sign_for_tencent(clouds::Question& question, const CloudKey& key, std::string_view service,
+void sign_for_tencent(clouds::CloudRequest& request, const CloudKey& key, std::string_view service,
                       WallTime now);
 
 }  // namespace alloy::app

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "app/plan/terms.h"
-#include "base/url_credentials.h"
-#include "runtime/blocks.h"
+#include "base/formats/url_credentials.h"
+#include "runtime/graph/blocks.h"
+#include "runtime/graph/structure.h"
 #include "runtime/lifecycle.h"
-#include "runtime/structure.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "app/masked_source.h"
+#include "app/output/masked_source.h"
 #include "base/error.h"
 #include "syntax/source.h"
 

@@ -75,7 +75,7 @@ std::string json_of(const Plan& plan) {
   return json.take();
 }
 
-Result<std::string> plan_for(std::string_view body, const Surroundings& surroundings) {
+Result<std::string> plan_for(std::string_view body, const PlanContext& context) {
   TRY(const auto document, JsonDocument::parse(body));
   if (!document.root()["files"].is_array()) return fail("the request needs a list of files");
   runtime::ConfigSource next;
@@ -84,24 +84,24 @@ Result<std::string> plan_for(std::string_view body, const Surroundings& surround
         syntax::make_source(std::string(file["name"].text()), std::string(file["text"].text())));
   TRY(document.check());
   syntax::Diagnostics errors;
-  runtime::ValidateOptions validation = surroundings.validation;
+  runtime::ValidateOptions validation = context.validation;
   validation.may_evaluate = is_harmless;
   for (const syntax::Diagnostic& found : runtime::validate(next, validation))
     if (found.severity == syntax::Severity::error) errors.add(found);
   if (!errors.empty())
     return fail("the configuration has mistakes:\n" +
                 syntax::render(errors, next.files, syntax::Colour::off));
-  const runtime::Controller& controller = *surroundings.controller();
-  TRY(const Outline before, make_outline(controller.sources(), surroundings.find_schema));
-  TRY(const Outline after, make_outline(next.files, surroundings.find_schema));
+  const runtime::Controller& controller = *context.controller();
+  TRY(const Outline before, make_outline(controller.sources(), context.find_schema));
+  TRY(const Outline after, make_outline(next.files, context.find_schema));
   return json_of(make_plan(before, after, find_running(controller)));
 }
 
-Task<net::ServerResponse> answer_with_plan(std::shared_ptr<const Surroundings> surroundings,
+Task<net::ServerResponse> answer_with_plan(std::shared_ptr<const PlanContext> context,
                                            AnyExecutor blocking, net::ServerRequest request) {
   const auto body = co_await request.body->read_all(plan_request_bytes_max);
   if (!body) co_return pages::error_answer(400, body.error().message());
-  const auto plan = co_await run_blocking(blocking, [&] { return plan_for(*body, *surroundings); });
+  const auto plan = co_await run_blocking(blocking, [&] { return plan_for(*body, *context); });
   if (!plan) co_return pages::error_answer(400, plan.error().message());
   pages::JsonWriter json;
   json.raw(*plan);
@@ -110,10 +110,10 @@ Task<net::ServerResponse> answer_with_plan(std::shared_ptr<const Surroundings> s
 
 }  // namespace
 
-void add_plan_route(HttpRouter& router, Surroundings surroundings, const AnyExecutor& blocking) {
+void add_plan_route(HttpRouter& router, PlanContext context, const AnyExecutor& blocking) {
   // Plans take turns, so that their limits also hold for many clients together.
   router.add(std::string(plan_path),
-             [shared = std::make_shared<const Surroundings>(std::move(surroundings)),
+             [shared = std::make_shared<const PlanContext>(std::move(context)),
               turns = AnyExecutor(boost::asio::make_strand(blocking))](net::ServerRequest request) {
                return answer_with_plan(shared, turns, std::move(request));
              },

@@ -2,23 +2,23 @@
 // that of a reload, so every filter of `auth` that covers reloads covers it too.
 #pragma once
 
-#include "app/masked_source.h"
+#include "app/output/masked_source.h"
 #include "base/executor.h"
 #include "runtime/controller.h"
-#include "runtime/validate.h"
+#include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
 
 namespace alloy::app::plan {
 
 inline constexpr std::string_view plan_path = "/-/reload/plan";
 
-struct Surroundings {
+struct PlanContext {
   // It is called for each request, and what it returns outlives the router.
   std::function<const runtime::Controller*()> controller;
   FindSchema find_schema;
   runtime::ValidateOptions validation;
 };
 
-void add_plan_route(HttpRouter& router, Surroundings surroundings, const AnyExecutor& blocking);
+void add_plan_route(HttpRouter& router, PlanContext context, const AnyExecutor& blocking);
 
 }  // namespace alloy::app::plan

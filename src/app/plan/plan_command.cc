@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "app/commands.h"
+#include "app/commands/commands.h"
 #include "app/plan/plan_api.h"
 #include "base/text.h"
 #include "net/http/client/http_client.h"

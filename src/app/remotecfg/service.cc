@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "schema/json.h"
 #include "text/digest.h"

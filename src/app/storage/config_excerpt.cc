@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/blocks.h"
+#include "runtime/graph/blocks.h"
 #include "syntax/parser.h"
 #include "values/references.h"
 

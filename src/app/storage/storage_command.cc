@@ -6,12 +6,12 @@
 
 #include <fmt/format.h>
 
-#include "app/commands.h"
+#include "app/commands/commands.h"
+#include "app/output/text_table.h"
 #include "app/program.h"
 #include "app/storage/component_folders.h"
 #include "app/storage/config_excerpt.h"
 #include "app/storage_lock.h"
-#include "app/text_table.h"
 
 namespace alloy::app {
 namespace {
@@ -105,9 +105,9 @@ Result<int> send_folder(StorageOptions options, const Invocation& call) {
 
   options.run.storage_path = storage / own;
   options.run.listen_address = "127.0.0.1:0";
-  const Errand errand{.source = std::move(excerpt),
-                      .is_done = [&] { return is_all_sent(options.run.storage_path); }};
-  const Result<int> status = run_program(options.run, config_path, call.console, &errand);
+  const OneShotRun one_shot_run{.source = std::move(excerpt),
+                                .is_done = [&] { return is_all_sent(options.run.storage_path); }};
+  const Result<int> status = run_program(options.run, config_path, call.console, &one_shot_run);
   if (!is_all_sent(options.run.storage_path)) {
     return fail(fmt::format("{}; the data now waits in {}",
                             status ? "not everything was sent" : status.error().message(), own));

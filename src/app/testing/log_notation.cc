@@ -1,7 +1,7 @@
 #include "app/testing/log_notation.h"
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 
 namespace alloy::app::testing {
 namespace {

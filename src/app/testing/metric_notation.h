@@ -8,7 +8,7 @@
 #include "app/testing/item.h"
 #include "base/clock.h"
 #include "schema/fields.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::app::testing {
 

@@ -45,9 +45,9 @@ std::string indented(std::string_view text, std::string_view margin) {
 // Returns the whole text about a test that failed.
 std::string describe(const TestResult& test) {
   std::string text;
-  for (const Mistake& mistake : test.mistakes)
-    text += fmt::format("{}: {}\n", syntax::to_string(mistake.range.file, mistake.range.start),
-                        trim(mistake.message, "\n"));
+  for (const TestError& error : test.errors)
+    text += fmt::format("{}: {}\n", syntax::to_string(error.range.file, error.range.start),
+                        trim(error.message, "\n"));
   if (!test.log.empty()) text += "What the components logged:\n";
   for (const std::string& line : test.log) text += "  " + line + "\n";
   return text;
@@ -105,7 +105,7 @@ std::string junit_case(const FileResult& file, const TestResult& test) {
                   xml_text(test.name), xml_text(file.path), xml_text(file.path),
                   test.range.start.line, seconds(test.took));
   if (test.has_passed()) return text + "/>\n";
-  const std::string& message = test.mistakes.front().message;
+  const std::string& message = test.errors.front().message;
   return text + fmt::format(">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
                             xml_text(message.substr(0, message.find('\n'))),
                             xml_text(describe(test)));

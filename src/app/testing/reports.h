@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "app/testing/play.h"
+#include "app/testing/test_runner.h"
 
 namespace alloy::app::testing {
 

@@ -3,7 +3,7 @@
 
 #include "app/testing/telemetry_notation.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/hex.h"

@@ -1,6 +1,6 @@
 // Describes the telemetry that came out as a test file would write it.
 #include "app/testing/telemetry_notation.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "signals/otlp/messages.h"
 #include "text/hex.h"
 

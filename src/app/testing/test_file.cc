@@ -4,7 +4,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "schema/check.h"
 #include "schema/decode.h"
 #include "syntax/parser.h"
@@ -98,8 +98,8 @@ syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source)
   auto parsed = syntax::parse_file(source);
   if (!parsed) return std::unexpected(std::move(parsed).error());
   const syntax::File& file = **parsed;
-  Diagnostics mistakes = check_block(test_file_schema(), as_block(file), source->name);
-  if (!mistakes.empty()) return std::unexpected(std::move(mistakes));
+  Diagnostics errors = check_block(test_file_schema(), as_block(file), source->name);
+  if (!errors.empty()) return std::unexpected(std::move(errors));
   const Variables nothing;
   auto body = decode<TestFileBody>(file.body(), {.scope = nothing, .file = source->name});
   if (!body) {

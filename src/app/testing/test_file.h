@@ -164,10 +164,10 @@ struct TestFile {
   std::vector<Test> tests;
 };
 
-// Reads a file of tests. All that is wrong with it, and not only the first mistake.
+// Reads a file of tests. All that is wrong with it, and not only the first error.
 syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source);
 
-// Returns the mistakes in the file, for `validate` and editors.
+// Returns the errors in the file, for `validate` and editors.
 syntax::Diagnostics check_test_file(const syntax::SourcePointer& source);
 
 // Returns the schema of the whole file.

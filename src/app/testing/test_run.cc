@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/file.h"
-#include "text/glob.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::app::testing {
 namespace {
@@ -95,8 +95,8 @@ Result<ComponentFields> module_exports(const std::string& id, const std::string&
 
 class TestRun {
  public:
-  TestRun(const TestRunOptions& options, Glob names, Surroundings surroundings)
-      : options_(options), names_(std::move(names)), surroundings_(std::move(surroundings)) {}
+  TestRun(const TestRunOptions& options, Glob names, TestContext context)
+      : options_(options), names_(std::move(names)), context_(std::move(context)) {}
 
   // Nothing if the file has no test that is asked for.
   std::optional<FileResult> run(const std::string& path) {
@@ -123,13 +123,13 @@ class TestRun {
     }
     const EnvironmentVariables variables(file->environment);
     for (const Test& test : file->tests)
-      result.tests.push_back(play(*file, test, config, surroundings_));
+      result.tests.push_back(run_test(*file, test, config, context_));
     return {};
   }
 
   const TestRunOptions& options_;
   const Glob names_;
-  Surroundings surroundings_;
+  TestContext context_;
 };
 
 }  // namespace
@@ -140,7 +140,7 @@ Result<std::vector<FileResult>> run_tests(const TestRunOptions& options) {
   TRY(const auto storage, StorageFolder::create());
   std::vector<FileResult> results;
   SeriesStore store;
-  LoneThread thread;
+  ManualExecutor thread;
   TestRun run(options, names,
               {.thread = thread,
                .store = store,

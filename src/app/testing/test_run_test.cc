@@ -29,7 +29,7 @@ class Folder {
   void write(std::string_view name, std::string_view text) const {
     std::ofstream(path_ / name) << text;
   }
-  // Returns all mistakes in the tests of a.alloy, and whatever keeps them from running.
+  // Returns all errors in the tests of a.alloy, and whatever keeps them from running.
   std::string run(std::string_view tests, std::string names = "*") const {
     write("a_test.alloy", tests);
     const auto files = run_tests({.paths = {path_.string()},
@@ -42,7 +42,7 @@ class Folder {
     for (const FileResult& file : *files) {
       text += file.trouble;
       for (const TestResult& test : file.tests)
-        for (const Mistake& mistake : test.mistakes) text += mistake.message;
+        for (const TestError& error : test.errors) text += error.message;
     }
     return text;
   }
@@ -401,15 +401,15 @@ test "bad" {
 
 TEST_CASE("all mistakes in a test file are shown at their places") {
   const Folder folder;
-  const std::string mistakes = folder.run(R"(test "a" {
+  const std::string errors = folder.run(R"(test "a" {
 	expect.nothing { }
 	input.logs {
 		at   = "x"
 		line = 5
 	}
 })");
-  CHECK(mistakes.contains("missing required attribute \"at\""));
-  CHECK(mistakes.contains("a_test.alloy:5:3"));
+  CHECK(errors.contains("missing required attribute \"at\""));
+  CHECK(errors.contains("a_test.alloy:5:3"));
 }
 
 }  // namespace

@@ -44,43 +44,43 @@ std::vector<std::unique_ptr<runtime::ConfiguredService>> checked_blocks(
   return services;
 }
 
-TestedConfig::TestedConfig(Surroundings& surroundings, WallTime start)
-    : surroundings_(surroundings),
+TestedConfig::TestedConfig(TestContext& context, WallTime start)
+    : context_(context),
       clock_(start),
       log_sink_(std::make_shared<LogSink>([](std::string_view) {}, clock_)),
       listening_(log_sink_->add_listener([this](LogLevel level, WallTime, std::string_view line) {
         if (level >= LogLevel::warn) complaints_.emplace_back(line);
       })) {
-  services_.add<SeriesStore>(surroundings_.store);
+  services_.add<SeriesStore>(context_.store);
   services_.add<Identity>(identity_);
   services_.add<OwnLogs>(own_logs_);
   services_.add<MetricRegistry>(metrics_);
-  services_.add<Cast>(cast_);
-  configured_services_ = checked_blocks(surroundings_.services);
+  services_.add<TestDoubles>(doubles_);
+  configured_services_ = checked_blocks(context_.services);
   controller_ = runtime::Controller::create(controller_options());
 }
 
-TestedConfig::~TestedConfig() { surroundings_.thread.finish(controller_->shutdown(), clock_); }
+TestedConfig::~TestedConfig() { context_.thread.finish(controller_->shutdown(), clock_); }
 
 runtime::ControllerOptions TestedConfig::controller_options() {
   std::vector<runtime::ConfiguredService*> blocks;
   for (const auto& block : configured_services_) blocks.push_back(block.get());
   return {.id = "",
-          .components = played_components(),
+          .components = stubbed_components(),
           .components_left_out = components_left_out(),
-          .executor = surroundings_.thread.executor(),
+          .executor = context_.thread.executor(),
           .clock = clock_,
           .log_sink = log_sink_,
           .services = services_,
           .configured_services = std::move(blocks),
-          .storage_path = surroundings_.storage_path,
-          .stability_min = surroundings_.stability_min,
-          .community_enabled = surroundings_.community_enabled};
+          .storage_path = context_.storage_path,
+          .stability_min = context_.stability_min,
+          .community_enabled = context_.community_enabled};
 }
 
 runtime::LoadResult TestedConfig::load(const runtime::ConfigSource& source) {
   runtime::LoadResult result;
-  surroundings_.thread.finish(load_into(controller_.get(), source, &result), clock_);
+  context_.thread.finish(load_into(controller_.get(), source, &result), clock_);
   settle();
   return result;
 }

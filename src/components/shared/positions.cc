@@ -10,7 +10,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "text/yaml.h"
 

@@ -9,6 +9,6 @@
 namespace alloy {
 
 // Reports the targets of the attribute `targets` that can never be scraped.
-std::vector<FieldMistake> check_addresses(const TargetList& targets);
+std::vector<FieldError> check_addresses(const TargetList& targets);
 
 }  // namespace alloy

@@ -1,5 +1,5 @@
 // YAML texts that exporters take as their configuration: read strictly into structs, with the
-// mistakes, each with its line, that the real program's library tells.
+// errors, each with its line, that the real program's library tells.
 //
 //   YamlErrors errors;
 //   YamlMapping fields(node, "config.plain", errors);
@@ -21,11 +21,11 @@
 
 namespace alloy {
 
-// The mistakes in a document.
+// The errors in a document.
 class YamlErrors {
  public:
   void add(size_t line, std::string_view message);
-  // A mistake that says everything itself; the first counts more than all others.
+  // An error that says everything itself; the first counts more than all others.
   void refuse(std::string message);
   Result<> result() const;
   // Notes something that is accepted, but probably not what its writer meant.
@@ -68,7 +68,7 @@ void read_yaml(const YamlNode& node, YamlErrors& errors, std::map<std::string, T
   for (const YamlMember& member : node.members) read_yaml(member.value, errors, out[member.key]);
 }
 
-// The fields of one mapping, which belong to a struct that mistakes call `type`.
+// The fields of one mapping, which belong to a struct that errors call `type`.
 class YamlMapping {
  public:
   YamlMapping(const YamlNode& node, std::string_view type, YamlErrors& errors);

@@ -404,7 +404,7 @@ void check_integrations(const Context& context, bool are_newer) {
     if (!is_known) note_unknown(context, member);
     if (is_exporter && are_newer && member.key == exporter->name &&
         member.key != exporter->newer_name())
-      report_mistake(
+      report_error(
           member.line,
           fmt::format("field {} not found in type integrations.SubsystemOptions", member.key),
           context.purpose, context.reader, context.diagnostics);

@@ -217,7 +217,7 @@ void CollectorConverter::report_substitute(const Kind& kind, std::string_view wh
   diagnostics_->add(Severity::warning, fate, line);
 }
 
-// The Collector refuses mistakes in components that no pipeline uses as well.
+// The Collector refuses errors in components that no pipeline uses as well.
 void CollectorConverter::check_unused() {
   std::vector<Component> discarded;
   Diagnostics unheard;

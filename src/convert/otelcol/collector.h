@@ -31,10 +31,10 @@ class CollectorConverter {
 
   explicit CollectorConverter(Options options) : options_(std::move(options)) {}
 
-  // Adds the components. Mistakes in their settings are an error.
+  // Adds the components. Errors in their settings are an error.
   Result<> convert(std::vector<Component>& components, Diagnostics& diagnostics);
-  // Returns the mistakes of that error one by one.
-  std::vector<SourceReader::Mistake> mistakes() const { return reader_.mistakes(); }
+  // Returns the errors of that error one by one.
+  std::vector<SourceReader::SourceError> errors() const { return reader_.errors(); }
   // Names the Collector's component from which each of ours was made, by the id of ours.
   using Origins = std::map<std::string, std::pair<Section, std::string>, std::less<>>;
   const Origins& origins() const { return origins_; }

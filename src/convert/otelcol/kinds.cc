@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/closest_name.h"
+#include "base/formats/closest_name.h"
 #include "base/text.h"
 
 namespace alloy::convert::otelcol {

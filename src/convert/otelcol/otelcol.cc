@@ -39,14 +39,14 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
     refuse(result, reading, fmt::format("{}{}", decoding, unknown));
     return result;
   }
-  if (const auto mistake = check_service(*root)) {
-    result.diagnostics.add(Severity::critical, "failed to validate config: " + mistake->message,
-                           mistake->line);
+  if (const auto error = check_service(*root)) {
+    result.diagnostics.add(Severity::critical, "failed to validate config: " + error->message,
+                           error->line);
     return result;
   }
   if (wiring == Wiring::as_collector) {
-    for (const StructureMistake& mistake : check_signals(*root))
-      result.diagnostics.add(Severity::critical, mistake.message, mistake.line);
+    for (const StructureError& error : check_signals(*root))
+      result.diagnostics.add(Severity::critical, error.message, error.line);
     if (result.diagnostics.has(Severity::critical)) return result;
     leave_out_wrong_exporters(*root, result.diagnostics);
     add_own_pipelines(*root, result.diagnostics);

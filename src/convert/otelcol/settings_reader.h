@@ -18,11 +18,11 @@ using FindHandler = std::function<std::string(std::string_view id)>;
 // Returns the list that a text with commas stands for.
 YamlNode split_at_commas(const YamlNode& text);
 
-// Reads what has been put into shape. Mistakes go to the reader, with the component's name.
+// Reads what has been put into shape. Errors go to the reader, with the component's name.
 class SettingsReader {
  public:
   // Settings that the Collector knows and we don't are warnings. With the Collector's own wiring,
-  // those that protect or select data are mistakes, because nobody reads the result before it runs.
+  // those that protect or select data are errors, because nobody reads the result before it runs.
   SettingsReader(SourceReader& reader, Diagnostics& diagnostics, std::string_view component,
                  FindHandler find_handler, Wiring wiring = Wiring::by_name)
       : reader_(reader),

@@ -34,37 +34,36 @@ bool is_configured(const YamlNode& root, Section section, std::string_view id) {
 }
 
 // Checks that the components of a pipeline exist.
-std::optional<StructureMistake> check_pipeline(const YamlNode& root, const YamlMember& pipeline) {
-  const auto mistake = [&](size_t line, std::string_view what) {
-    return StructureMistake{line, fmt::format("service::pipelines::{}: {}", pipeline.key, what)};
+std::optional<StructureError> check_pipeline(const YamlNode& root, const YamlMember& pipeline) {
+  const auto error = [&](size_t line, std::string_view what) {
+    return StructureError{line, fmt::format("service::pipelines::{}: {}", pipeline.key, what)};
   };
   for (const Section section : {Section::receiver, Section::processor, Section::exporter}) {
     const YamlNode* ids = pipeline.value.find(key_of(section));
     if (ids != nullptr && !ids->is_null() && !ids->is_list())
-      return mistake(ids->line, fmt::format("{} must be a list", key_of(section)));
+      return error(ids->line, fmt::format("{} must be a list", key_of(section)));
     const bool has_none = ids == nullptr || ids->items.empty();
     if (has_none && section != Section::processor)
-      return mistake(pipeline.line, fmt::format("must have at least one {}", name_of(section)));
+      return error(pipeline.line, fmt::format("must have at least one {}", name_of(section)));
     if (has_none) continue;
     for (const YamlNode& id : ids->items) {
       const bool may_be_connector = section != Section::processor;
       if (is_configured(root, section, id.text) ||
           (may_be_connector && is_configured(root, Section::connector, id.text)))
         continue;
-      return mistake(id.line, fmt::format("references {} {} which is not configured",
-                                          name_of(section), quote(id.text)));
+      return error(id.line, fmt::format("references {} {} which is not configured",
+                                        name_of(section), quote(id.text)));
     }
   }
   return std::nullopt;
 }
 
 void check_signal(const YamlNode& root, const YamlMember& pipeline,
-                  std::vector<StructureMistake>& mistakes) {
+                  std::vector<StructureError>& errors) {
   const std::string_view signal = type_of(pipeline.key);
   if (!contains(signal_names, signal)) {
-    return mistakes.push_back({pipeline.line,
-                               fmt::format("unknown pipeline type {}", quote(signal)),
-                               "there are metrics, logs and traces"});
+    return errors.push_back({pipeline.line, fmt::format("unknown pipeline type {}", quote(signal)),
+                             "there are metrics, logs and traces"});
   }
   for (const Section place : {Section::receiver, Section::processor}) {
     const auto ids = items_below(&pipeline.value, key_of(place));
@@ -74,9 +73,9 @@ void check_signal(const YamlNode& root, const YamlMember& pipeline,
       const Section section = is_connector ? Section::connector : place;
       const std::string what = fmt::format("{} {}", name_of(section), quote(id.text));
       if (!find_kind(section, type_of(id.text))->signals.contains(signal.front()))
-        mistakes.push_back({id.line, fmt::format("{} doesn't pass on {}", what, signal)});
+        errors.push_back({id.line, fmt::format("{} doesn't pass on {}", what, signal)});
       if (place == Section::processor && &*std::ranges::find(ids, id.text, &YamlNode::text) != &id)
-        mistakes.push_back({id.line, fmt::format("{} is in this pipeline twice", what)});
+        errors.push_back({id.line, fmt::format("{} is in this pipeline twice", what)});
     }
   }
 }
@@ -94,7 +93,7 @@ void normalise_ids(Settings map, Section section, Diagnostics& diagnostics) {
   std::erase_if(ids->items, [&](const YamlNode& id) { return !seen.insert(id.text).second; });
 }
 
-// In a list, an extension that can't run is a mistake. In a text it is left out, since files with
+// In a list, an extension that can't run is an error. In a text it is left out, since files with
 // such a text have run while it was ignored.
 void normalise_extensions(const YamlNode& root, Settings service, Diagnostics& diagnostics) {
   const bool is_text = !service.node().text_of("extensions").empty();
@@ -164,8 +163,8 @@ void normalise_service(YamlNode& root, Diagnostics& diagnostics) {
   if (!diagnostics.has(Severity::critical)) replace_span_metrics_processors(root, diagnostics);
 }
 
-std::vector<StructureMistake> find_unknown_parts(const YamlNode& root, Wiring wiring) {
-  std::vector<StructureMistake> unknown;
+std::vector<StructureError> find_unknown_parts(const YamlNode& root, Wiring wiring) {
+  std::vector<StructureError> unknown;
   for (const YamlMember& member : root.members) {
     if (is_top_level_key(member.key)) continue;
     unknown.push_back(
@@ -189,14 +188,14 @@ std::vector<StructureMistake> find_unknown_parts(const YamlNode& root, Wiring wi
 
 std::string find_unknown(const YamlNode& root, Wiring wiring) {
   std::string text;
-  for (const StructureMistake& mistake : find_unknown_parts(root, wiring)) {
-    text += fmt::format("\n{} (line {})", mistake.message, mistake.line);
-    if (!mistake.advice.empty()) text += "; " + mistake.advice;
+  for (const StructureError& error : find_unknown_parts(root, wiring)) {
+    text += fmt::format("\n{} (line {})", error.message, error.line);
+    if (!error.advice.empty()) text += "; " + error.advice;
   }
   return text;
 }
 
-std::optional<StructureMistake> check_service(const YamlNode& root) {
+std::optional<StructureError> check_service(const YamlNode& root) {
   for (const Section section : {Section::receiver, Section::exporter}) {
     if (members_below(&root, key_of(section)).empty())
       return {{0, fmt::format("no {} configuration specified in config", name_of(section))}};
@@ -215,22 +214,22 @@ std::optional<StructureMistake> check_service(const YamlNode& root) {
                          quote(id.text))}};
   }
   for (const YamlMember& pipeline : pipelines)
-    if (auto mistake = check_pipeline(root, pipeline)) return mistake;
+    if (auto error = check_pipeline(root, pipeline)) return error;
   return std::nullopt;
 }
 
-std::vector<StructureMistake> check_signals(const YamlNode& root) {
-  std::vector<StructureMistake> mistakes;
+std::vector<StructureError> check_signals(const YamlNode& root) {
+  std::vector<StructureError> errors;
   for (const YamlMember& pipeline : members_below(root.find("service"), "pipelines"))
-    check_signal(root, pipeline, mistakes);
+    check_signal(root, pipeline, errors);
   for (const YamlMember& connector : members_below(&root, "connectors")) {
     const bool is_fed = is_in_service(root, Section::exporter, connector.key);
     if (is_fed == is_in_service(root, Section::receiver, connector.key)) continue;
-    mistakes.push_back(
+    errors.push_back(
         {connector.line, fmt::format("connector {} is not among the {} of any pipeline",
                                      quote(connector.key), is_fed ? "receivers" : "exporters")});
   }
-  return mistakes;
+  return errors;
 }
 
 void leave_out_wrong_exporters(YamlNode& root, Diagnostics& diagnostics) {

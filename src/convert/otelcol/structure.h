@@ -13,7 +13,7 @@
 
 namespace alloy::convert::otelcol {
 
-struct StructureMistake {
+struct StructureError {
   size_t line = 0;  // It is 0 for something that is missing.
   std::string message;
   std::string advice = {};
@@ -25,16 +25,16 @@ struct StructureMistake {
 void normalise_service(YamlNode& root, Diagnostics& diagnostics);
 
 // Returns the sections that the Collector doesn't have, and the types that this program doesn't.
-std::vector<StructureMistake> find_unknown_parts(const YamlNode& root, Wiring wiring);
+std::vector<StructureError> find_unknown_parts(const YamlNode& root, Wiring wiring);
 // Returns the same as lines of text, each with a line break before it.
 std::string find_unknown(const YamlNode& root, Wiring wiring);
 
 // Returns the first thing that `service` lacks, or names although it isn't configured.
-std::optional<StructureMistake> check_service(const YamlNode& root);
+std::optional<StructureError> check_service(const YamlNode& root);
 
 // Returns the pipelines of unknown signals, the components that don't pass on the signal of their
 // pipeline, and the connectors with only one end. The checks above must have found nothing.
-std::vector<StructureMistake> check_signals(const YamlNode& root);
+std::vector<StructureError> check_signals(const YamlNode& root);
 
 // Warns of the exporters and connectors that don't take the signal of their pipeline, and removes
 // them from it if others do. All checks must have passed.

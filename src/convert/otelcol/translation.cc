@@ -48,14 +48,14 @@ std::string component_of(std::string_view line) {
 Result<Translation> Translation::create(MergedSources sources, Catalogue catalogue,
                                         OwnTelemetry own) {
   Translation translation(std::move(sources));
-  if (!translation.has_mistakes())
+  if (!translation.has_errors())
     normalise_service(translation.sources_.root, translation.sources_.diagnostics);
-  if (!translation.has_mistakes()) translation.check_structure();
-  if (!translation.has_mistakes()) translation.translate(catalogue, own);
-  if (!translation.has_mistakes()) return translation;
-  auto mistakes = translation.describe_all(Severity::critical);
-  std::ranges::move(translation.describe_all(Severity::error), std::back_inserter(mistakes));
-  return fail(fmt::format("{}", fmt::join(mistakes, "\n")), ErrorKind::invalid);
+  if (!translation.has_errors()) translation.check_structure();
+  if (!translation.has_errors()) translation.translate(catalogue, own);
+  if (!translation.has_errors()) return translation;
+  auto errors = translation.describe_all(Severity::critical);
+  std::ranges::move(translation.describe_all(Severity::error), std::back_inserter(errors));
+  return fail(fmt::format("{}", fmt::join(errors, "\n")), ErrorKind::invalid);
 }
 
 // A file often keeps components for later. It should run although we lack their types.
@@ -78,13 +78,13 @@ void Translation::remove_unused() {
 }
 
 void Translation::check_structure() {
-  std::vector<StructureMistake> mistakes;
-  if (auto mistake = check_service(sources_.root)) mistakes.push_back(*std::move(mistake));
+  std::vector<StructureError> errors;
+  if (auto mistake = check_service(sources_.root)) errors.push_back(*std::move(mistake));
   remove_unused();
   std::ranges::move(find_unknown_parts(sources_.root, Wiring::as_collector),
-                    std::back_inserter(mistakes));
-  if (mistakes.empty()) mistakes = check_signals(sources_.root);
-  for (const auto& [line, message, advice] : mistakes) {
+                    std::back_inserter(errors));
+  if (errors.empty()) errors = check_signals(sources_.root);
+  for (const auto& [line, message, advice] : errors) {
     sources_.diagnostics.add(Severity::critical,
                              advice.empty() ? message : fmt::format("{}; {}", message, advice),
                              line);
@@ -102,9 +102,9 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
                                 .purpose = Purpose::run,
                                 .wiring = Wiring::as_collector});
   if (const auto converted = converter.convert(components, diagnostics); !converted) {
-    const auto mistakes = converter.mistakes();
-    for (const auto& [line, message] : mistakes) diagnostics.add(Severity::critical, message, line);
-    if (mistakes.empty()) diagnostics.add(Severity::critical, converted.error().message());
+    const auto errors = converter.errors();
+    for (const auto& [line, message] : errors) diagnostics.add(Severity::critical, message, line);
+    if (errors.empty()) diagnostics.add(Severity::critical, converted.error().message());
     return;
   }
   origins_ = converter.origins();
@@ -127,7 +127,7 @@ std::vector<std::string> Translation::describe_all(Severity severity) const {
   for (const Diagnostic& each : sources_.diagnostics.all()) {
     if (each.severity != severity) continue;
     std::string text = sources_.describe(each.line, each.summary);
-    // Each pipeline has its own copy of a processor, with the same mistakes.
+    // Each pipeline has its own copy of a processor, with the same errors.
     if (!contains(texts, text)) texts.push_back(std::move(text));
   }
   return texts;

@@ -17,12 +17,12 @@ enum class OwnTelemetry : unsigned char { pushed, left_out };
 
 class Translation {
  public:
-  // The error has a line for each mistake: "config.yaml:12: ...".
+  // The error has a line for each error: "config.yaml:12: ...".
   static Result<Translation> create(MergedSources sources, Catalogue catalogue,
                                     OwnTelemetry own = OwnTelemetry::pushed);
 
   const std::string& text() const { return text_; }
-  // Returns what the translation leaves out, in the same form as mistakes.
+  // Returns what the translation leaves out, in the same form as errors.
   std::vector<std::string> warnings() const { return describe_all(Severity::warning); }
   // Returns a message about a line of text() as one about the YAML from which that line comes.
   std::string describe(size_t line_of_text, std::string_view message) const;
@@ -33,7 +33,7 @@ class Translation {
   void remove_unused();
   void check_structure();
   void translate(Catalogue catalogue, OwnTelemetry own);
-  bool has_mistakes() const { return sources_.diagnostics.forbid_output(false); }
+  bool has_errors() const { return sources_.diagnostics.forbid_output(false); }
   std::vector<std::string> describe_all(Severity severity) const;
   Diagnostic locate(std::string_view component, std::string_view statement,
                     std::string_view message) const;

@@ -12,7 +12,7 @@ namespace alloy::convert::promtail {
 Conversion convert(const Input& input);
 
 // The same for a part of another configuration: adds its components, with the prefix in front of
-// their labels. Mistakes go to the reader.
+// their labels. Errors go to the reader.
 struct Part {
   const YamlNode& root;
   std::string label;  // "logs_shop"

@@ -165,8 +165,8 @@ void check_own_server(const YamlNode& server, Purpose purpose, SourceReader& rea
     if (is_among(of_own_server, key) || is_among(unsupported, key) || is_among(tuning, key) ||
         std::ranges::find(fields, key, &ServerField::source) != std::end(fields))
       continue;
-    report_mistake(member.line, fmt::format("field {} not found in type server.Config", key),
-                   purpose, reader, diagnostics);
+    report_error(member.line, fmt::format("field {} not found in type server.Config", key), purpose,
+                 reader, diagnostics);
   }
   if (server.find("http_listen_port") != nullptr || server.find("http_listen_address") != nullptr)
     diagnostics.add(Severity::info, "Pass the server's address as --server.http.listen-addr");

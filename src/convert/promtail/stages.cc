@@ -18,7 +18,7 @@ struct Context {
   Diagnostics& diagnostics;
 };
 
-// False if a mistake leaves the stage out.
+// False if an error leaves the stage out.
 using Convert = bool (*)(const YamlNode& config, const Context& context, Draft& stage);
 
 struct Stage {

@@ -8,7 +8,7 @@
 namespace alloy::convert::promtail {
 
 // Adds a component's stage for each stage in the list. Promtail is lenient about stages, so
-// mistakes become diagnostics, and settings that it ignores become warnings. The schema is that of
+// errors become diagnostics, and settings that it ignores become warnings. The schema is that of
 // loki.process.
 void convert_stages(const YamlNode& stages, const Schema& process, Diagnostics& diagnostics,
                     Draft& into);

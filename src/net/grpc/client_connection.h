@@ -42,7 +42,7 @@ class ClientConnection final : public Connection {
   // connection.
   bool takes_calls() const;
   void call(const std::shared_ptr<ClientStream>& stream, std::span<const Field> fields);
-  // Ends a call before the server does. The messages that it lent are free then.
+  // Ends a call before the server does. The messages that it borrowed are free then.
   void cancel(ClientStream& stream, Status why);
   // The same at the call's deadline. If the server has been silent all along, further calls get
   // another connection.

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/memory_allowance.h"
+#include "base/memory/memory_allowance.h"
 #include "net/grpc/compression.h"
 #include "net/grpc/connection.h"
 #include "net/grpc/keepalive.h"

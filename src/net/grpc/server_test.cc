@@ -312,7 +312,7 @@ TEST_CASE("a server that closes lets calls end, and takes no more") {
     return Waiting::run(&gate);
   });
   TestPair pair(std::move(options));
-  struct Story {
+  struct Scenario {
     static Task<> run(TestPair* pair, Gate* at) {
       TaskGroup calls(pair->executor.any());
       Response response;
@@ -329,7 +329,7 @@ TEST_CASE("a server that closes lets calls end, and takes no more") {
       CHECK(response.message == "done");
     }
   };
-  pair.executor.run(Story::run(&pair, &gate));
+  pair.executor.run(Scenario::run(&pair, &gate));
 }
 
 TEST_CASE("connections end when they are old or idle, and calls go on elsewhere") {

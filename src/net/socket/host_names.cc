@@ -53,7 +53,7 @@ std::shared_ptr<Event> HostNames::State::want(const std::string& address, Entry&
 void HostNames::State::take(const std::string& address, Result<Names> found, Duration took) {
   const std::lock_guard lock(mutex);
   const bool is_answer = found || found.error().kind() == ErrorKind::not_found;
-  is_slow = !is_answer || took > options.patience;
+  is_slow = !is_answer || took > options.timeout;
   Entry& entry = entries[address];
   if (is_answer) entry.names = std::make_shared<const Names>(std::move(found).value_or(Names()));
   entry.fresh_until = options.clock.steady() + (is_answer ? lifetime : lifetime_of_failure);
@@ -115,8 +115,8 @@ Task<std::shared_ptr<const HostNames::Names>> HostNames::names_of(std::string ad
   }
   if (has_work)
     boost::asio::co_spawn(state->options.executor, State::work(state), boost::asio::detached);
-  const bool is_late = answered && co_await answered->wait(
-                                       std::move(stop), state->options.patience) == Wake::elapsed;
+  const bool is_late =
+      answered && co_await answered->wait(std::move(stop), state->options.timeout) == Wake::elapsed;
   const std::lock_guard lock(state->mutex);
   if (is_late) state->is_slow = true;
   const auto found = state->entries.find(address);

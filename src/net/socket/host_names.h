@@ -19,9 +19,9 @@ class HostNames {
   struct Options {
     Clock& clock;
     AnyExecutor executor;
-    Lookup lookup;              // Called for a few addresses at a time.
-    size_t size_max = 10'000;   // The number of addresses whose names are remembered.
-    Duration patience = 250ms;  // The longest wait for the name server.
+    Lookup lookup;             // Called for a few addresses at a time.
+    size_t size_max = 10'000;  // The number of addresses whose names are remembered.
+    Duration timeout = 250ms;  // The longest wait for the name server.
   };
   explicit HostNames(Options options);
   // Asks /etc/hosts and the DNS.

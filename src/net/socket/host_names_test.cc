@@ -17,11 +17,11 @@ struct NameServer {
   Event may_answer;
   Executor executor{2};
 
-  HostNames names(Duration patience) {
+  HostNames names(Duration timeout) {
     return HostNames({.clock = clock,
                       .executor = executor.any(),
                       .lookup = [this](std::string address) { return answer(this, address); },
-                      .patience = patience});
+                      .timeout = timeout});
   }
   static Task<Result<Names>> answer(NameServer* self, std::string address) {
     ++self->questions;

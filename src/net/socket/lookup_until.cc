@@ -6,7 +6,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "net/address.h"
 
 namespace alloy::net {

@@ -42,12 +42,12 @@ void indicate_name(const SSL* connection, int event, int) {
 }  // namespace
 
 TlsClientContext::TlsClientContext(TlsClientOptions options, TlsMaterial material,
-                                   std::shared_ptr<const Authorities> authorities)
+                                   std::shared_ptr<const CaCertificates> ca_certificates)
     : options_(std::move(options)),
       material_(std::move(material)),
       verifier_({.peer = Verifier::Peer::server,
-                 .authorities = authorities,
-                 .trusts_system = !authorities || options_.includes_system_authorities}) {}
+                 .ca_certificates = ca_certificates,
+                 .trusts_system = !ca_certificates || options_.includes_system_ca_certificates}) {}
 
 TlsClientContext::~TlsClientContext() { SSL_CTX_free(static_cast<SSL_CTX*>(context_)); }
 
@@ -60,17 +60,17 @@ Result<std::shared_ptr<const TlsClientContext>> TlsClientContext::create(
 
 Result<std::shared_ptr<const TlsClientContext>> TlsClientContext::create(
     const TlsClientOptions& options, TlsMaterial material) {
-  std::shared_ptr<const Authorities> authorities;
+  std::shared_ptr<const CaCertificates> ca_certificates;
   if (!material.ca.empty() || !options.ca_file.empty())
-    authorities = std::make_shared<Authorities>(material.ca);
+    ca_certificates = std::make_shared<CaCertificates>(material.ca);
   // An empty file may be filled in a moment. Until then it makes nobody trusted.
-  const bool is_unusable = !material.ca.empty() && authorities->is_empty();
-  if (is_unusable && !options.insecure_skip_verify && !options.includes_system_authorities) {
+  const bool is_unusable = !material.ca.empty() && ca_certificates->is_empty();
+  if (is_unusable && !options.insecure_skip_verify && !options.includes_system_ca_certificates) {
     return fail("unable to use specified CA cert " + place_of(options.ca_pem, options.ca_file),
                 ErrorKind::invalid);
   }
   std::shared_ptr<TlsClientContext> made(
-      new TlsClientContext(options, std::move(material), std::move(authorities)));
+      new TlsClientContext(options, std::move(material), std::move(ca_certificates)));
   made->context_ = SSL_CTX_new(TLS_client_method());
   if (made->context_ == nullptr) return fail("tls: " + last_openssl_error());
   TRY(made->configure(made->context_));

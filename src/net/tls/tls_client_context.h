@@ -36,7 +36,7 @@ class TlsClientContext {
 
  private:
   TlsClientContext(TlsClientOptions options, TlsMaterial material,
-                   std::shared_ptr<const Authorities> authorities);
+                   std::shared_ptr<const CaCertificates> ca_certificates);
   Result<> configure(void* context) const;
 
   const TlsClientOptions options_;

@@ -110,11 +110,11 @@ Result<> TlsContext::use_client_ca() {
   if (!options_.client_ca_file.empty()) {
     TRY(ca, read_file(options_.client_ca_file));
   }
-  const auto authorities = std::make_shared<const Authorities>(ca);
-  if (!ca.empty() && authorities->is_empty())
+  const auto ca_certificates = std::make_shared<const CaCertificates>(ca);
+  if (!ca.empty() && ca_certificates->is_empty())
     return fail("failed to append client CA certificates", ErrorKind::invalid);
   // Clients choose their certificate by these names.
-  for (const std::string_view der : authorities->all()) {
+  for (const std::string_view der : ca_certificates->all()) {
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
     const Owned<X509, X509_free> parsed(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
     if (parsed) SSL_CTX_add_client_CA(server_ctx(context_), parsed.get());
@@ -124,7 +124,7 @@ Result<> TlsContext::use_client_ca() {
   const bool names_none = ca.empty() && options_.client_ca_file.empty();
   verifier_ = std::make_shared<const Verifier>(Verifier::Options{
       .peer = Verifier::Peer::client,
-      .authorities = authorities,
+      .ca_certificates = ca_certificates,
       .trusts_system = names_none && policy != refuse_all,
       .only_reports = policy == request_client_cert || policy == require_any_client_cert});
   verifier_->install(context_);

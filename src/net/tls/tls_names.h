@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "net/tls/authorities.h"
+#include "net/tls/ca_certificates.h"
 
 namespace alloy::net {
 

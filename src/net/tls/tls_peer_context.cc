@@ -9,7 +9,7 @@ Result<std::shared_ptr<const TlsPeerContext>> TlsPeerContext::create(
   const std::string what = "failed to load TLS config from file: ";
   const auto ca = read_file(options.ca_path);
   if (!ca) return fail(what + "failed to read TLS CA file: " + ca.error().message());
-  if (Authorities(*ca).is_empty())
+  if (CaCertificates(*ca).is_empty())
     return fail(what + "failed to append CA from PEM with path " + options.ca_path);
   const auto bad_pair = [&what](const std::string& why) {
     return fail(what + "failed to load X509 key pair: " + why);

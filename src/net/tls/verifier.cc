@@ -91,8 +91,8 @@ class ChainSearch {
  public:
   ChainSearch(const Verifier::Options& options, NameMatch name, X509* own, STACK_OF(X509) * sent)
       : claim_{options.peer, name}, sent_(sent), chain_{own} {
-    if (options.authorities) authorities_.push_back(options.authorities);
-    if (options.trusts_system) authorities_.push_back(Authorities::of_system());
+    if (options.ca_certificates) ca_certificates_.push_back(options.ca_certificates);
+    if (options.trusts_system) ca_certificates_.push_back(CaCertificates::of_system());
   }
 
   int run() {
@@ -107,8 +107,8 @@ class ChainSearch {
  private:
   std::vector<X509*> find_trusted(const X509_NAME* subject) {
     std::vector<X509*> found;
-    for (const auto& authorities : authorities_) {
-      for (const std::string_view der : authorities->find(subject)) {
+    for (const auto& ca_certificates : ca_certificates_) {
+      for (const std::string_view der : ca_certificates->find(subject)) {
         const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
         Owned<X509, X509_free> parsed(d2i_X509_AUX(nullptr, &bytes, static_cast<long>(der.size())));
         // OpenSSL's own format can mark a certificate as distrusted.
@@ -150,7 +150,7 @@ class ChainSearch {
 
   const Claim claim_;
   STACK_OF(X509) * const sent_;
-  std::vector<std::shared_ptr<const Authorities>> authorities_;
+  std::vector<std::shared_ptr<const CaCertificates>> ca_certificates_;
   std::vector<Owned<X509, X509_free>> parsed_;
   std::vector<X509*> chain_;
   int signature_checks_ = 0;

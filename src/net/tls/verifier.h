@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/tls/authorities.h"
+#include "net/tls/ca_certificates.h"
 
 namespace alloy::net {
 
@@ -19,7 +19,7 @@ class Verifier {
   enum class Peer : unsigned char { server, client };
   struct Options {
     Peer peer = Peer::server;
-    std::shared_ptr<const Authorities> authorities;  // May be null.
+    std::shared_ptr<const CaCertificates> ca_certificates;  // May be null.
     bool trusts_system = false;
     // The handshake goes on after a bad verdict, which SSL_get_verify_result() still tells.
     bool only_reports = false;

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "base/unicode.h"
+#include "base/formats/unicode.h"
 
 namespace alloy::ottl {
 namespace {

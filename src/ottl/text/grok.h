@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::ottl {
 

@@ -1,7 +1,7 @@
 #include "ottl/text/letter_case.h"
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "text/go_strings.h"
 
 namespace alloy::ottl {

@@ -24,8 +24,8 @@ bool is_keyword(std::string_view word) {
 
 class Parser {
  public:
-  // `mistake_at` gets the place of a mistake, and may be null.
-  Parser(std::string_view text, uint32_t* mistake_at) : text_(text), mistake_at_(mistake_at) {
+  // `error_at` gets the place of an error, and may be null.
+  Parser(std::string_view text, uint32_t* error_at) : text_(text), error_at_(error_at) {
     advance();
   }
 
@@ -81,7 +81,7 @@ class Parser {
   }
 
   std::unexpected<Error> failure(uint32_t offset, const std::string& message) const {
-    if (mistake_at_ != nullptr) *mistake_at_ = offset;
+    if (error_at_ != nullptr) *error_at_ = offset;
     const std::string_view before = text_.substr(0, offset);
     const auto line = 1 + std::ranges::count(before, '\n');
     const size_t column = offset - (before.rfind('\n') + 1) + 1;
@@ -406,7 +406,7 @@ class Parser {
   }
 
   std::string_view text_;
-  uint32_t* mistake_at_;
+  uint32_t* error_at_;
   uint32_t next_ = 0;
   int depth_ = 0;
   int operations_ = 0;
@@ -415,14 +415,14 @@ class Parser {
 
 }  // namespace
 
-Result<Statement> parse_statement(std::string_view text, uint32_t* mistake_at) {
-  return Parser(text, mistake_at).statement();
+Result<Statement> parse_statement(std::string_view text, uint32_t* error_at) {
+  return Parser(text, error_at).statement();
 }
-Result<Node> parse_condition(std::string_view text, uint32_t* mistake_at) {
-  return Parser(text, mistake_at).whole_condition();
+Result<Node> parse_condition(std::string_view text, uint32_t* error_at) {
+  return Parser(text, error_at).whole_condition();
 }
-Result<Node> parse_value(std::string_view text, uint32_t* mistake_at) {
-  return Parser(text, mistake_at).whole_value();
+Result<Node> parse_value(std::string_view text, uint32_t* error_at) {
+  return Parser(text, error_at).whole_value();
 }
 
 }  // namespace alloy::ottl

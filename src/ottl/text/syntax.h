@@ -59,11 +59,11 @@ struct Statement {
 inline constexpr int nesting_max = 200;
 
 // The errors name line and column: "statement has invalid syntax: 1:23: unexpected token ...".
-// `mistake_at` gets the byte that they are about, if it isn't null.
-Result<Statement> parse_statement(std::string_view text, uint32_t* mistake_at = nullptr);
-Result<Node> parse_condition(std::string_view text, uint32_t* mistake_at = nullptr);
+// `error_at` gets the byte that they are about, if it isn't null.
+Result<Statement> parse_statement(std::string_view text, uint32_t* error_at = nullptr);
+Result<Node> parse_condition(std::string_view text, uint32_t* error_at = nullptr);
 // A single value, as connectors take them.
-Result<Node> parse_value(std::string_view text, uint32_t* mistake_at = nullptr);
+Result<Node> parse_value(std::string_view text, uint32_t* error_at = nullptr);
 
 // Calls `each(node)` for the node and everything below it.
 template <class Each>

@@ -5,7 +5,7 @@
 namespace alloy::ottl {
 namespace {
 
-std::string mistake_of(std::string_view statement) {
+std::string error_of(std::string_view statement) {
   const auto parsed = parse_statement(statement);
   return parsed ? "" : parsed.error().message();
 }
@@ -43,25 +43,25 @@ TEST_CASE("ottl: literals are read as Go has them") {
 }
 
 TEST_CASE("ottl: mistakes are named with their place") {
-  CHECK(mistake_of("set(attributes[\"a\"], 1") ==
+  CHECK(error_of("set(attributes[\"a\"], 1") ==
         "statement has invalid syntax: 1:23: unexpected token \"<EOF>\" (expected \")\")");
-  CHECK(mistake_of("set(a,\n b c)").starts_with("statement has invalid syntax: 2:4: "));
+  CHECK(error_of("set(a,\n b c)").starts_with("statement has invalid syntax: 2:4: "));
   for (const char* statement :
        {"", "attributes[\"a\"]", "set(a, 1,)", "set(a, 1e3)", "set(a, 0x123)", "set(a, 'x')",
         "set(body., 1)", "set(a, 1) where 1", "set(a, 1) where a < 1 < 2", "set(a, b[1 + 1])",
         "set(a, 1) where not not true", "set(a, 1) where true and", "set(a, concat([1], 2))",
         "set(a, 9223372036854775808)", "set(a, (b == 1))", "set(a, \"\\d\")"}) {
     CAPTURE(statement);
-    CHECK(!mistake_of(statement).empty());
+    CHECK(!error_of(statement).empty());
   }
 }
 
 TEST_CASE("ottl: what is nested too deeply or too long is refused") {
   std::string nested(100'000, '(');
-  CHECK(mistake_of("set(a, " + nested).contains("nested too deeply"));
+  CHECK(error_of("set(a, " + nested).contains("nested too deeply"));
   std::string sum = "1";
   for (int i = 0; i < 5000; ++i) sum += "+1";
-  CHECK(mistake_of("set(a, " + sum + ")").contains("nested too deeply"));
+  CHECK(error_of("set(a, " + sum + ")").contains("nested too deeply"));
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
+#include "base/time/civil_time.h"
 #include "ottl/text/date_names.h"
 #include "text/go_strings.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 
 namespace alloy::ottl {
 
@@ -16,7 +16,7 @@ class TimeFormat {
   // Fails for unknown directives and for digits, which would be taken for a layout of Go.
   static Result<TimeFormat> create(std::string_view format);
 
-  // Describes a mistake that create() accepts, or returns an empty text.
+  // Describes an error that create() accepts, or returns an empty text.
   static std::string find_warning(std::string_view format);
 
   const std::string& text() const { return text_; }

@@ -1,6 +1,6 @@
 #include "ottl/text/time_parser.h"
 
-#include "base/civil_time.h"
+#include "base/time/civil_time.h"
 #include "text/named_time_zone.h"
 
 namespace alloy::ottl {

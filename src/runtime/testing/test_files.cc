@@ -6,7 +6,7 @@
 
 namespace alloy::runtime {
 
-// Looks at the tokens alone, so that a test file is one also while it has mistakes.
+// Looks at the tokens alone, so that a test file is one also while it has errors.
 bool is_test_file(const syntax::Source& source) {
   using enum syntax::TokenKind;
   if (!source.text.contains("test")) return false;

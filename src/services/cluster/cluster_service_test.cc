@@ -62,8 +62,8 @@ TEST_CASE("the end of the program does not wait for nodes that are yet to be joi
 
   std::array<pollfd, 5> calls{};
   for (size_t i = 0; i < nodes.size(); ++i) calls[i] = {.fd = nodes[i].socket(), .events = POLLIN};
-  constexpr int patience_ms = 100'000;
-  REQUIRE(::poll(calls.data(), calls.size(), patience_ms) > 0);
+  constexpr int timeout_ms = 100'000;
+  REQUIRE(::poll(calls.data(), calls.size(), timeout_ms) > 0);
   stop.request_stop();
   executor.run(running.join());
   CHECK(std::ranges::count_if(nodes, &SilentNode::was_called) < std::ssize(nodes));

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "cluster/packet.h"
+#include "cluster/gossip/packet.h"
 
 namespace alloy {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/http_transport.h"
+#include "cluster/gossip/http_transport.h"
 #include "services/cluster/cluster_calls.h"
 
 namespace alloy {

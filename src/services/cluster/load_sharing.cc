@@ -12,9 +12,9 @@ constexpr std::string_view placement_call = "placement";
 constexpr Duration pending_plan_tick = 200ms;
 constexpr Duration coordinator_tick = 1s;
 // A new node takes part after this long, even if no plan has reached it.
-constexpr Duration first_plan_patience = 15s;
+constexpr Duration first_plan_timeout = 15s;
 // Targets with long intervals, or new ones all the time, must not hold up balancing for ever.
-constexpr Duration settling_patience = 2min;
+constexpr Duration settling_timeout = 2min;
 constexpr size_t changes_kept_max = 50;
 
 }  // namespace
@@ -42,7 +42,7 @@ Task<Wake> LoadSharing::wait_for_plan(StopToken stop) {
     const MutexLock lock(mutex_);
     if (state_.coordinator.empty()) co_return Wake::notified;
   }
-  co_return co_await planned_.wait(std::move(stop), first_plan_patience);
+  co_return co_await planned_.wait(std::move(stop), first_plan_timeout);
 }
 
 void LoadSharing::set_peers(const std::vector<cluster::Peer>& peers,
@@ -151,7 +151,7 @@ void LoadSharing::report(TaskGroup& sending) {
     unsettled_since_.reset();
   else if (!unsettled_since_)
     unsettled_since_ = now;
-  if (unsettled_since_ && now >= *unsettled_since_ + settling_patience) report.is_settled = true;
+  if (unsettled_since_ && now >= *unsettled_since_ + settling_timeout) report.is_settled = true;
   report.profile = options_.profile;
   report.latest_plan = schedule_.latest().id;
   state_.own_load = report.load;

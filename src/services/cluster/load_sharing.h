@@ -9,7 +9,7 @@
 #include "base/metrics.h"
 #include "base/mutex.h"
 #include "cluster/coordinator.h"
-#include "cluster/rejections.h"
+#include "cluster/gossip/rejections.h"
 #include "services/cluster/cluster_load.h"
 #include "services/cluster/cluster_load_state.h"
 #include "services/cluster/http_cluster_calls.h"

@@ -23,9 +23,9 @@ constexpr size_t body_bytes_max = 1 << 20;
 constexpr std::string_view plain_json = "application/json";
 constexpr std::string_view graphql_json = "application/graphql-response+json";
 
-Answer refused(std::string_view code, const std::vector<Mistake>& mistakes) {
+Answer refused(std::string_view code, const std::vector<QueryError>& mistakes) {
   std::vector<ResponseError> errors;
-  for (const Mistake& mistake : mistakes)
+  for (const QueryError& mistake : mistakes)
     errors.push_back({.message = mistake.message, .place = mistake.place, .code = code});
   return {422, response_json(errors)};
 }
@@ -62,7 +62,7 @@ ServerResponse response_of(Answer answer, std::string_view type) {
           .compress = true};
 }
 
-std::optional<Question> read_body(std::string_view body, Scratch& scratch) {
+std::optional<ApiRequest> read_body(std::string_view body, Scratch& scratch) {
   const auto json = parse_json(body, scratch);
   if (!json || !json->is_object()) return std::nullopt;
   const auto text_of = [&](std::string_view name) -> std::optional<std::string> {
@@ -74,23 +74,24 @@ std::optional<Question> read_body(std::string_view body, Scratch& scratch) {
   auto operation = text_of("operationName");
   const JsonValue* variables = json->find("variables");
   if (!query || !operation) return std::nullopt;
-  return Question{.query = *std::move(query),
-                  .operation = *std::move(operation),
-                  .variables = variables != nullptr ? to_json(*variables) : ""};
+  return ApiRequest{.query = *std::move(query),
+                    .operation = *std::move(operation),
+                    .variables = variables != nullptr ? to_json(*variables) : ""};
 }
 
-// A request that is no question yet.
-std::expected<Question, Answer> read_question(const ServerRequest& request, std::string_view body) {
+// A request that is no request yet.
+std::expected<ApiRequest, Answer> read_api_request(const ServerRequest& request,
+                                                   std::string_view body) {
   if (request.method == "GET") {
     const auto parameter = [&](std::string_view name) {
       return query_parameter(request.query, name).value_or("");
     };
-    return Question{.query = parameter("query"),
-                    .operation = parameter("operationName"),
-                    .variables = parameter("variables")};
+    return ApiRequest{.query = parameter("query"),
+                      .operation = parameter("operationName"),
+                      .variables = parameter("variables")};
   }
   Scratch scratch;
-  if (auto question = read_body(body, scratch)) return *std::move(question);
+  if (auto api_request = read_body(body, scratch)) return *std::move(api_request);
   return std::unexpected(
       refused({.message = "json request body could not be decoded: it has to be an object with a "
                           "text \"query\" and, if needed, \"operationName\" and \"variables\""},
@@ -120,34 +121,35 @@ Task<ServerResponse> handle(const Api* api, ServerRequest request) {
           type);
     body = *std::move(read);
   }
-  auto question = read_question(request, body);
-  if (!question) co_return response_of(std::move(question).error(), type);
+  auto api_request = read_api_request(request, body);
+  if (!api_request) co_return response_of(std::move(api_request).error(), type);
   // A query for everything must not block the threads that move data.
   Answer answer = co_await run_blocking(api->executor.blocking(), [&] {
-    return answer_question(*question, api->view(), api->clock);
+    return answer_api_request(*api_request, api->view(), api->clock);
   });
   co_return response_of(std::move(answer), type);
 }
 
 }  // namespace
 
-Answer answer_question(const Question& question, const ProgramView& program, Clock& clock) {
+Answer answer_api_request(const ApiRequest& api_request, const ProgramView& program, Clock& clock) {
   const Schema& schema = program_schema();
   Scratch scratch;
   const auto given =
-      question.variables.empty() ? JsonValue() : parse_json(question.variables, scratch);
+      api_request.variables.empty() ? JsonValue() : parse_json(api_request.variables, scratch);
   if (!given || !(given->is_null() || given->is_object()))
     return refused({.message = "variables could not be decoded"}, 400);
-  const auto document = parse_document(question.query);
+  const auto document = parse_document(api_request.query);
   if (!document) return refused(parse_failed, {document.error()});
   if (document->operations.empty())
     return refused({.message = "no operation provided", .code = validation_failed});
   if (const auto mistakes = validate(*document, schema); !mistakes.empty())
     return refused(validation_failed, mistakes);
-  const Operation* operation = find_operation(*document, question.operation);
+  const Operation* operation = find_operation(*document, api_request.operation);
   if (operation == nullptr)
-    return refused({.message = fmt::format("operation {} not found", abridged(question.operation)),
-                    .code = validation_failed});
+    return refused(
+        {.message = fmt::format("operation {} not found", abridged(api_request.operation)),
+         .code = validation_failed});
   const auto variables = read_variables(*operation, *given, schema, scratch);
   if (!variables) return refused(variables.error());
   return {200, execute(*document, *operation, *variables, schema, program_query(program), clock)};

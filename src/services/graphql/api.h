@@ -17,7 +17,7 @@ struct ApiOptions {
 };
 
 // One request, as GET and POST bring it. `variables` is JSON, or empty.
-struct Question {
+struct ApiRequest {
   std::string query;
   std::string operation;
   std::string variables;
@@ -29,7 +29,7 @@ struct Answer {
 };
 
 // Reads, checks and runs a request.
-Answer answer_question(const Question& question, const ProgramView& program, Clock& clock);
+Answer answer_api_request(const ApiRequest& api_request, const ProgramView& program, Clock& clock);
 
 struct Api {
   std::function<ProgramView()> view;  // As it is now.

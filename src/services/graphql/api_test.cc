@@ -37,14 +37,14 @@ struct Fixture {
       .build = {.branch = "main", .version = "v1"}, .is_ready = true, .components = &directory};
 
   Answer ask(std::string query, std::string variables = "", std::string operation = "") const {
-    return answer_question({std::move(query), std::move(operation), std::move(variables)}, program,
-                           real_clock());
+    return answer_api_request({std::move(query), std::move(operation), std::move(variables)},
+                              program, real_clock());
   }
   std::string json(std::string query, std::string variables = "") const {
     return ask(std::move(query), std::move(variables)).json;
   }
-  // The message of the first mistake of a refused request.
-  std::string mistake(std::string query, std::string variables = "") const {
+  // The message of the first error of a refused request.
+  std::string error(std::string query, std::string variables = "") const {
     const Answer answer = ask(std::move(query), std::move(variables));
     CHECK(answer.status == 422);
     Scratch scratch;
@@ -82,9 +82,9 @@ TEST_CASE_FIXTURE(Fixture, "GraphQL takes variables, fragments and conditions") 
   CHECK(json(query, R"({"id":"local.file.note"})") ==
         R"({"data":{"component":{"name":"local.file","health":{"message":"started \"it\""}}}})");
   CHECK(json(query, R"({"id":"local.file.note","with":true})").contains("content"));
-  CHECK(mistake(query) == "must be defined");
-  CHECK(mistake(query, R"({"id":null})") == "cannot be null");
-  CHECK(mistake(query, R"({"id":true})") == "cannot use bool as ID");
+  CHECK(error(query) == "must be defined");
+  CHECK(error(query, R"({"id":null})") == "cannot be null");
+  CHECK(error(query, R"({"id":true})") == "cannot use bool as ID");
   CHECK(ask(query, "{").status == 400);
 }
 
@@ -98,8 +98,8 @@ TEST_CASE_FIXTURE(Fixture, "one of several GraphQL operations is chosen by its n
   const std::string query = "query A { alloy { version } } query B { __typename }";
   CHECK(ask(query, "", "B").json == R"({"data":{"__typename":"Query"}})");
   CHECK(ask(query, "", "C").status == 422);
-  CHECK(mistake(query) == "operation  not found");
-  CHECK(mistake("") == "no operation provided");
+  CHECK(error(query) == "operation  not found");
+  CHECK(error("") == "no operation provided");
 }
 
 TEST_CASE_FIXTURE(Fixture, "GraphQL refuses what the schema doesn't have") {
@@ -107,62 +107,61 @@ TEST_CASE_FIXTURE(Fixture, "GraphQL refuses what the schema doesn't have") {
         R"({"errors":[{"message":"Cannot query field \"nope\" on type \"Alloy\".",)"
         R"("locations":[{"line":1,"column":11}],)"
         R"("extensions":{"code":"GRAPHQL_VALIDATION_FAILED"}}],"data":null})");
-  CHECK(mistake("{ alloy { versoin } }") ==
+  CHECK(error("{ alloy { versoin } }") ==
         "Cannot query field \"versoin\" on type \"Alloy\". Did you mean \"version\"?");
-  CHECK(mistake("{ alloy }") ==
+  CHECK(error("{ alloy }") ==
         "Field \"alloy\" of type \"Alloy!\" must have a selection of subfields. Did you mean "
         "\"alloy { ... }\"?");
-  CHECK(mistake("{ alloy { version { x } } }") == "Cannot query field \"x\" on type \"String\".");
-  CHECK(mistake("{ component { id } }") ==
+  CHECK(error("{ alloy { version { x } } }") == "Cannot query field \"x\" on type \"String\".");
+  CHECK(error("{ component { id } }") ==
         "Field \"component\" argument \"id\" of type \"ID!\" is required, but it was not "
         "provided.");
-  CHECK(mistake("{ component(id: true) { id } }") ==
+  CHECK(error("{ component(id: true) { id } }") ==
         "ID cannot represent a non-string and non-integer value: true");
-  CHECK(mistake("{ component(id: \"a\", di: 1) { id } }") ==
+  CHECK(error("{ component(id: \"a\", di: 1) { id } }") ==
         "Unknown argument \"di\" on field \"Query.component\".");
-  CHECK(mistake("mutation { x }") == "Schema does not support operation type \"mutation\"");
-  CHECK(mistake("{ alloy @nope { version } }") == "Unknown directive \"@nope\".");
-  CHECK(mistake("{ alloy @skip { version } }") ==
+  CHECK(error("mutation { x }") == "Schema does not support operation type \"mutation\"");
+  CHECK(error("{ alloy @nope { version } }") == "Unknown directive \"@nope\".");
+  CHECK(error("{ alloy @skip { version } }") ==
         "Directive \"@skip\" argument \"if\" of type \"Boolean!\" is required, but it was not "
         "provided.");
-  CHECK(mistake("query @skip(if: true) { alloy { version } }") ==
+  CHECK(error("query @skip(if: true) { alloy { version } }") ==
         "Directive \"@skip\" may not be used on QUERY.");
 }
 
 TEST_CASE_FIXTURE(Fixture, "GraphQL refuses variables that don't fit or are not there") {
-  CHECK(mistake("{ component(id: $a) { id } }") == "Variable \"$a\" is not defined.");
-  CHECK(mistake("query Q { component(id: $a) { id } }") ==
+  CHECK(error("{ component(id: $a) { id } }") == "Variable \"$a\" is not defined.");
+  CHECK(error("query Q { component(id: $a) { id } }") ==
         "Variable \"$a\" is not defined by operation \"Q\".");
-  CHECK(mistake("query($a: ID) { component(id: $a) { id } }") ==
+  CHECK(error("query($a: ID) { component(id: $a) { id } }") ==
         "Variable \"$a\" of type \"ID\" used in position expecting type \"ID!\".");
-  CHECK(mistake("query($a: ID!) { __typename }") == "Variable \"$a\" is never used.");
-  CHECK(mistake("query($a: Nope) { __typename }") == "Unknown type \"Nope\".");
-  CHECK(mistake("query($a: Alloy) { component(id: $a) { id } }") ==
+  CHECK(error("query($a: ID!) { __typename }") == "Variable \"$a\" is never used.");
+  CHECK(error("query($a: Nope) { __typename }") == "Unknown type \"Nope\".");
+  CHECK(error("query($a: Alloy) { component(id: $a) { id } }") ==
         "Variable \"$a\" of type \"Alloy\" used in position expecting type \"ID!\".");
 }
 
 TEST_CASE_FIXTURE(Fixture, "GraphQL refuses fragments that lead nowhere, in circles or too deep") {
-  CHECK(mistake("{ ...F }") == "Unknown fragment \"F\".");
-  CHECK(mistake("{ __typename } fragment F on Alloy { version }") ==
-        "Fragment \"F\" is never used.");
-  CHECK(mistake("{ ...F } fragment F on Alloy { version }") ==
+  CHECK(error("{ ...F }") == "Unknown fragment \"F\".");
+  CHECK(error("{ __typename } fragment F on Alloy { version }") == "Fragment \"F\" is never used.");
+  CHECK(error("{ ...F } fragment F on Alloy { version }") ==
         "Fragment \"F\" cannot be spread here as objects of type \"Query\" can never be of type "
         "\"Alloy\".");
-  CHECK(mistake("{ ...A } fragment A on Query { ...B } fragment B on Query { ...A }") ==
+  CHECK(error("{ ...A } fragment A on Query { ...B } fragment B on Query { ...A }") ==
         "Cannot spread fragment \"A\" within itself via \"B\".");
   std::string chain = "{ ...F0 }";
   for (int i = 0; i < 200; ++i)
     chain += "fragment F" + std::to_string(i) + " on Query { ...F" + std::to_string(i + 1) + " }";
-  CHECK(mistake(chain).ends_with("100 levels deep once its fragments are in place"));
+  CHECK(error(chain).ends_with("100 levels deep once its fragments are in place"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "GraphQL refuses two things of one name") {
-  CHECK(mistake("{ alloy { a: version a: branch } }") ==
+  CHECK(error("{ alloy { a: version a: branch } }") ==
         "Fields \"a\" conflict because \"version\" and \"branch\" are different fields. Use "
         "different aliases on the fields to fetch both if this was intentional.");
-  CHECK(mistake("{ alloy { a: version } ...F } fragment F on Query { alloy { a: branch } }")
+  CHECK(error("{ alloy { a: version } ...F } fragment F on Query { alloy { a: branch } }")
             .starts_with("Fields \"alloy\" conflict because subfields \"a\" conflict because "));
-  CHECK(mistake("{ component(id: 1) { id } component(id: 2) { id } }")
+  CHECK(error("{ component(id: 1) { id } component(id: 2) { id } }")
             .contains("they have differing arguments"));
   CHECK(ask("{ component(id: 1) { id } component(id: 1) { id } }").status == 200);
 }
@@ -189,7 +188,7 @@ TEST_CASE_FIXTURE(Fixture, "small GraphQL requests can't ask for endless answers
       R"("data":null})");
   std::string same = "{";
   for (int i = 0; i < 4000; ++i) same += " __typename";
-  CHECK(mistake(same + "}").starts_with("the query selects too many fields of the same name"));
+  CHECK(error(same + "}").starts_with("the query selects too many fields of the same name"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "GraphQL describes its schema") {

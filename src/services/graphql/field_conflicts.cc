@@ -33,9 +33,9 @@ bool are_equal(const Literal& a, const Literal& b) {
 }  // namespace
 
 bool FieldConflicts::may_go_on(Place place) {
-  if (steps_ > steps_max || mistakes_.is_full()) return false;
+  if (steps_ > steps_max || errors_.is_full()) return false;
   if (++steps_ <= steps_max) return true;
-  mistakes_.add(place, "the query selects too many fields of the same name to compare them");
+  errors_.add(place, "the query selects too many fields of the same name to compare them");
   return false;
 }
 
@@ -102,10 +102,10 @@ void FieldConflicts::check(const std::vector<Selection>& selections) {
       if (a.spread == b.spread && a.spread != 0) continue;
       const std::string why = reason(*a.field, *b.field);
       if (why.empty()) continue;
-      mistakes_.add(b.field->place,
-                    fmt::format("Fields \"{}\" conflict because {}. Use different aliases on the "
-                                "fields to fetch both if this was intentional.",
-                                a.field->alias, why));
+      errors_.add(b.field->place,
+                  fmt::format("Fields \"{}\" conflict because {}. Use different aliases on the "
+                              "fields to fetch both if this was intentional.",
+                              a.field->alias, why));
     }
   }
 }

@@ -5,15 +5,15 @@
 #include <utility>
 #include <vector>
 
-#include "services/graphql/mistakes.h"
+#include "services/graphql/query_errors.h"
 #include "text/graphql/document.h"
 
 namespace alloy::graphql {
 
 class FieldConflicts {
  public:
-  FieldConflicts(const Document& document, Mistakes& mistakes)
-      : document_(document), mistakes_(mistakes) {}
+  FieldConflicts(const Document& document, QueryErrors& errors)
+      : document_(document), errors_(errors) {}
 
   // Checks the fields of one selection, together with those of its fragments, against each other.
   void check(const std::vector<Selection>& selections);
@@ -35,7 +35,7 @@ class FieldConflicts {
   bool may_go_on(Place place);
 
   const Document& document_;
-  Mistakes& mistakes_;
+  QueryErrors& errors_;
   std::set<std::pair<const Selection*, const Selection*>> compared_;  // Each once.
   size_t steps_ = 0;
 };

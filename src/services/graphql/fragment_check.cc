@@ -11,8 +11,8 @@ namespace {
 
 class CycleSearch {
  public:
-  CycleSearch(const Document& document, Mistakes& mistakes)
-      : document_(document), mistakes_(mistakes) {}
+  CycleSearch(const Document& document, QueryErrors& errors)
+      : document_(document), errors_(errors) {}
 
   void follow(const Fragment& fragment) {
     if (!visited_.insert(&fragment).second) return;
@@ -31,8 +31,8 @@ class CycleSearch {
         std::string via;
         for (auto name = cycle + 1; name != open_.end(); ++name)
           via += fmt::format("{}\"{}\"", via.empty() ? " via " : ", ", *name);
-        mistakes_.add(selection.place, fmt::format("Cannot spread fragment \"{}\" within itself{}.",
-                                                   selection.name, via));
+        errors_.add(selection.place, fmt::format("Cannot spread fragment \"{}\" within itself{}.",
+                                                 selection.name, via));
       } else if (const Fragment* fragment = document_.find_fragment(selection.name)) {
         follow(*fragment);
       }
@@ -40,7 +40,7 @@ class CycleSearch {
   }
 
   const Document& document_;
-  Mistakes& mistakes_;
+  QueryErrors& errors_;
   std::set<const Fragment*> visited_;
   std::vector<std::string_view> open_;  // Names of the fragments that we are in.
 };
@@ -74,19 +74,19 @@ class DepthMeter {
 
 }  // namespace
 
-void check_fragments(const Document& document, Mistakes& mistakes) {
-  CycleSearch cycles(document, mistakes);
+void check_fragments(const Document& document, QueryErrors& errors) {
+  CycleSearch cycles(document, errors);
   for (const Fragment& fragment : document.fragments) cycles.follow(fragment);
-  if (!mistakes.is_empty()) return;
+  if (!errors.is_empty()) return;
   DepthMeter meter(document);
   const auto check = [&](const auto& part) {
     if (meter.depth_of(part.selections) > expanded_depth_max)
-      mistakes.add(part.place, fmt::format("the query is nested more than {} levels deep once its "
-                                           "fragments are in place",
-                                           expanded_depth_max));
+      errors.add(part.place, fmt::format("the query is nested more than {} levels deep once its "
+                                         "fragments are in place",
+                                         expanded_depth_max));
   };
   std::ranges::for_each(document.operations, check);
-  if (mistakes.is_empty()) std::ranges::for_each(document.fragments, check);
+  if (errors.is_empty()) std::ranges::for_each(document.fragments, check);
 }
 
 }  // namespace alloy::graphql

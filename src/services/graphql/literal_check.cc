@@ -48,45 +48,44 @@ bool is_compatible(const TypeReference& given, const TypeReference& wanted, bool
 }  // namespace
 
 void check_literal(const Literal& literal, const TypeReference& expected, const Schema& schema,
-                   Mistakes& mistakes) {
+                   QueryErrors& errors) {
   const TypeDefinition* type = schema.find_type(expected.innermost());
   if (type == nullptr) return;
   if (literal.kind == LiteralKind::null) {
     if (expected.is_required)
-      mistakes.add(literal.place,
-                   fmt::format("Expected value of type \"{}\", found null.", expected.text()));
+      errors.add(literal.place,
+                 fmt::format("Expected value of type \"{}\", found null.", expected.text()));
     return;
   }
   if (literal.kind == LiteralKind::list) {
-    if (!expected.element) mistakes.add(literal.place, misfit(literal, expected));
+    if (!expected.element) errors.add(literal.place, misfit(literal, expected));
     return;
   }
   if (type->kind == TypeDefinition::Kind::enumeration) {
     if (literal.kind != LiteralKind::enumerator)
-      mistakes.add(literal.place, fmt::format("Enum \"{}\" cannot represent non-enum value: {}.",
-                                              expected.text(), literal.text()));
+      errors.add(literal.place, fmt::format("Enum \"{}\" cannot represent non-enum value: {}.",
+                                            expected.text(), literal.text()));
     else if (std::ranges::find(type->words, literal.raw, &WordDefinition::name) ==
              type->words.end())
-      mistakes.add(literal.place, fmt::format("Value \"{}\" does not exist in \"{}\" enum.",
-                                              literal.text(), expected.text()));
+      errors.add(literal.place, fmt::format("Value \"{}\" does not exist in \"{}\" enum.",
+                                            literal.text(), expected.text()));
     return;
   }
   // Other scalars than these say for themselves what they take.
   constexpr std::string_view checked[] = {"Int", "Float", "String", "Boolean", "ID"};
   if (std::ranges::find(checked, type->name) == std::end(checked)) return;
-  if (!fits_scalar(literal.kind, type->name))
-    mistakes.add(literal.place, misfit(literal, expected));
+  if (!fits_scalar(literal.kind, type->name)) errors.add(literal.place, misfit(literal, expected));
 }
 
 void check_variable(const Literal& use, const VariableDefinition& variable,
-                    const TypeReference& expected, bool place_has_default, Mistakes& mistakes) {
+                    const TypeReference& expected, bool place_has_default, QueryErrors& errors) {
   const bool has_value =
       variable.default_value && variable.default_value->kind != LiteralKind::null;
   const bool is_required = expected.is_required && !has_value && !place_has_default;
   if (is_compatible(variable.type, expected, is_required)) return;
-  mistakes.add(use.place,
-               fmt::format("Variable \"{}\" of type \"{}\" used in position expecting type \"{}\".",
-                           use.text(), variable.type.text(), expected.text()));
+  errors.add(use.place,
+             fmt::format("Variable \"{}\" of type \"{}\" used in position expecting type \"{}\".",
+                         use.text(), variable.type.text(), expected.text()));
 }
 
 }  // namespace alloy::graphql

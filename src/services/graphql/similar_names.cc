@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/closest_name.h"
+#include "base/formats/closest_name.h"
 
 namespace alloy::graphql {
 namespace {

@@ -8,7 +8,7 @@
 #include "services/graphql/field_conflicts.h"
 #include "services/graphql/fragment_check.h"
 #include "services/graphql/literal_check.h"
-#include "services/graphql/mistakes.h"
+#include "services/graphql/query_errors.h"
 #include "services/graphql/similar_names.h"
 
 namespace alloy::graphql {
@@ -22,7 +22,7 @@ class Validator {
   Validator(const Document& document, const Schema& schema)
       : document_(document), schema_(schema) {}
 
-  std::vector<Mistake> run();
+  std::vector<QueryError> run();
 
  private:
   void visit(const Operation& operation);
@@ -45,13 +45,13 @@ class Validator {
   void check_unique(const Arguments& arguments);
   template <class... T>
   void refuse(Place place, fmt::format_string<T...> message, T&&... parts) {
-    mistakes_.add(place, fmt::format(message, std::forward<T>(parts)...));
+    errors_.add(place, fmt::format(message, std::forward<T>(parts)...));
   }
 
   const Document& document_;
   const Schema& schema_;
-  Mistakes mistakes_{mistakes_max};
-  FieldConflicts conflicts_{document_, mistakes_};
+  QueryErrors errors_{errors_max};
+  FieldConflicts conflicts_{document_, errors_};
   const Operation* operation_ = nullptr;       // Null in fragments that are checked for themselves.
   std::set<std::string_view> used_variables_;  // Variables that the operation uses.
   // Fragments that the operation or fragment has visited.
@@ -59,20 +59,20 @@ class Validator {
   std::set<std::string_view> used_fragments_;  // Fragments that any operation uses.
 };
 
-std::vector<Mistake> Validator::run() {
-  check_fragments(document_, mistakes_);
-  if (!mistakes_.is_empty()) return mistakes_.take();
+std::vector<QueryError> Validator::run() {
+  check_fragments(document_, errors_);
+  if (!errors_.is_empty()) return errors_.take();
   for (const Operation& operation : document_.operations) {
-    if (mistakes_.is_full()) break;
+    if (errors_.is_full()) break;
     visited_fragments_.clear();
     visit(operation);
   }
   for (const Fragment& fragment : document_.fragments) {
-    if (mistakes_.is_full()) break;
+    if (errors_.is_full()) break;
     visited_fragments_.clear();
     visit(fragment);
   }
-  return mistakes_.take();
+  return errors_.take();
 }
 
 void Validator::visit(const Operation& operation) {
@@ -147,7 +147,7 @@ void Validator::visit(const Fragment& fragment) {
 
 void Validator::visit(const std::vector<Selection>& selections, const TypeDefinition* parent) {
   for (const Selection& selection : selections) {
-    if (mistakes_.is_full()) return;
+    if (errors_.is_full()) return;
     switch (selection.kind) {
       case Selection::Kind::field:
         visit_field(selection, parent);
@@ -300,7 +300,7 @@ void Validator::visit(const Literal& literal, const TypeReference* expected,
                                      : nullptr;
   for (const Argument& member : literal.members) visit(member.value, element, false);
   if (literal.kind != Literal::Kind::variable) {
-    if (expected != nullptr) check_literal(literal, *expected, schema_, mistakes_);
+    if (expected != nullptr) check_literal(literal, *expected, schema_, errors_);
     return;
   }
   if (operation_ == nullptr) return;
@@ -309,7 +309,7 @@ void Validator::visit(const Literal& literal, const TypeReference* expected,
   if (variable != variables.end()) {
     used_variables_.insert(literal.raw);
     if (expected != nullptr)
-      check_variable(literal, *variable, *expected, place_has_default, mistakes_);
+      check_variable(literal, *variable, *expected, place_has_default, errors_);
   } else if (operation_->name.empty()) {
     refuse(literal.place, "Variable \"{}\" is not defined.", literal.text());
   } else {
@@ -320,7 +320,7 @@ void Validator::visit(const Literal& literal, const TypeReference* expected,
 
 }  // namespace
 
-std::vector<Mistake> validate(const Document& document, const Schema& schema) {
+std::vector<QueryError> validate(const Document& document, const Schema& schema) {
   return Validator(document, schema).run();
 }
 

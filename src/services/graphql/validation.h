@@ -9,11 +9,11 @@
 
 namespace alloy::graphql {
 
-// Further mistakes are omitted.
-inline constexpr size_t mistakes_max = 100;
+// Further errors are omitted.
+inline constexpr size_t errors_max = 100;
 
-// Returns all mistakes, in the same order as Grafana Alloy. A mistake in a fragment is reported for
+// Returns all errors, in the same order as Grafana Alloy. An error in a fragment is reported for
 // each operation that uses it, and once for the fragment itself.
-std::vector<Mistake> validate(const Document& document, const Schema& schema);
+std::vector<QueryError> validate(const Document& document, const Schema& schema);
 
 }  // namespace alloy::graphql

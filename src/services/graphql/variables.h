@@ -5,7 +5,7 @@
 #include <map>
 #include <string_view>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 #include "services/graphql/response.h"
 #include "services/graphql/schema.h"
 #include "text/json/json_value.h"

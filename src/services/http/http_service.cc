@@ -7,7 +7,7 @@
 
 #include <fmt/ranges.h>
 
-#include "cluster/http_transport.h"
+#include "cluster/gossip/http_transport.h"
 #include "net/http/server/http_server.h"
 #include "net/url.h"
 #include "services/http/browser_guard.h"

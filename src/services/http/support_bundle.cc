@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
-#include "base/url_credentials.h"
 #include "services/http/http_router.h"
 #include "services/http/zip_archive.h"
 #include "services/profiling/cpu_profile.h"

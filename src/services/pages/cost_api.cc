@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "services/pages/api_answers.h"
-#include "signals/series_grouping.h"
+#include "signals/metrics/series_grouping.h"
 
 namespace alloy::pages {
 namespace {

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "base/memory_limit.h"
+#include "base/formats/url_credentials.h"
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
-#include "base/url_credentials.h"
 #include "services/http/component_json.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_graph.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 #include "signals/otlp/list.h"
 
 namespace alloy::otlp {

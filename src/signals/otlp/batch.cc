@@ -2,9 +2,9 @@
 
 #include <array>
 
+#include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/request_budget.h"
 

@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 
 namespace alloy::otlp {
 

@@ -17,8 +17,8 @@ struct Place {
   uint32_t column = 1;
 };
 
-// A mistake in a document, with its position.
-struct Mistake {
+// An error in a document, with its position.
+struct QueryError {
   std::string message;
   Place place;
 };

@@ -8,7 +8,7 @@
 namespace alloy::graphql {
 namespace {
 
-// Reads on after a mistake as if the document had ended, so that only the first one counts and no
+// Reads on after an error as if the document had ended, so that only the first one counts and no
 // rule has to look for it.
 class Parser {
  public:
@@ -19,7 +19,7 @@ class Parser {
   void expect_end() {
     if (token_.kind != Token::Kind::end) unexpected();
   }
-  const std::optional<Mistake>& mistake() const { return mistake_; }
+  const std::optional<QueryError>& mistake() const { return error_; }
 
  private:
   using Kind = Token::Kind;
@@ -51,14 +51,14 @@ class Parser {
   template <class T, class F>
   std::vector<T> some(std::string_view close, F item) {
     std::vector<T> items;
-    while (!mistake_ && !token_.is(close)) items.push_back(item());
+    while (!error_ && !token_.is(close)) items.push_back(item());
     if (items.empty())
       refuse(fmt::format("expected at least one definition, found {}", token_.kind_text()));
     skip(close);
     return items;
   }
 
-  // Counts how deep it is; what is too deep is a mistake.
+  // Counts how deep it is; what is too deep is an error.
   class Level {
    public:
     explicit Level(Parser& parser) : parser_(parser) {
@@ -75,7 +75,7 @@ class Parser {
 
   TokenReader reader_;
   Token token_;  // The next one.
-  std::optional<Mistake> mistake_;
+  std::optional<QueryError> error_;
   size_t depth_ = 0;
   size_t selection_count_ = 0;
 };
@@ -83,13 +83,13 @@ class Parser {
 // Gives the token that it leaves behind.
 Token Parser::advance() {
   Token last = std::move(token_);
-  token_ = mistake_ ? Token() : reader_.next();
+  token_ = error_ ? Token() : reader_.next();
   if (token_.kind == Kind::broken) refuse(std::move(token_.value));
   return last;
 }
 
 void Parser::refuse(std::string message) {
-  if (!mistake_) mistake_ = {std::move(message), token_.place};
+  if (!error_) error_ = {std::move(message), token_.place};
   token_ = {};
 }
 
@@ -123,7 +123,7 @@ std::string Parser::fragment_name() {
 
 Document Parser::document() {
   Document document;
-  while (!mistake_ && token_.kind != Kind::end) {
+  while (!error_ && token_.kind != Kind::end) {
     const bool begins_operation = token_.is("{") || token_.is_name("query") ||
                                   token_.is_name("mutation") || token_.is_name("subscription");
     if (begins_operation)
@@ -194,7 +194,7 @@ TypeReference Parser::type() {
 std::vector<Selection> Parser::selections() {
   const Level level(*this);
   expect("{");
-  if (mistake_) return {};
+  if (error_) return {};
   return some<Selection>("}", [this] { return selection(); });
 }
 
@@ -265,13 +265,13 @@ Literal Parser::literal(Variables variables) {
   Literal literal{.place = token_.place};
   if (skip("[")) {
     literal.kind = Literal::Kind::list;
-    while (!mistake_ && !skip("]")) {
+    while (!error_ && !skip("]")) {
       const Place place = token_.place;
       literal.members.push_back({"", place, this->literal(variables)});
     }
   } else if (skip("{")) {
     literal.kind = Literal::Kind::object;
-    while (!mistake_ && !skip("}")) literal.members.push_back(argument(variables));
+    while (!error_ && !skip("}")) literal.members.push_back(argument(variables));
   } else if (token_.is("$") && variables == Variables::allowed) {
     literal.kind = Literal::Kind::variable;
     advance();
@@ -294,18 +294,19 @@ Literal Parser::literal(Variables variables) {
 
 }  // namespace
 
-std::expected<Document, Mistake> parse_document(std::string_view text) {
+std::expected<Document, QueryError> parse_document(std::string_view text) {
   if (text.size() > document_bytes_max)
-    return std::unexpected(Mistake{fmt::format("the query has {} bytes, and {} at most are allowed",
-                                               text.size(), document_bytes_max),
-                                   {}});
+    return std::unexpected(
+        QueryError{fmt::format("the query has {} bytes, and {} at most are allowed", text.size(),
+                               document_bytes_max),
+                   {}});
   Parser parser(text);
   Document document = parser.document();
   if (parser.mistake()) return std::unexpected(*parser.mistake());
   return document;
 }
 
-std::expected<TypeReference, Mistake> parse_type(std::string_view text) {
+std::expected<TypeReference, QueryError> parse_type(std::string_view text) {
   Parser parser(text);
   TypeReference type = parser.type();
   parser.expect_end();

@@ -6,12 +6,12 @@
 namespace alloy::graphql {
 namespace {
 
-// "line:column: message" of the mistake; empty if there is none.
-std::string mistake_in(std::string_view text) {
+// "line:column: message" of the error; empty if there is none.
+std::string error_in(std::string_view text) {
   const auto document = parse_document(text);
   if (document) return "";
-  const Mistake& mistake = document.error();
-  return fmt::format("{}:{}: {}", mistake.place.line, mistake.place.column, mistake.message);
+  const QueryError& error = document.error();
+  return fmt::format("{}:{}: {}", error.place.line, error.place.column, error.message);
 }
 
 std::string repeated(std::string_view text, size_t times) {
@@ -67,34 +67,33 @@ TEST_CASE("texts in GraphQL know escapes, and blocks lose their indentation") {
 }
 
 TEST_CASE("a mistake in a GraphQL document is told with its place") {
-  CHECK(mistake_in("{ alloy { ") == "1:11: Expected Name, found <EOF>");
-  CHECK(mistake_in("{ é") == "1:3: Cannot parse the unexpected character \"é\".");
-  CHECK(mistake_in("{ a(b: \"é\") ) }") == "1:13: Expected Name, found )");
-  CHECK(mistake_in("hello") == "1:1: Unexpected Name \"hello\"");
-  CHECK(mistake_in("{ a\n}\n}") == "3:1: Unexpected }");
-  CHECK(mistake_in("{ }") == "1:3: expected at least one definition, found }");
-  CHECK(mistake_in("{ a() }") == "1:5: expected at least one definition, found )");
-  CHECK(mistake_in("query q") == "1:8: Expected {, found <EOF>");
-  CHECK(mistake_in("fragment f of T { a }") == "1:12: Expected \"on\", found Name \"of\"");
-  CHECK(mistake_in("fragment on on T { a }") == "1:10: Unexpected Name \"on\"");
-  CHECK(mistake_in("query($a: Int = $b) { a }") == "1:17: Unexpected $");
-  CHECK(mistake_in("{ a(b: 'x') }") == "1:8: Texts stand in double quotes, not in single ones.");
-  CHECK(mistake_in("{ a(b: \"x) }\n") == "1:13: Unterminated string.");
-  CHECK(mistake_in("{ a(b: \"\\q\") }") == "1:10: Invalid character escape sequence: \\q.");
-  CHECK(mistake_in("{ a(b: 01) }") == "1:9: Invalid number, unexpected digit after 0: \"1\".");
-  CHECK(mistake_in("{ a(b: 1.) }") == "1:10: Invalid number, expected digit but got: \")\".");
+  CHECK(error_in("{ alloy { ") == "1:11: Expected Name, found <EOF>");
+  CHECK(error_in("{ é") == "1:3: Cannot parse the unexpected character \"é\".");
+  CHECK(error_in("{ a(b: \"é\") ) }") == "1:13: Expected Name, found )");
+  CHECK(error_in("hello") == "1:1: Unexpected Name \"hello\"");
+  CHECK(error_in("{ a\n}\n}") == "3:1: Unexpected }");
+  CHECK(error_in("{ }") == "1:3: expected at least one definition, found }");
+  CHECK(error_in("{ a() }") == "1:5: expected at least one definition, found )");
+  CHECK(error_in("query q") == "1:8: Expected {, found <EOF>");
+  CHECK(error_in("fragment f of T { a }") == "1:12: Expected \"on\", found Name \"of\"");
+  CHECK(error_in("fragment on on T { a }") == "1:10: Unexpected Name \"on\"");
+  CHECK(error_in("query($a: Int = $b) { a }") == "1:17: Unexpected $");
+  CHECK(error_in("{ a(b: 'x') }") == "1:8: Texts stand in double quotes, not in single ones.");
+  CHECK(error_in("{ a(b: \"x) }\n") == "1:13: Unterminated string.");
+  CHECK(error_in("{ a(b: \"\\q\") }") == "1:10: Invalid character escape sequence: \\q.");
+  CHECK(error_in("{ a(b: 01) }") == "1:9: Invalid number, unexpected digit after 0: \"1\".");
+  CHECK(error_in("{ a(b: 1.) }") == "1:10: Invalid number, expected digit but got: \")\".");
 }
 
 TEST_CASE("a GraphQL document has limits") {
-  CHECK(mistake_in(repeated("{a", nesting_max) + repeated("}", nesting_max)).empty());
-  CHECK(mistake_in(repeated("{a", 100'000)) ==
-        "1:129: the query is nested more than 64 levels deep");
-  CHECK(mistake_in("{a(b:" + repeated("[", 100'000)).ends_with("more than 64 levels deep"));
-  CHECK(mistake_in("query($a:" + repeated("[", 100'000)).ends_with("more than 64 levels deep"));
-  CHECK(mistake_in("{" + repeated("a ", selections_max) + "}").empty());
-  CHECK(mistake_in("{" + repeated("a ", selections_max + 1) + "}") ==
+  CHECK(error_in(repeated("{a", nesting_max) + repeated("}", nesting_max)).empty());
+  CHECK(error_in(repeated("{a", 100'000)) == "1:129: the query is nested more than 64 levels deep");
+  CHECK(error_in("{a(b:" + repeated("[", 100'000)).ends_with("more than 64 levels deep"));
+  CHECK(error_in("query($a:" + repeated("[", 100'000)).ends_with("more than 64 levels deep"));
+  CHECK(error_in("{" + repeated("a ", selections_max) + "}").empty());
+  CHECK(error_in("{" + repeated("a ", selections_max + 1) + "}") ==
         "1:10002: the query has more than 5000 fields");
-  CHECK(mistake_in(repeated(" ", document_bytes_max + 1)) ==
+  CHECK(error_in(repeated(" ", document_bytes_max + 1)) ==
         "1:1: the query has 262145 bytes, and 262144 at most are allowed");
 }
 

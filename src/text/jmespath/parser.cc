@@ -155,8 +155,8 @@ Result<Node> Parser::literal(const Token& token) {
   }
   const auto value = parse_json(text, *node.memory);
   if (!value) {
-    std::string mistake = json_mistake(token.text);
-    return fail(mistake.empty() ? "invalid JSON literal" : std::move(mistake), ErrorKind::invalid);
+    std::string error = json_error(token.text);
+    return fail(error.empty() ? "invalid JSON literal" : std::move(error), ErrorKind::invalid);
   }
   node.literal = *value;
   return node;

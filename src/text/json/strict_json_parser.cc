@@ -3,7 +3,7 @@
 namespace alloy {
 namespace {
 
-// Only the mistakes matter.
+// Only the errors matter.
 struct Nothing {
   struct Value {};
   struct Member {
@@ -20,7 +20,7 @@ struct Nothing {
 
 }  // namespace
 
-std::string json_mistake(std::string_view text) {
+std::string json_error(std::string_view text) {
   const auto read = StrictJsonParser<Nothing>(text, JsonReader::standard).run();
   return read ? std::string() : read.error().message();
 }

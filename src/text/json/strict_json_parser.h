@@ -1,4 +1,4 @@
-// Reads JSON (RFC 8259) strictly and names each mistake in the words of the real program. What is
+// Reads JSON (RFC 8259) strictly and names each error in the words of the real program. What is
 // made of it is up to a Maker:
 //
 //   struct Maker {
@@ -28,10 +28,10 @@
 namespace alloy {
 
 // Grafana Alloy reads JSON with two libraries. That of json_path keeps whole numbers whole and
-// gives numbers that are too large as texts; and each has its own words for mistakes.
+// gives numbers that are too large as texts; and each has its own words for errors.
 enum class JsonReader : unsigned char { standard, json_path };
 
-namespace json_mistakes {
+namespace json_errors {
 
 inline constexpr int json_depth_max = 1000;
 inline constexpr size_t fraction_digits_max = 17;  // With more, json_path gives the text.
@@ -66,7 +66,7 @@ inline std::string quote_character(char c) {
   return text;
 }
 
-}  // namespace json_mistakes
+}  // namespace json_errors
 
 template <class Maker>
 class StrictJsonParser {
@@ -78,13 +78,13 @@ class StrictJsonParser {
   Result<Value> run() {
     TRY(Value value, read_value(0));
     skip_blanks();
-    if (at_ < text_.size()) return unexpected(json_mistakes::end_of_text);
+    if (at_ < text_.size()) return unexpected(json_errors::end_of_text);
     return value;
   }
 
  private:
   // The error for the character here.
-  std::unexpected<Error> unexpected(const json_mistakes::Expected& expected) const {
+  std::unexpected<Error> unexpected(const json_errors::Expected& expected) const {
     const bool is_end = at_ >= text_.size();
     if (dialect_ == JsonReader::json_path) {
       const std::string_view before = text_.substr(0, at_);
@@ -99,12 +99,12 @@ class StrictJsonParser {
       return fail("unexpected end of JSON input", ErrorKind::invalid);
     }
     const char found = is_end ? ' ' : text_[at_];
-    return fail(fmt::format("invalid character {} {}", json_mistakes::quote_character(found),
-                            expected.where),
-                ErrorKind::invalid);
+    return fail(
+        fmt::format("invalid character {} {}", json_errors::quote_character(found), expected.where),
+        ErrorKind::invalid);
   }
   std::unexpected<Error> unexpected(std::string_view where) const {
-    return unexpected(json_mistakes::Expected{where});
+    return unexpected(json_errors::Expected{where});
   }
   bool is_at(char c) const { return at_ < text_.size() && text_[at_] == c; }
   bool is_at_digit() const { return at_ < text_.size() && text_[at_] >= '0' && text_[at_] <= '9'; }
@@ -129,7 +129,7 @@ class StrictJsonParser {
 
 template <class Maker>
 Result<typename Maker::Value> StrictJsonParser<Maker>::read_value(int depth) {
-  if (depth > json_mistakes::json_depth_max) return fail("exceeded max depth", ErrorKind::invalid);
+  if (depth > json_errors::json_depth_max) return fail("exceeded max depth", ErrorKind::invalid);
   skip_blanks();
   if (at_ >= text_.size()) return unexpected("");
   switch (text_[at_]) {
@@ -149,7 +149,7 @@ Result<typename Maker::Value> StrictJsonParser<Maker>::read_value(int depth) {
       return read_literal("null", Value{});
     default:
       if (is_at('-') || is_at_digit()) return read_number();
-      return unexpected(json_mistakes::value_start);
+      return unexpected(json_errors::value_start);
   }
 }
 
@@ -203,7 +203,7 @@ Result<typename Maker::Value> StrictJsonParser<Maker>::read_number() {
       return error == std::errc() ? Maker::integer(whole) : Maker::string(std::move(number));
     }
     const size_t fraction_end = std::min(number.find_first_of("eE"), number.size());
-    if (fraction_end > point + 1 + json_mistakes::fraction_digits_max)
+    if (fraction_end > point + 1 + json_errors::fraction_digits_max)
       return Maker::string(std::move(number));
   }
   double value = std::strtod(number.c_str(), nullptr);
@@ -229,7 +229,7 @@ Result<typename Maker::Value> StrictJsonParser<Maker>::read_array(int depth) {
     elements.push_back(std::move(element));
     skip_blanks();
     if (is_at(']')) break;
-    if (!is_at(',')) return unexpected(json_mistakes::array_continuation);
+    if (!is_at(',')) return unexpected(json_errors::array_continuation);
     ++at_;
   }
   ++at_;
@@ -248,16 +248,16 @@ Result<typename Maker::Value> StrictJsonParser<Maker>::read_object(int depth) {
   for (;;) {
     skip_blanks();
     if (!is_at('"'))
-      return unexpected(members.empty() ? json_mistakes::first_key : json_mistakes::next_key);
+      return unexpected(members.empty() ? json_errors::first_key : json_errors::next_key);
     TRY(std::string key, read_string());
     skip_blanks();
-    if (!is_at(':')) return unexpected(json_mistakes::colon);
+    if (!is_at(':')) return unexpected(json_errors::colon);
     ++at_;
     TRY(Value value, read_value(depth));
     members.push_back({std::move(key), std::move(value)});
     skip_blanks();
     if (is_at('}')) break;
-    if (!is_at(',')) return unexpected(json_mistakes::object_continuation);
+    if (!is_at(',')) return unexpected(json_errors::object_continuation);
     ++at_;
   }
   ++at_;
@@ -333,6 +333,6 @@ Result<> StrictJsonParser<Maker>::read_escape(std::string& out) {
 }
 
 // Returns the reason why a text isn't JSON, or an empty message if it is.
-std::string json_mistake(std::string_view text);
+std::string json_error(std::string_view text);
 
 }  // namespace alloy

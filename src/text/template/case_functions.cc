@@ -1,8 +1,8 @@
 // Functions that change the case of texts, or divide words by it.
 #include <vector>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "text/go_strings.h"
 #include "text/template/functions.h"
 

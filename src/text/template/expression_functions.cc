@@ -4,7 +4,7 @@
 #include <mutex>
 #include <optional>
 
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 #include "text/template/functions.h"
 
 namespace alloy::go_template {

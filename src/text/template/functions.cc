@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "base/civil_time.h"
 #include "base/text.h"
+#include "base/time/civil_time.h"
 
 namespace alloy::go_template {
 

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 
 namespace alloy::go_template {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/duration.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "text/json/json_value.h"
 
 namespace alloy::go_template {

@@ -223,7 +223,7 @@ class Formatter {
   size_t at_ = 0;
   size_t next_ = 0;  // The argument for the next directive.
   FormatFlags flags_;
-  bool is_reordered_ = false;  // An index was used somewhere: unused arguments are no mistake.
+  bool is_reordered_ = false;  // An index was used somewhere: unused arguments are no error.
   bool is_index_good_ = true;
   bool is_after_index_ = false;
 };

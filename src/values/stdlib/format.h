@@ -1,4 +1,4 @@
-// string.format: the directives of Go's fmt package, with its spelling of every mistake.
+// string.format: the directives of Go's fmt package, with its spelling of every error.
 #pragma once
 
 #include <span>

@@ -25,7 +25,7 @@ struct ValueMaker {
 
 Result<Value> decode_json(std::string_view text, JsonReader dialect) {
   if (dialect == JsonReader::standard && text.size() >= large_json_size) {
-    if (std::string mistake = json_mistake(text); !mistake.empty())
+    if (std::string mistake = json_error(text); !mistake.empty())
       return fail(std::move(mistake), ErrorKind::invalid);
     return read_large_json(text);
   }

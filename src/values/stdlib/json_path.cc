@@ -5,7 +5,7 @@
 
 #include <re2/re2.h>
 
-#include "base/matchable_text.h"
+#include "base/formats/matchable_text.h"
 #include "base/text.h"
 #include "values/stdlib/json_decode.h"
 #include "values/stdlib/library.h"

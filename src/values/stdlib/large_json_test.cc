@@ -5,7 +5,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/is_sanitized.h"
+#include "base/system/is_sanitized.h"
 #include "values/evaluation_test.h"
 #include "values/stdlib/json_decode.h"
 

@@ -24,7 +24,7 @@ Value text_function(CallResult (*call)(std::span<const std::string> arguments));
 // The object with the given members.
 Value make_namespace(std::initializer_list<std::pair<std::string_view, Value>> members);
 
-// The mistakes of calls, in the words of Grafana Alloy.
+// The errors of calls, in the words of Grafana Alloy.
 CallError wrong_count(size_t expected, size_t actual);
 CallError wrong_argument(size_t argument, const Value& value, std::string predicate);
 CallError too_few(size_t expected, size_t actual);

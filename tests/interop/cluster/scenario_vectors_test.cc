@@ -1,7 +1,7 @@
 // Step by step what real nodes did with each message: membership and node roles.
 #include <doctest/doctest.h>
 
-#include "cluster/membership.h"
+#include "cluster/gossip/membership.h"
 #include "cluster/roles.h"
 #include "cluster/timings.h"
 #include "interop/cluster/vectors.h"

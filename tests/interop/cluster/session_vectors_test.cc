@@ -1,9 +1,9 @@
 // Whole sessions of real nodes, recorded: one of ours hears everything that was said in them.
 #include <doctest/doctest.h>
 
+#include "cluster/gossip/packet.h"
+#include "cluster/gossip/stream_scanner.h"
 #include "cluster/node.h"
-#include "cluster/packet.h"
-#include "cluster/stream_scanner.h"
 #include "interop/cluster/vectors.h"
 
 namespace alloy::cluster {

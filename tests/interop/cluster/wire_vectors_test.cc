@@ -1,8 +1,8 @@
 // Every message, packet and frame of the recorded vectors, byte for byte.
 #include <doctest/doctest.h>
 
-#include "cluster/messages.h"
-#include "cluster/packet.h"
+#include "cluster/gossip/messages.h"
+#include "cluster/gossip/packet.h"
 #include "interop/cluster/vectors.h"
 
 namespace alloy::cluster {

@@ -1,4 +1,4 @@
-// Checks the arguments as Beyla does, so that mistakes are reported with the configuration.
+// Checks the arguments as Beyla does, so that errors are reported with the configuration.
 #include <algorithm>
 #include <initializer_list>
 

@@ -23,7 +23,7 @@ namespace alloy::beyla::ebpf {
 namespace {
 
 constexpr int poll_milliseconds = 200;
-constexpr Duration patience = 5s;  // With a child that is asked to end.
+constexpr Duration exit_timeout = 5s;  // With a child that is asked to end.
 constexpr size_t line_bytes_max = 64 << 10;
 
 class Descriptor {
@@ -158,7 +158,7 @@ int follow(pid_t pid, int output, const Child& child, const StopToken& stop) {
     const SteadyTime now = real_clock().steady();
     if (deadline == SteadyTime::max()) {
       ::kill(pid, SIGTERM);
-      deadline = now + patience;
+      deadline = now + exit_timeout;
     } else if (now >= deadline) {
       ::kill(pid, SIGKILL);
     }

@@ -9,7 +9,7 @@
 #include "component/component.h"
 #include "components/beyla/ebpf/beyla_config.h"
 #include "components/beyla/ebpf/child.h"
-#include "components/beyla/ebpf/telemetry_intake.h"
+#include "components/beyla/ebpf/telemetry_forwarder.h"
 #include "components/beyla/ebpf/two_names.h"
 #include "net/http/client/http_client.h"
 #include "net/http/server/http_server.h"
@@ -70,9 +70,9 @@ class BeylaEbpf final : public ComponentWith<Arguments, Exports> {
  public:
   explicit BeylaEbpf(Options options)
       : ComponentWith(std::move(options)),
-        intake_(std::make_shared<TelemetryIntake>(logger())),
+        forwarder_(std::make_shared<TelemetryForwarder>(logger())),
         metrics_(std::make_shared<MetricsSource>()) {}
-  ~BeylaEbpf() override { intake_->set_output({}); }
+  ~BeylaEbpf() override { forwarder_->set_output({}); }
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
@@ -83,7 +83,7 @@ class BeylaEbpf final : public ComponentWith<Arguments, Exports> {
   Task<bool> responds(StopToken stop) const;
   Task<> pause_after_failure(StopToken changed);
 
-  const std::shared_ptr<TelemetryIntake> intake_;
+  const std::shared_ptr<TelemetryForwarder> forwarder_;
   const std::shared_ptr<MetricsSource> metrics_;
   ComponentHttp::Registration registration_;
   Arguments arguments_;
@@ -108,7 +108,7 @@ Result<> BeylaEbpf::update(Arguments arguments) {
                                           {"job", "beyla"}})})});
     }
   }
-  intake_->set_output(arguments.output.value_or(OutputArguments()));
+  forwarder_->set_output(arguments.output.value_or(OutputArguments()));
   arguments_ = std::move(arguments);
   failures_ = 0;
   std::exchange(changed_, StopSource()).request_stop();
@@ -148,8 +148,8 @@ Task<> BeylaEbpf::pause_after_failure(StopToken changed) {
 
 // One run of Beyla, with a server for its exports and a task that checks whether it responds.
 Task<> BeylaEbpf::run_beyla(std::string program, StopToken stop) {
-  const auto handler = [intake = intake_](net::ServerRequest request) {
-    return TelemetryIntake::answer(intake, std::move(request));
+  const auto handler = [forwarder = forwarder_](net::ServerRequest request) {
+    return TelemetryForwarder::answer(forwarder, std::move(request));
   };
   auto server = net::HttpServer::create(options().executor.any(), {}, handler);
   // A port that is free now: Beyla can't say which one it has chosen.

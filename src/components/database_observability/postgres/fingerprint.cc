@@ -1,7 +1,7 @@
 // One name for all statements that differ only in values, as PostgreSQL's own parser sees them.
 #include <pg_query.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 #include "components/database_observability/postgres/collectors.h"
 
 namespace alloy::database_observability::postgres {

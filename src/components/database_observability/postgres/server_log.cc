@@ -4,7 +4,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/database_observability/postgres/collectors.h"
 
 namespace alloy::database_observability::postgres {

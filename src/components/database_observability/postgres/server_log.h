@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 #include "components/database_observability/shared/entry.h"
 #include "components/shared/exporter/metrics.h"
 #include "signals/logs_receiver.h"

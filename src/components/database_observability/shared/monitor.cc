@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration reconnect_interval = 30s;
 constexpr Duration ownership_interval = 5s;
-constexpr Duration round_time_max = 30s;  // For all collectors that are due together.
-constexpr Duration patience = 30s;        // With receivers that take nothing.
+constexpr Duration round_time_max = 30s;    // For all collectors that are due together.
+constexpr Duration delivery_timeout = 30s;  // With receivers that take nothing.
 constexpr Duration pause = 1s;
 constexpr Duration shortest_interval = 100ms;  // A collect_interval of 0 would load the database.
 
@@ -140,7 +140,7 @@ Task<> Monitor::hand_on(std::vector<Entry> entries, const Server* server, StopTo
       builder.batch(Delivery::create([count_as_dropped](Delivery::Outcome outcome) {
         if (outcome == Delivery::Outcome::failed) count_as_dropped();
       }));
-  const SteadyTime end = real_clock().steady() + patience;
+  const SteadyTime end = real_clock().steady() + delivery_timeout;
   while (true) {
     const auto taken = receivers_->receive(batch);
     if (taken) co_return;

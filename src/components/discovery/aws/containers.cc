@@ -82,14 +82,14 @@ class Containers final : public RefreshDiscoverer {
 
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;
   // Asks with a JSON object, which lacks its closing bracket.
-  Task<Result<>> ask(std::string action, std::string question, Use use, StopToken stop);
+  Task<Result<>> ask(std::string action, std::string request, Use use, StopToken stop);
   Task<Result<Names>> list(std::string action, std::string cluster, std::string list,
                            StopToken stop);
-  // Describes things in portions; `question` has what else is asked.
-  Task<Result<>> describe(std::string action, std::string question, std::string member, Names names,
+  // Describes things in portions; `request` has what else is asked.
+  Task<Result<>> describe(std::string action, std::string request, std::string member, Names names,
                           size_t at_once, Use use, StopToken stop);
   // Finds those of the things named that there are. A filter selects them: one id of something that
-  // has just ended, or of a machine outside of AWS, would fail the whole question.
+  // has just ended, or of a machine outside of AWS, would fail the whole request.
   Task<Result<std::vector<XmlElement>>> ask_machines(std::string action, std::string filter,
                                                      Names names, std::string set, StopToken stop);
   Task<Result<>> find_machines(Names containers, Names interfaces, std::string cluster,
@@ -107,11 +107,11 @@ std::string member(std::string_view name, std::string_view value) {
   return out;
 }
 
-Task<Result<>> Containers::ask(std::string action, std::string question, Use use, StopToken stop) {
+Task<Result<>> Containers::ask(std::string action, std::string request, Use use, StopToken stop) {
   net::Headers headers = {{"Content-Type", "application/x-amz-json-1.1"},
                           {"X-Amz-Target", "AmazonEC2ContainerServiceV20141113." + action}};
   auto body =
-      co_await api_.send({.headers = std::move(headers), .body = question + "}"}, std::move(stop));
+      co_await api_.send({.headers = std::move(headers), .body = request + "}"}, std::move(stop));
   if (!body) co_return std::unexpected(std::move(body).error().with_context(action));
   CO_TRY(const auto document, JsonDocument::parse(*body));
   use(document.root());
@@ -123,22 +123,22 @@ Task<Result<Containers::Names>> Containers::list(std::string action, std::string
   Names names;
   std::string next;
   do {
-    std::string question = "{\"maxResults\":100";
-    if (!cluster.empty()) question += "," + member("cluster", cluster);
-    if (!next.empty()) question += "," + member("nextToken", next);
+    std::string request = "{\"maxResults\":100";
+    if (!cluster.empty()) request += "," + member("cluster", cluster);
+    if (!next.empty()) request += "," + member("nextToken", next);
     const auto add = [&](JsonNode page) {
       for (const std::string_view name : page[list].texts()) names.emplace_back(name);
       next = page["nextToken"].text();
     };
-    CO_TRY(co_await ask(action, std::move(question), add, stop));
+    CO_TRY(co_await ask(action, std::move(request), add, stop));
   } while (!next.empty());
   co_return names;
 }
 
-Task<Result<>> Containers::describe(std::string action, std::string question, std::string member,
+Task<Result<>> Containers::describe(std::string action, std::string request, std::string member,
                                     Names names, size_t at_once, Use use, StopToken stop) {
   for (size_t begin = 0; begin < names.size(); begin += at_once) {
-    std::string portion = fmt::format("{}\"{}\":[", question, member);
+    std::string portion = fmt::format("{}\"{}\":[", request, member);
     for (size_t i = begin; i < std::min(names.size(), begin + at_once); ++i) {
       if (i > begin) portion += ',';
       append_json_string(portion, names[i]);
@@ -153,13 +153,13 @@ Task<Result<std::vector<XmlElement>>> Containers::ask_machines(std::string actio
                                                                std::string set, StopToken stop) {
   std::vector<XmlElement> found;
   for (size_t begin = 0; begin < names.size(); begin += descriptions_max) {
-    std::multimap<std::string, std::string> question = {
+    std::multimap<std::string, std::string> request = {
         {"Action", action}, {"Version", "2016-11-15"}, {"Filter.1.Name", filter}};
     for (size_t i = begin; i < std::min(names.size(), begin + descriptions_max); ++i)
-      question.emplace(fmt::format("Filter.1.Value.{}", i - begin + 1), names[i]);
+      request.emplace(fmt::format("Filter.1.Value.{}", i - begin + 1), names[i]);
     net::Headers headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
     auto body = co_await machines_.send(
-        {.headers = std::move(headers), .body = net::encode_query(question)}, stop);
+        {.headers = std::move(headers), .body = net::encode_query(request)}, stop);
     if (!body) co_return std::unexpected(std::move(body).error().with_context(action));
     CO_TRY(const auto root, parse_xml(*body));
     std::ranges::copy(root[set].children, std::back_inserter(found));

@@ -97,14 +97,14 @@ struct Arguments {
             .enable_http2 = enable_http2,
             .http_headers = http_headers};
   }
-  cloud_tokens::AzureLogin login(const clouds::Surroundings& surroundings) const {
+  cloud_tokens::AzureLogin login(const clouds::CloudContext& cloud_context) const {
     using namespace cloud_tokens;
     if (oauth) return AzureSecret{oauth->tenant_id, oauth->client_id, oauth->client_secret.value};
     if (managed_identity) return AzureManagedIdentity{managed_identity->client_id};
     if (sdk_auth) return AzureDefault{sdk_auth->tenant_id};
-    return AzureWorkload{.tenant = surroundings.variable("AZURE_TENANT_ID"),
-                         .client = surroundings.variable("AZURE_CLIENT_ID"),
-                         .token_file = surroundings.variable("AZURE_FEDERATED_TOKEN_FILE")};
+    return AzureWorkload{.tenant = cloud_context.variable("AZURE_TENANT_ID"),
+                         .client = cloud_context.variable("AZURE_CLIENT_ID"),
+                         .token_file = cloud_context.variable("AZURE_FEDERATED_TOKEN_FILE")};
   }
 };
 
@@ -264,9 +264,9 @@ Task<Result<std::vector<TargetGroup>>> Azure::refresh(StopToken stop) {
 Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {
   TRY(const Cloud cloud, find_cloud(arguments.environment));
   TRY(auto client, make_client(arguments.client(), context));
-  TRY(auto surroundings, make_cloud_surroundings(context));
-  auto login = arguments.login(*surroundings);
-  auto tokens = cloud_tokens::azure_tokens(std::move(surroundings),
+  TRY(auto cloud_context, make_cloud_context(context));
+  auto login = arguments.login(*cloud_context);
+  auto tokens = cloud_tokens::azure_tokens(std::move(cloud_context),
                                            {.authority = std::string(cloud.login) + '/',
                                             .scope = std::string(cloud.resource) + "/.default"},
                                            std::move(login));

@@ -80,10 +80,10 @@ Task<Result<std::vector<Target>>> Gce::find_targets(StopToken stop) {
 
 Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {
   TRY(auto client, make_client({.proxy = {.proxy_from_environment = true}}, context));
-  TRY(auto surroundings, make_cloud_surroundings(context));
+  TRY(auto cloud_context, make_cloud_context(context));
   return std::make_unique<Gce>(
       std::move(arguments), std::move(client),
-      cloud_tokens::google_tokens(std::move(surroundings), "", std::string(scope)), context);
+      cloud_tokens::google_tokens(std::move(cloud_context), "", std::string(scope)), context);
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 // Kubernetes cluster, and follows their changes.
 #include "components/discovery/shared/discovery.h"
 #include "components/shared/http_client_arguments.h"
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/target_watch.h"
 #include "net/http/client/http_client.h"
 

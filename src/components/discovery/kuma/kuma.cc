@@ -1,5 +1,5 @@
 // discovery.kuma makes targets of the data planes of a Kuma service mesh, as its control plane
-// assigns them for monitoring. A question names what is known already, and may be answered by
+// assigns them for monitoring. A request names what is known already, and may be answered by
 // "nothing new".
 #include "base/text.h"
 #include "components/discovery/shared/http_refresh.h"
@@ -82,7 +82,7 @@ class Kuma final : public Discoverer {
  private:
   // The targets; none when nothing has changed.
   Task<Result<std::optional<std::vector<Target>>>> ask(StopToken stop);
-  std::string question() const;
+  std::string cloud_request() const;
 
   Arguments arguments_;
   ClientPointer client_;
@@ -113,7 +113,7 @@ Kuma::Kuma(Arguments arguments, ClientPointer client, const DiscoveryContext& co
   durations_.add({});
 }
 
-std::string Kuma::question() const {
+std::string Kuma::cloud_request() const {
   std::string body = "{";
   const auto add = [&](std::string_view name, std::string_view value) {
     if (value.empty()) return;
@@ -131,7 +131,7 @@ std::string Kuma::question() const {
 }
 
 Task<Result<std::optional<std::vector<Target>>>> Kuma::ask(StopToken stop) {
-  const std::string body = question();
+  const std::string body = cloud_request();
   net::Request request{.method = "POST",
                        .url = url_,
                        .body = body,

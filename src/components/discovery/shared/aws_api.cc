@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "components/shared/aws/endpoints.h"
 #include "components/shared/clouds/retries.h"

@@ -44,16 +44,16 @@ Task<Result<std::vector<TargetGroup>>> Lightsail::refresh(StopToken stop) {
   std::vector<Target> targets;
   std::string next;
   do {
-    std::string question = "{}";
+    std::string request = "{}";
     if (!next.empty()) {
-      question = "{\"pageToken\":";
-      append_json_string(question, next);
-      question += "}";
+      request = "{\"pageToken\":";
+      append_json_string(request, next);
+      request += "}";
     }
     net::Headers headers = {{"Content-Type", "application/x-amz-json-1.1"},
                             {"X-Amz-Target", "Lightsail_20161128.GetInstances"}};
     auto body =
-        co_await api_.send({.headers = std::move(headers), .body = std::move(question)}, stop);
+        co_await api_.send({.headers = std::move(headers), .body = std::move(request)}, stop);
     if (!body)
       co_return std::unexpected(std::move(body).error().with_context("could not get instances"));
     CO_TRY(const auto document, JsonDocument::parse(*body));

@@ -3,8 +3,8 @@
 
 #include <charconv>
 
-#include "base/environment.h"
 #include "base/file.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "net/url.h"
 

@@ -39,9 +39,8 @@ Task<Result<net::Response>> CloudDiscoverer::send(net::Request request, StopToke
   }
 }
 
-Result<std::shared_ptr<clouds::Surroundings>> make_cloud_surroundings(
-    const DiscoveryContext& context) {
-  return clouds::make_surroundings(
+Result<std::shared_ptr<clouds::CloudContext>> make_cloud_context(const DiscoveryContext& context) {
+  return clouds::make_context(
       context.executor, context.clock,
       {.proxy = {.from_environment = true}, .user_agent = context.user_agent});
 }

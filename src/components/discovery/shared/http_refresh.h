@@ -2,7 +2,7 @@
 #pragma once
 
 #include "components/discovery/shared/refresh.h"
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 #include "components/shared/http_client_arguments.h"
 #include "net/http/client/http_client.h"
 #include "text/json_document.h"
@@ -83,8 +83,7 @@ class CloudDiscoverer : public HttpRefreshDiscoverer {
 
 // Creates the environment for finding credentials. Requests for them use the proxy in the
 // environment.
-Result<std::shared_ptr<clouds::Surroundings>> make_cloud_surroundings(
-    const DiscoveryContext& context);
+Result<std::shared_ptr<clouds::CloudContext>> make_cloud_context(const DiscoveryContext& context);
 
 // A URL without slashes at its end, for paths to be added.
 std::string without_slashes(std::string url);

@@ -76,7 +76,7 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
                             .blocking = options().executor.blocking()});
   }
 
-  // A port that is taken is no mistake of the configuration: it may become free.
+  // A port that is taken is no error of the configuration: it may become free.
   Task<Result<>> listen() {
     HttpServerArguments server;
     server.http.emplace();

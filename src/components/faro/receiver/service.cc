@@ -18,7 +18,7 @@ constexpr size_t body_bytes_max = 64 << 20;
 // That is harmless for one that arrives together with its headers.
 constexpr size_t unchecked_bytes_max = 4 << 10;
 // A page waits this long for its telemetry to be durable before it is asked to retry.
-constexpr Duration delivery_patience = 10s;
+constexpr Duration delivery_timeout = 10s;
 
 net::ServerResponse plain(int status, std::string text) {
   return {.status = status,
@@ -223,8 +223,7 @@ Task<Result<>> Service::deliver(std::string_view exporter, HandOn hand_on, StopT
     waiting->settlement = settlement;
     waiting->settled.notify();
   }));
-  if (passed &&
-      co_await waiting->settled.wait(std::move(stop), delivery_patience) != Wake::notified)
+  if (passed && co_await waiting->settled.wait(std::move(stop), delivery_timeout) != Wake::notified)
     passed = fail("not durable in time", ErrorKind::timeout);
   if (passed && waiting->settlement.outcome == Delivery::Outcome::failed) {
     const Refusal& refusal = waiting->settlement.refusal;

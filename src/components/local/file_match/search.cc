@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "text/glob.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::local::file_match {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
+#include "base/time/civil_time.h"
 #include "component/component.h"
 #include "signals/logs_receiver.h"
 #include "text/json/json_value.h"

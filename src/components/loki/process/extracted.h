@@ -12,7 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 
 namespace alloy::loki::process {
 

@@ -1,7 +1,7 @@
 // The whole component: batches in, batches out, with the clock in the test's hand.
 #include <malloc.h>
 
-#include "base/is_sanitized.h"
+#include "base/system/is_sanitized.h"
 #include "components/loki/process/testing/process_fixture.h"
 
 namespace alloy {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "text/json/json_value.h"
 
 namespace alloy::loki::process {

@@ -149,16 +149,16 @@ TEST_CASE("stage.timestamp finds the year that a time lacks: the last in which i
 }
 
 TEST_CASE("stage.labels and stage.static_labels want to be told something") {
-  const auto mistake = [](std::string_view stage) {
+  const auto error = [](std::string_view stage) {
     ProcessFixture process;
     const auto configured = process.configure(stage);
     return configured ? std::string() : configured.error().message();
   };
-  CHECK(mistake("stage.labels { values = null }").ends_with("label stage config cannot be empty"));
-  CHECK(mistake("stage.static_labels { values = null }")
+  CHECK(error("stage.labels { values = null }").ends_with("label stage config cannot be empty"));
+  CHECK(error("stage.static_labels { values = null }")
             .ends_with("static_labels stage config cannot be empty"));
-  CHECK(mistake("stage.labels { values = {} }").empty());
-  CHECK(mistake("stage.static_labels { values = {} }").empty());
+  CHECK(error("stage.labels { values = {} }").empty());
+  CHECK(error("stage.static_labels { values = {} }").empty());
 }
 
 TEST_CASE("stage.pack and stage.json write as json-iterator does") {

@@ -8,7 +8,7 @@ constexpr uint64_t disk_bytes_max = uint64_t{1} << 30;
 }  // namespace
 
 // Some entries on their way to the receivers.
-class Forwarder::Entries final : public incoming::Parcel {
+class Forwarder::Entries final : public incoming::OwnedBatch {
  public:
   Entries(Forwarder& forwarder, std::span<const LogEntry> entries,
           std::shared_ptr<const void> memory)
@@ -50,20 +50,20 @@ Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegi
 
 Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
                                   std::span<const LogEntry> entries,
-                                  std::shared_ptr<const void> memory, Duration patience,
+                                  std::shared_ptr<const void> memory, Duration timeout,
                                   StopToken stop) {
   if (entries.empty()) co_return Result<>();
-  const auto parcel = std::make_shared<const Entries>(*self, entries, std::move(memory));
+  const auto owned_batch = std::make_shared<const Entries>(*self, entries, std::move(memory));
   const auto outcome =
-      co_await incoming::Forwarder::deliver(self, parcel, patience, std::move(stop));
+      co_await incoming::Forwarder::deliver(self, owned_batch, timeout, std::move(stop));
   if (!outcome.refusal.is_permanent) co_return outcome.result;
-  // It has been counted, and would be refused again. A source with limited patience has a client,
+  // It has been counted, and would be refused again. A source with a timeout has a client,
   // which hears of it.
-  if (patience == Duration::max()) co_return Result<>();
+  if (timeout == Duration::max()) co_return Result<>();
   co_return fail(outcome.refusal.message, ErrorKind::invalid);
 }
 
-Result<incoming::ParcelPointer> Forwarder::open(std::string packed) {
+Result<incoming::OwnedBatchPointer> Forwarder::open(std::string packed) {
   const auto batch = std::make_shared<LogBatchBuilder>();
   TRY(read_held_batch(packed, store_, *batch));
   return std::make_shared<const Entries>(*this, batch->entries(), batch);

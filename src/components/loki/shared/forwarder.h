@@ -24,16 +24,16 @@ class Forwarder final : public incoming::Forwarder {
     fanout_.set_receivers(std::move(receivers));
   }
 
-  // Hands the batch on, again as long as receivers refuse it or lose it, for at most `patience` or
+  // Hands the batch on, again as long as receivers refuse it or lose it, for at most `timeout` or
   // until asked to stop; the last error then. `memory` keeps alive what the entries point to.
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
-                                std::shared_ptr<const void> memory, Duration patience,
+                                std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop);
 
  private:
   class Entries;
 
-  Result<incoming::ParcelPointer> open(std::string packed) override;
+  Result<incoming::OwnedBatchPointer> open(std::string packed) override;
 
   SeriesStore& store_;
   LogsFanout fanout_;

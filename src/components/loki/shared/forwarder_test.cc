@@ -73,20 +73,22 @@ class Life {
     if (running_.valid()) running_.get();
   }
 
-  Result<> deliver(std::string_view line, Duration patience = 1h, StopToken stop = {}) {
+  Result<> deliver(std::string_view line, Duration delivery_timeout = 1h, StopToken stop = {}) {
     const Label label{"job", "x"};
     const SeriesRef labels = store_.intern({&label, 1});
     const LogEntry entry{.labels = labels.get(), .timestamp_ns = 7, .line = line};
     Result<> result;
-    executor_.run(into(forwarder_, std::span(&entry, 1), patience, std::move(stop), &result));
+    executor_.run(
+        into(forwarder_, std::span(&entry, 1), delivery_timeout, std::move(stop), &result));
     return result;
   }
   MetricRegistry metrics;
 
  private:
   static Task<> into(std::shared_ptr<Forwarder> forwarder, std::span<const LogEntry> entries,
-                     Duration patience, StopToken stop, Result<>* result) {
-    *result = co_await Forwarder::deliver(forwarder, entries, nullptr, patience, std::move(stop));
+                     Duration delivery_timeout, StopToken stop, Result<>* result) {
+    *result =
+        co_await Forwarder::deliver(forwarder, entries, nullptr, delivery_timeout, std::move(stop));
   }
 
   Executor executor_{2};

@@ -115,7 +115,7 @@ Task<HttpSourceResult> HttpSource::read(const Route& route,
   const std::span<const LogEntry> entries = result.entries->entries();
   const auto memory = std::make_shared<const Memory>(result.entries, result.memory);
   const auto delivered =
-      co_await Forwarder::deliver(forwarder_, entries, memory, settings->patience, request->stop);
+      co_await Forwarder::deliver(forwarder_, entries, memory, settings->timeout, request->stop);
   if (!delivered) {
     const bool is_permanent = delivered.error().kind() == ErrorKind::invalid;
     co_return HttpSourceResult{.status = is_permanent ? 400 : 503,

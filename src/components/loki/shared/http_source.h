@@ -25,7 +25,7 @@ struct HttpSourceSettings {
   RelabelRulesPointer relabel_rules;
   bool use_incoming_timestamp = false;
   // A client waits this long for full receivers before it is asked to retry.
-  Duration patience = 10s;
+  Duration timeout = 10s;
 };
 using HttpSourceSettingsPointer = std::shared_ptr<const HttpSourceSettings>;
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::loki {
 namespace {

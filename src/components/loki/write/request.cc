@@ -184,7 +184,7 @@ outgoing::Pack PushRequest::finish() {
                                                  outgoing::PackingSpace& space) mutable {
     const std::string_view text(bytes.data(), bytes.size());
     const RequestRecord record = parse_record(text);
-    // The space stays with a lent request, so what isn't part of the payload doesn't go there.
+    // The space stays with a borrowed request, so what isn't part of the payload doesn't go there.
     const std::string merged = is_whole ? std::string() : merge(text, std::move(pieces));
     const std::string_view request = is_whole ? record.body : merged;
     const std::string_view payload = pack(record.tenant, request, space.packed);

@@ -8,10 +8,10 @@
 #include "component/component.h"
 #include "components/loki/write/arguments.h"
 #include "components/loki/write/endpoint.h"
-#include "components/loki/write/intake.h"
 #include "components/loki/write/queue_metrics.h"
 #include "components/loki/write/request.h"
-#include "components/shared/outgoing/fleet.h"
+#include "components/loki/write/writer_input.h"
+#include "components/shared/outgoing/endpoint_set.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/shown_url.h"
 
@@ -21,19 +21,19 @@ namespace {
 // The default maximum age of unsent data.
 constexpr Duration age_max_default = 24h;
 
-struct Endpoint : outgoing::FleetMember<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
 };
-using Fleet = outgoing::Fleet<Endpoint>;
+using EndpointSet = outgoing::EndpointSet<Endpoint>;
 
 class Write final : public ComponentWith<Arguments, Exports>,
-                    private outgoing::FleetOwner<Endpoint> {
+                    private outgoing::EndpointSetOwner<Endpoint> {
  public:
   explicit Write(Options options);
-  ~Write() override { intake_->close(); }
+  ~Write() override { writer_input_->close(); }
 
   Result<> update(Arguments arguments) override;
-  Task<> run(StopToken stop) override { return fleet_.run(stop); }
+  Task<> run(StopToken stop) override { return endpoint_set_.run(stop); }
 
  private:
   void fill_in(Arguments& arguments) const override;
@@ -59,10 +59,10 @@ class Write final : public ComponentWith<Arguments, Exports>,
 
   SeriesStore& series_;
   std::map<std::string, std::weak_ptr<EndpointMetrics>> metrics_by_host_;
-  std::shared_ptr<Intake> intake_;
+  std::shared_ptr<WriterInput> writer_input_;
   QueueMetrics queue_metrics_;
   const AnyExecutor sending_;
-  Fleet fleet_;
+  EndpointSet endpoint_set_;
 };
 
 SeriesStore& series_store(const Options& options) {
@@ -92,28 +92,28 @@ std::set<Tenancy> tenancies_of(const Arguments& arguments) {
 Write::Write(Options options)
     : ComponentWith(std::move(options)),
       series_(series_store(this->options())),
-      intake_(std::make_shared<Intake>(
+      writer_input_(std::make_shared<WriterInput>(
           this->options().global_id() + ".receiver", this->options().services.find<MemoryBudget>(),
           this->options().services.find<CostMeter>(), this->options().metrics)),
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),
-      fleet_(*this, intake_->outboxes(), this->options(), sending_) {}
+      endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_) {}
 
 Result<> Write::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
   const WalArguments wal = arguments.wal.value_or(WalArguments());
-  TRY(fleet_.open_store({.folder = options().data_path + "/queue",
-                         .age_max = wal.enabled ? wal.max_segment_age : age_max_default,
-                         .clock = clock(),
-                         .logger = logger(),
-                         .finish = finish_open_request}));
-  fleet_.set_drain_time(drain_time_of(arguments));
-  const auto updated = fleet_.update(std::move(plans));
+  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
+                                .age_max = wal.enabled ? wal.max_segment_age : age_max_default,
+                                .clock = clock(),
+                                .logger = logger(),
+                                .finish = finish_open_request}));
+  endpoint_set_.set_drain_time(drain_time_of(arguments));
+  const auto updated = endpoint_set_.update(std::move(plans));
   show_queues(wal.enabled);
   TRY(updated);
-  intake_->cost().set_tenancies(tenancies_of(arguments));
-  set_exports({.receiver = intake_});
+  writer_input_->cost().set_tenancies(tenancies_of(arguments));
+  set_exports({.receiver = writer_input_});
   return {};
 }
 
@@ -182,7 +182,7 @@ std::shared_ptr<EndpointMetrics> Write::metrics_of(const std::string& host) {
 }
 
 void Write::housekeep() {
-  for (const auto& endpoint : fleet_.members()) endpoint->metrics->forget_silent();
+  for (const auto& endpoint : endpoint_set_.endpoints()) endpoint->metrics->forget_silent();
 }
 
 Logger Write::logger_of(const EndpointPlan& plan) const {
@@ -210,8 +210,8 @@ void Write::observe(Endpoint& endpoint) {
 }
 
 void Write::show_queues(bool as_wal) {
-  QueueMetrics::Subject subject{.store = fleet_.store(), .shows_wal = as_wal};
-  for (const auto& endpoint : fleet_.members()) {
+  QueueMetrics::Subject subject{.store = endpoint_set_.store(), .shows_wal = as_wal};
+  for (const auto& endpoint : endpoint_set_.endpoints()) {
     const outgoing::EndpointIdentity& identity = endpoint->plan.identity;
     const std::string key = identity.key();
     const std::string copy = identity.copy > 0 ? fmt::format("-{}", identity.copy) : "";

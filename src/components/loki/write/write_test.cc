@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "components/loki/write/arguments.h"
 #include "components/shared/outgoing/grace_period.h"

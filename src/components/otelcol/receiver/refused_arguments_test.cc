@@ -1,4 +1,4 @@
-// Mistakes in the arguments of receivers, as a table.
+// Errors in the arguments of receivers, as a table.
 #include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {
@@ -13,13 +13,13 @@ extern const ComponentType otelcol_receiver_tcplog;
 
 namespace {
 
-struct Mistake {
+struct RefusedCase {
   const ComponentType& type;
   std::string_view arguments;
   std::string_view message;
 };
 
-const std::initializer_list<Mistake> mistakes = {
+const std::initializer_list<RefusedCase> errors = {
     {otelcol_receiver_cloudflare, "endpoint = \"\"", "endpoint"},
     {otelcol_receiver_cloudflare, "endpoint = \"localhost\"", "port"},
     {otelcol_receiver_cloudflare, "endpoint = \"h:1\"\ntls { }", "key file"},
@@ -45,12 +45,12 @@ const std::initializer_list<Mistake> mistakes = {
 }  // namespace
 
 TEST_CASE("receivers refuse arguments that can't be") {
-  for (const Mistake& mistake : mistakes) {
-    CAPTURE(mistake.arguments);
-    ComponentHarness harness(mistake.type);
-    const auto updated = harness.update(std::string(mistake.arguments) + "\noutput { }");
+  for (const RefusedCase& error : errors) {
+    CAPTURE(error.arguments);
+    ComponentHarness harness(error.type);
+    const auto updated = harness.update(std::string(error.arguments) + "\noutput { }");
     REQUIRE_FALSE(updated);
-    CHECK_MESSAGE(updated.error().message().contains(mistake.message), updated.error().message());
+    CHECK_MESSAGE(updated.error().message().contains(error.message), updated.error().message());
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 
 namespace alloy::otelcol {
 

@@ -1,7 +1,7 @@
 // prometheus.aggregate as its users see it.
 #include <doctest/doctest.h>
 
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 #include "signals/batch_target.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/aggregate/results.h"

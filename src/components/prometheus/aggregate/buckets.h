@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 
 namespace alloy::prometheus::aggregate {
 

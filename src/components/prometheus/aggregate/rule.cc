@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "base/text.h"
 
 namespace alloy::prometheus::aggregate {

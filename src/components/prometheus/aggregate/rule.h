@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "components/prometheus/aggregate/arguments.h"
-#include "signals/series_grouping.h"
+#include "signals/metrics/series_grouping.h"
 
 namespace alloy::prometheus::aggregate {
 

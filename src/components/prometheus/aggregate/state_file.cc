@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "components/prometheus/aggregate/records.h"
 #include "queue/record.h"
 

@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {

@@ -1,6 +1,6 @@
 #include "components/prometheus/budget/ledger.h"
 
-#include "signals/series_grouping.h"
+#include "signals/metrics/series_grouping.h"
 
 namespace alloy::prometheus::budget {
 

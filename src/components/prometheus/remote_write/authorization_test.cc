@@ -12,8 +12,8 @@
 #include "component/testing/component_harness.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/azure_token.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "components/shared/testing/test_endpoint.h"
-#include "components/shared/testing/test_surroundings.h"
 #include "net/signing.h"
 #include "net/url.h"
 #include "text/json_document.h"
@@ -125,7 +125,7 @@ TEST_CASE("an application of Azure gets a token for its secret, and one for all 
 }
 
 TEST_CASE("azuread logs in as its block says, with the authority of its cloud") {
-  const auto around = std::make_shared<clouds::TestSurroundings>();
+  const auto around = std::make_shared<clouds::TestCloudContext>();
   around->variables["AZURE_AUTHORITY_HOST"] = "https://login.example";
   const auto ask = [&](const AzureAdArguments& arguments) {
     const auto tokens = make_azure_tokens(arguments, around);

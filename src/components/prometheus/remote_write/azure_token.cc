@@ -43,7 +43,7 @@ cloud_tokens::AzureLogin login_of(const AzureAdArguments& a) {
 }  // namespace
 
 Result<std::shared_ptr<cloud_tokens::TokenSource>> make_azure_tokens(
-    const AzureAdArguments& arguments, std::shared_ptr<clouds::Surroundings> surroundings) {
+    const AzureAdArguments& arguments, std::shared_ptr<clouds::CloudContext> cloud_context) {
   const auto* const cloud = std::ranges::find(clouds, arguments.cloud, &Cloud::name);
   if (cloud == std::end(clouds)) {
     return fail("cloud is not set, or is not one of AzurePublic, AzureChina, AzureGovernment");
@@ -52,9 +52,10 @@ Result<std::shared_ptr<cloud_tokens::TokenSource>> make_azure_tokens(
   const bool is_usual = cloud == std::begin(clouds);
   cloud_tokens::AzurePlace place{
       .authority =
-          is_usual ? cloud_tokens::azure_authority(*surroundings) : std::string(cloud->authority),
+          is_usual ? cloud_tokens::azure_authority(*cloud_context) : std::string(cloud->authority),
       .scope = arguments.scope.empty() ? std::string(cloud->scope) : arguments.scope};
-  return cloud_tokens::azure_tokens(std::move(surroundings), std::move(place), login_of(arguments));
+  return cloud_tokens::azure_tokens(std::move(cloud_context), std::move(place),
+                                    login_of(arguments));
 }
 
 }  // namespace alloy::prometheus::remote_write

@@ -7,6 +7,6 @@
 namespace alloy::prometheus::remote_write {
 
 Result<std::shared_ptr<cloud_tokens::TokenSource>> make_azure_tokens(
-    const AzureAdArguments& arguments, std::shared_ptr<clouds::Surroundings> surroundings);
+    const AzureAdArguments& arguments, std::shared_ptr<clouds::CloudContext> cloud_context);
 
 }  // namespace alloy::prometheus::remote_write

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/url_credentials.h"
+#include "base/formats/url_credentials.h"
 #include "component/start_rules.h"
 #include "components/prometheus/remote_write/address_rotation.h"
 #include "components/prometheus/remote_write/aws_authorizer.h"
@@ -45,14 +45,14 @@ Result<Preparations> make_preparations(const EndpointArguments& a, Executor& exe
   if (!a.azuread && !a.google_iam) return preparations;
   // Requests for tokens use a separate client, because the certificates, headers and proxy of the
   // endpoint aren't meant for the issuer.
-  TRY(auto surroundings,
-      clouds::make_surroundings(executor, clock,
-                                {.proxy = {.from_environment = true}, .user_agent = user_agent}));
+  TRY(auto cloud_context,
+      clouds::make_context(executor, clock,
+                           {.proxy = {.from_environment = true}, .user_agent = user_agent}));
   std::shared_ptr<cloud_tokens::TokenSource> tokens;
   if (a.azuread) {
-    TRY(tokens, make_azure_tokens(*a.azuread, std::move(surroundings)));
+    TRY(tokens, make_azure_tokens(*a.azuread, std::move(cloud_context)));
   } else {
-    tokens = cloud_tokens::google_tokens(std::move(surroundings), a.google_iam->credentials_file,
+    tokens = cloud_tokens::google_tokens(std::move(cloud_context), a.google_iam->credentials_file,
                                          "https://www.googleapis.com/auth/monitoring.write");
   }
   preparations.push_back(std::make_shared<TokenAuthorizer>(std::move(tokens)));

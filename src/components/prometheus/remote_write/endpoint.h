@@ -8,7 +8,7 @@
 #include "base/executor.h"
 #include "base/stability.h"
 #include "components/prometheus/remote_write/arguments.h"
-#include "components/prometheus/remote_write/encoding_settings.h"
+#include "components/prometheus/remote_write/encoding/encoding_settings.h"
 #include "components/prometheus/remote_write/endpoint_metrics.h"
 #include "components/prometheus/remote_write/outbox.h"
 #include "components/shared/outgoing/http_destination.h"

@@ -14,7 +14,7 @@ std::string dropped_help(std::string_view kind) {
   return fmt::format("The {} that were not sent on purpose or could not be kept, by reason.", kind);
 }
 
-// Exemplars belong to samples, and aren't in the books by themselves.
+// Exemplars belong to samples, and aren't in the flow counters by themselves.
 FlowMeaning flow_of_kind(std::string_view kind, FlowMeaning flow) {
   return kind == "exemplars" ? FlowMeaning() : flow;
 }

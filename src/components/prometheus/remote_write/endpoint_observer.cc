@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "components/prometheus/remote_write/series_hashes.h"
 
 namespace alloy::prometheus::remote_write {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "components/prometheus/remote_write/snappy_writer.h"
+#include "components/prometheus/remote_write/encoding/snappy_writer.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {

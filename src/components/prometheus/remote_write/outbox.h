@@ -7,14 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "components/prometheus/remote_write/batch_extras.h"
-#include "components/prometheus/remote_write/encoding_settings.h"
-#include "components/prometheus/remote_write/request_reader.h"
-#include "components/prometheus/remote_write/series_runs.h"
+#include "components/prometheus/remote_write/encoding/batch_extras.h"
+#include "components/prometheus/remote_write/encoding/encoding_settings.h"
+#include "components/prometheus/remote_write/encoding/request_reader.h"
+#include "components/prometheus/remote_write/encoding/series_runs.h"
 #include "components/prometheus/remote_write/tenant_table.h"
 #include "components/prometheus/scrape/buffer_pool.h"
 #include "components/shared/outgoing/outbox.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/relabel_cache.h"
 
 namespace alloy::prometheus::remote_write {

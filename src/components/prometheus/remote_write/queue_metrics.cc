@@ -53,7 +53,7 @@ constexpr Metric metrics[] = {
 }  // namespace
 
 struct QueueMetrics::State {
-  std::shared_ptr<Intake> intake;
+  std::shared_ptr<WriterInput> writer_input;
   std::mutex mutex;  // Guards everything below.
   std::shared_ptr<outgoing::QueueStore> store;
   double open_seconds = 0;
@@ -76,12 +76,12 @@ struct QueueMetrics::State {
   }
 };
 
-QueueMetrics::QueueMetrics(MetricRegistry& registry, std::shared_ptr<Intake> intake)
+QueueMetrics::QueueMetrics(MetricRegistry& registry, std::shared_ptr<WriterInput> writer_input)
     : state_(std::make_shared<State>()) {
-  state_->intake = std::move(intake);
+  state_->writer_input = std::move(writer_input);
   for (const Metric& metric : metrics) {
     registry.function(metric.name, metric.help, metric.type, [state = state_, &metric] {
-      return metric.read(state->sum(), state->intake->series().counts());
+      return metric.read(state->sum(), state->writer_input->series().counts());
     });
   }
   registry.function("prometheus_remote_write_data_replay_duration_seconds",

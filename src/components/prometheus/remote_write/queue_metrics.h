@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/metrics.h"
-#include "components/prometheus/remote_write/intake.h"
+#include "components/prometheus/remote_write/writer_input.h"
 #include "components/shared/outgoing/queue_store.h"
 
 namespace alloy::prometheus::remote_write {
@@ -13,7 +13,7 @@ namespace alloy::prometheus::remote_write {
 // The store is there once the component has been configured.
 class QueueMetrics {
  public:
-  QueueMetrics(MetricRegistry& registry, std::shared_ptr<Intake> intake);
+  QueueMetrics(MetricRegistry& registry, std::shared_ptr<WriterInput> writer_input);
 
   void set_store(std::shared_ptr<outgoing::QueueStore> store, double open_seconds);
 

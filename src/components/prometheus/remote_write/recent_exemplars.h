@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <unordered_map>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::remote_write {
 

@@ -4,16 +4,16 @@
 
 #include <fmt/format.h>
 
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "component/component.h"
 #include "components/prometheus/remote_write/arguments.h"
+#include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "components/prometheus/remote_write/endpoint.h"
 #include "components/prometheus/remote_write/endpoint_observer.h"
-#include "components/prometheus/remote_write/intake.h"
 #include "components/prometheus/remote_write/queue_metrics.h"
-#include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/writer_input.h"
 #include "components/prometheus/shared/live_metrics.h"
-#include "components/shared/outgoing/fleet.h"
+#include "components/shared/outgoing/endpoint_set.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "net/url.h"
 #include "services/cost_meter.h"
@@ -21,16 +21,16 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-struct Endpoint : outgoing::FleetMember<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
   std::shared_ptr<EndpointView> view = std::make_shared<EndpointView>();
   std::shared_ptr<EndpointMetrics> metrics;
 };
 
 class RemoteWrite final : public ComponentWith<Arguments, Exports>,
-                          private outgoing::FleetOwner<Endpoint> {
+                          private outgoing::EndpointSetOwner<Endpoint> {
  public:
   explicit RemoteWrite(Options options);
-  ~RemoteWrite() override { intake_->close(); }
+  ~RemoteWrite() override { writer_input_->close(); }
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
@@ -57,11 +57,11 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
 
   SeriesStore& series_;
-  std::shared_ptr<Intake> intake_;
+  std::shared_ptr<WriterInput> writer_input_;
   std::shared_ptr<CostMeter::Writer> cost_;
   QueueMetrics queue_metrics_;
   Executor& sending_;
-  outgoing::Fleet<Endpoint> fleet_;
+  outgoing::EndpointSet<Endpoint> endpoint_set_;
   WalArguments wal_;
   std::shared_ptr<void> relief_;  // Gives memory back when it is tight.
 };
@@ -85,23 +85,23 @@ std::set<Tenancy> tenancies_of(const Arguments& arguments) {
 RemoteWrite::RemoteWrite(Options options)
     : ComponentWith(std::move(options)),
       series_(series_store(this->options())),
-      intake_(std::make_shared<Intake>(this->options().global_id() + ".receiver", series_,
-                                       this->options().metrics,
-                                       this->options().services.find<MetricRegistry>())),
+      writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
+                                                  series_, this->options().metrics,
+                                                  this->options().services.find<MetricRegistry>())),
       cost_(std::make_shared<CostMeter::Writer>(this->options().services.find<CostMeter>())),
-      queue_metrics_(this->options().metrics, intake_),
+      queue_metrics_(this->options().metrics, writer_input_),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
-      fleet_(*this, intake_->outboxes(), this->options(), sending_.any()) {
-  intake_->set_observer(
+      endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_.any()) {
+  writer_input_->set_observer(
       [live = LiveMetrics(this->options(), series_), cost = cost_](const MetricBatch& batch) {
         live.show(batch);
         cost->count(batch);
       });
   if (auto* memory = this->options().services.find<MemoryBudget>()) {
-    relief_ = memory->on_tight([weak = std::weak_ptr(intake_)] {
-      const auto intake = weak.lock();
-      if (!intake) return;
-      for (const auto& outbox : intake->outboxes().all()) outbox->give_back();
+    relief_ = memory->on_tight([weak = std::weak_ptr(writer_input_)] {
+      const auto writer_input = weak.lock();
+      if (!writer_input) return;
+      for (const auto& outbox : writer_input->outboxes().all()) outbox->give_back();
     });
   }
 }
@@ -109,7 +109,7 @@ RemoteWrite::RemoteWrite(Options options)
 Task<> RemoteWrite::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(sweep_series(stop));
-  co_await fleet_.run(stop);
+  co_await endpoint_set_.run(stop);
   co_await tasks.join();
 }
 
@@ -123,32 +123,32 @@ Task<> RemoteWrite::sweep_series(StopToken stop) {
     const SteadyTime now = clock().steady();
     if (now - swept_at < wal_.truncate_frequency) continue;
     swept_at = now;
-    intake_->sweep(to_unix_milliseconds(clock().wall() - wal_.min_keepalive_time));
+    writer_input_->sweep(to_unix_milliseconds(clock().wall() - wal_.min_keepalive_time));
   }
 }
 
 Result<> RemoteWrite::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
   TRY(open_store(arguments.wal));
-  TRY(fleet_.update(std::move(plans)));
+  TRY(endpoint_set_.update(std::move(plans)));
   cost_->set_tenancies(tenancies_of(arguments));
   housekeep();
-  set_exports({.receiver = intake_});
+  set_exports({.receiver = writer_input_});
   return {};
 }
 
 Result<> RemoteWrite::open_store(const WalArguments& wal) {
   wal_ = wal;
-  const bool is_first = fleet_.store() == nullptr;
+  const bool is_first = endpoint_set_.store() == nullptr;
   const SteadyTime begin = clock().steady();
-  TRY(fleet_.open_store({.folder = options().data_path + "/queue",
-                         .age_max = wal.max_keepalive_time,
-                         .clock = clock(),
-                         .logger = logger(),
-                         .finish = finish_open_request}));
+  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
+                                .age_max = wal.max_keepalive_time,
+                                .clock = clock(),
+                                .logger = logger(),
+                                .finish = finish_open_request}));
   const Duration took = clock().steady() - begin;
   if (is_first)
-    queue_metrics_.set_store(fleet_.store(), std::chrono::duration<double>(took).count());
+    queue_metrics_.set_store(endpoint_set_.store(), std::chrono::duration<double>(took).count());
   return {};
 }
 
@@ -199,7 +199,7 @@ std::shared_ptr<Outbox> RemoteWrite::make_outbox(const EndpointPlan& plan,
 }
 
 void RemoteWrite::observe(Endpoint& endpoint) {
-  endpoint.view->set(endpoint.outbox, fleet_.store(), endpoint.plan);
+  endpoint.view->set(endpoint.outbox, endpoint_set_.store(), endpoint.plan);
   endpoint.plan.destination->observer = std::make_shared<EndpointObserver>(
       endpoint.metrics, endpoint.plan, clock(), logger_of(endpoint.plan));
 }
@@ -215,7 +215,7 @@ void RemoteWrite::fill_in(Arguments& arguments) const {
 }
 
 void RemoteWrite::housekeep() {
-  for (const auto& endpoint : fleet_.members())
+  for (const auto& endpoint : endpoint_set_.endpoints())
     endpoint->view->set_shards(endpoint->sender->requests_allowed());
 }
 

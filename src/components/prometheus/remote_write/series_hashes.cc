@@ -1,7 +1,7 @@
 #include "components/prometheus/remote_write/series_hashes.h"
 
 #include "base/protobuf.h"
-#include "components/prometheus/remote_write/request_reader.h"
+#include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "queue/record.h"
 
 namespace alloy::prometheus::remote_write {

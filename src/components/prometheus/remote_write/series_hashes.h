@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/prometheus/remote_write/request_writer.h"
+#include "components/prometheus/remote_write/encoding/request_writer.h"
 
 namespace alloy::prometheus::remote_write {
 

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::remote_write {
 
@@ -25,7 +25,7 @@ class SeriesTracker {
 
  private:
   // There is an entry for each of millions of series, so it has only the lowest bits of both
-  // numbers. A mistake would only show in the counts.
+  // numbers. An error would only show in the counts.
   struct Entry {
     uint32_t mark : 8 = 0;        // It is made from the generation of the series; 0: there is none.
     uint32_t last_tick : 24 = 0;  // The time of its last sample.

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/prometheus/remote_write/encoding_settings.h"
+#include "components/prometheus/remote_write/encoding/encoding_settings.h"
 #include "components/shared/outgoing/open_request.h"
 #include "signals/relabel_cache.h"
 #include "signals/series.h"

@@ -125,7 +125,7 @@ struct Arguments {
   }
   // Also fills in what depends on other arguments.
   Result<> validate();
-  std::vector<FieldMistake> check_strictly() const { return check_addresses(targets); }
+  std::vector<FieldError> check_strictly() const { return check_addresses(targets); }
 
   // Checks that the stability level allows the arguments.
   Result<> check_stability(Stability allowed) const;

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 #include "wire/exposition.h"
 
 namespace alloy::prometheus::scrape {

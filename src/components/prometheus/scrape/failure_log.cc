@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 
 namespace alloy::prometheus::scrape {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "signals/declared_types.h"
+#include "signals/metrics/declared_types.h"
 
 namespace alloy::prometheus::scrape {
 

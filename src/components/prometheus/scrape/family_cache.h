@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::scrape {
 

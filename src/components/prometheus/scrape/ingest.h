@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "components/prometheus/scrape/classic_histogram.h"
 #include "components/prometheus/scrape/family_cache.h"
 #include "components/prometheus/scrape/series_cache.h"
 #include "components/prometheus/scrape/start_times.h"
-#include "signals/declared_types.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/declared_types.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/metrics_receiver.h"
 #include "signals/relabel.h"
 #include "wire/exposition.h"
@@ -65,7 +65,7 @@ struct IngestCounts {
   bool label_limit_exceeded = false;
   bool sample_limit_exceeded = false;
   bool lacks_memory = false;      // It was given up, and everything about the target forgotten.
-  std::string histogram_problem;  // The mistake in a native histogram, or empty.
+  std::string histogram_problem;  // The error in a native histogram, or empty.
 };
 
 // Buffers for building a batch. They are reused by the next scrape.
@@ -91,7 +91,7 @@ struct IngestScratch {
   std::string rewritten;                  // The text of a body that was none.
   std::vector<wire::NativeLine> natives;  // The native histograms in the body, in order.
   size_t natives_taken = 0;
-  std::optional<Error> body_error;    // The mistake in the body that its text doesn't show.
+  std::optional<Error> body_error;    // The error in the body that its text doesn't show.
   int64_t news_begin_ms = INT64_MIN;  // As in MetricBatch; set where something is older.
 
   void clear();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/shared_value.h"
+#include "base/memory/shared_value.h"
 #include "components/prometheus/scrape/protocols.h"
 #include "services/http/component_http.h"
 #include "services/identity.h"

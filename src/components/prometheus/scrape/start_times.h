@@ -8,7 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "wire/exposition.h"
 
 namespace alloy::prometheus::scrape {

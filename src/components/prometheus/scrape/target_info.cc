@@ -1,6 +1,6 @@
 #include "components/prometheus/scrape/target_info.h"
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 
 namespace alloy::prometheus::scrape {
 

@@ -7,7 +7,7 @@
 
 #include "component/component.h"
 #include "services/live_debugging.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 #include "signals/relabel_cache.h"
 
 namespace alloy::prometheus {

@@ -9,13 +9,13 @@
 
 #include "base/clock.h"
 #include "components/pyroscope/ebpf/arguments.h"
+#include "components/pyroscope/ebpf/native/symbolizer.h"
 #include "components/pyroscope/ebpf/perf_events.h"
 #include "components/pyroscope/ebpf/process_targets.h"
 #include "components/pyroscope/ebpf/program_stacks.h"
 #include "components/pyroscope/ebpf/sampled_frames.h"
 #include "components/pyroscope/ebpf/script_places.h"
 #include "components/pyroscope/ebpf/script_stacks.h"
-#include "components/pyroscope/ebpf/symbolizer.h"
 #include "components/pyroscope/shared/stack_profile.h"
 
 namespace alloy::pyroscope::ebpf {

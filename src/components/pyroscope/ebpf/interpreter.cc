@@ -2,10 +2,10 @@
 
 #include <charconv>
 
-#include "components/pyroscope/ebpf/perl_stacks.h"
-#include "components/pyroscope/ebpf/php_stacks.h"
-#include "components/pyroscope/ebpf/python_stacks.h"
-#include "components/pyroscope/ebpf/ruby_stacks.h"
+#include "components/pyroscope/ebpf/perl/perl_stacks.h"
+#include "components/pyroscope/ebpf/php/php_stacks.h"
+#include "components/pyroscope/ebpf/python/python_stacks.h"
+#include "components/pyroscope/ebpf/ruby/ruby_stacks.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {

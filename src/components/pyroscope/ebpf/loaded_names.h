@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/pyroscope/ebpf/elf_lookup.h"
+#include "components/pyroscope/ebpf/native/elf_lookup.h"
 
 namespace alloy::pyroscope::ebpf {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "components/pyroscope/ebpf/file_view.h"
+#include "components/pyroscope/ebpf/native/file_view.h"
 
 namespace alloy::pyroscope::ebpf {
 

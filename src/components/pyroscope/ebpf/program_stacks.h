@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "components/pyroscope/ebpf/frame_rule_cache.h"
 #include "components/pyroscope/ebpf/interpreter.h"
+#include "components/pyroscope/ebpf/native/frame_rule_cache.h"
 #include "components/pyroscope/ebpf/virtual_machines.h"
 
 namespace alloy::pyroscope::ebpf {

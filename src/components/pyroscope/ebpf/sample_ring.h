@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "components/pyroscope/ebpf/stack_walk.h"
+#include "components/pyroscope/ebpf/native/stack_walk.h"
 
 namespace alloy::pyroscope::ebpf {
 

@@ -5,7 +5,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {

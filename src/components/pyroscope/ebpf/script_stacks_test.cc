@@ -4,7 +4,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/pyroscope/ebpf/elf_lookup.h"
+#include "components/pyroscope/ebpf/native/elf_lookup.h"
 #include "components/pyroscope/ebpf/sampled_frames.h"
 
 namespace alloy::pyroscope::ebpf {

@@ -7,9 +7,9 @@
 #include <span>
 #include <vector>
 
+#include "components/pyroscope/ebpf/native/stack_walk.h"
 #include "components/pyroscope/ebpf/process_memory.h"
 #include "components/pyroscope/ebpf/script_function.h"
-#include "components/pyroscope/ebpf/stack_walk.h"
 
 namespace alloy::pyroscope::ebpf {
 

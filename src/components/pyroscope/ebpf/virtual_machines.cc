@@ -1,8 +1,8 @@
 #include "components/pyroscope/ebpf/virtual_machines.h"
 
-#include "components/pyroscope/ebpf/dotnet_stacks.h"
-#include "components/pyroscope/ebpf/hotspot_stacks.h"
-#include "components/pyroscope/ebpf/v8_stacks.h"
+#include "components/pyroscope/ebpf/dotnet/dotnet_stacks.h"
+#include "components/pyroscope/ebpf/hotspot/hotspot_stacks.h"
+#include "components/pyroscope/ebpf/v8/v8_stacks.h"
 
 namespace alloy::pyroscope::ebpf {
 namespace {

@@ -42,10 +42,10 @@ class Socket {
     address.sun_family = AF_UNIX;
     file.path().copy(address.sun_path, sizeof address.sun_path - 1);
     // This also limits the wait for a listener that accepts nobody.
-    const timeval patience = {.tv_sec = answer_time_max.count(), .tv_usec = 0};
+    const timeval timeout = {.tv_sec = answer_time_max.count(), .tv_usec = 0};
     ucred peer = {};
     socklen_t size = sizeof peer;
-    if (::setsockopt(descriptor_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) != 0 ||
+    if (::setsockopt(descriptor_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0 ||
         ::connect(descriptor_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         ::getsockopt(descriptor_, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
       return std::unexpected(Error::from_errno("connect " + root_of(pid) + path));

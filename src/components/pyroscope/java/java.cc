@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/pyroscope/java/profiled_process.h"
 #include "components/pyroscope/shared/profiling_loops.h"

@@ -1,7 +1,7 @@
 // pyroscope.scrape asks targets for their profiles, as Go programs offer them, and passes them on.
 #include <map>
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/pyroscope/scrape/target_loop.h"
 #include "components/pyroscope/shared/profiles_thread.h"

@@ -11,7 +11,7 @@ namespace {
 
 // Senders hear what the endpoints say if that comes within this time. Afterwards it is enough that
 // the profiles are safe: clients would give up and send them again.
-constexpr Duration patience = 15s;
+constexpr Duration delivery_timeout = 15s;
 constexpr Duration look_interval = 1s;
 
 // A record may be answered in halves, so its profiles are counted; one without any counts as one.
@@ -44,8 +44,8 @@ Outbox::Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
       clock_(clock),
       external_labels_(std::move(external_labels)),
       executor_(std::move(executor)),
-      direct_(std::make_shared<outgoing::Direct>(log_, clock)) {
-  direct_->set_limit(requests_usual);
+      write_behind_(std::make_shared<outgoing::WriteBehind>(log_, clock)) {
+  write_behind_->set_limit(requests_usual);
 }
 
 // Unique also beside what an earlier process left: the time, and later than the last one.
@@ -79,15 +79,15 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
                        Waiting{.delivery = batch.delivery,
                                .refusal_status = batch.refusal_status,
                                .open = endpoints_.size() * weight_of(record.info),
-                               .until = clock_.steady() + patience});
+                               .until = clock_.steady() + delivery_timeout});
     }
   }
-  direct_->add({.info = record.info,
-                .head = {},
-                .body = parts,
-                .memory = nullptr,
-                .delivery = batch.delivery,
-                .wait = outgoing::Direct::Wait::briefly});
+  write_behind_->add({.info = record.info,
+                      .head = {},
+                      .body = parts,
+                      .memory = nullptr,
+                      .delivery = batch.delivery,
+                      .wait = outgoing::WriteBehind::Wait::briefly});
   if (batch.delivery) somebody_waits_.notify();
   return {};
 }
@@ -150,13 +150,13 @@ bool Outbox::release_overdue() {
 
 // No coroutine, so that profiles can be sent directly from the call on.
 Task<> Outbox::run(std::shared_ptr<Outbox> self, StopToken stop) {
-  Task<> direct = outgoing::Direct::run(self->direct_, stop);
-  return serve(std::move(self), std::move(direct), std::move(stop));
+  Task<> write_behind = outgoing::WriteBehind::run(self->write_behind_, stop);
+  return serve(std::move(self), std::move(write_behind), std::move(stop));
 }
 
-Task<> Outbox::serve(std::shared_ptr<Outbox> self, Task<> direct, StopToken stop) {
+Task<> Outbox::serve(std::shared_ptr<Outbox> self, Task<> write_behind, StopToken stop) {
   TaskGroup beside(self->executor_);
-  beside.spawn(std::move(direct));
+  beside.spawn(std::move(write_behind));
   while (!stop.stop_requested()) {
     if (self->release_overdue()) {
       co_await self->clock_.sleep(look_interval, stop);

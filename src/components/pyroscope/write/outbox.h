@@ -13,8 +13,8 @@
 
 #include "base/clock.h"
 #include "base/task.h"
-#include "components/shared/outgoing/direct.h"
 #include "components/shared/outgoing/transport.h"
+#include "components/shared/outgoing/write_behind.h"
 #include "queue/log.h"
 #include "signals/profile_batch.h"
 
@@ -41,7 +41,7 @@ class Outbox {
   void settle(const queue::Record& record, const outgoing::Answer* refusal);
 
   // Puts what is on its way into the queue.
-  void seal() { log_->write_lent(); }
+  void seal() { log_->write_borrowed(); }
   // Tells senders that have waited long enough that their profiles are safe, until asked to stop.
   // Only meanwhile, profiles are sent directly.
   static Task<> run(std::shared_ptr<Outbox> self, StopToken stop);
@@ -57,14 +57,14 @@ class Outbox {
 
   int64_t next_id();
   bool has_backlog() const;
-  static Task<> serve(std::shared_ptr<Outbox> self, Task<> direct, StopToken stop);
+  static Task<> serve(std::shared_ptr<Outbox> self, Task<> write_behind, StopToken stop);
   bool release_overdue();
 
   const std::shared_ptr<queue::Log> log_;
   Clock& clock_;
   const std::map<std::string, std::string> external_labels_;
   const AnyExecutor executor_;
-  const std::shared_ptr<outgoing::Direct> direct_;
+  const std::shared_ptr<outgoing::WriteBehind> write_behind_;
   Event somebody_waits_;
   mutable std::mutex mutex_;  // Guards everything below.
   std::vector<std::string> endpoints_;

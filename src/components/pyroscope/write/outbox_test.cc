@@ -200,7 +200,7 @@ TEST_CASE_FIXTURE(OutboxFixture, "senders don't wait behind a backlog that other
   }));
   // The queue may keep the profile in memory for a moment, but then nothing holds its sender.
   send();
-  log->write_lent();
+  log->write_borrowed();
   CHECK(wait_until([&] { return delivered == 21; }));
   transports[0]->is_open = true;
   REQUIRE(wait_until([&] { return log->is_drained(); }));

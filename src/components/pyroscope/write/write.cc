@@ -4,15 +4,15 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
-#include "base/url_credentials.h"
 #include "component/component.h"
 #include "components/pyroscope/shared/debug_info.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/pyroscope/write/arguments.h"
 #include "components/pyroscope/write/push_transport.h"
-#include "components/shared/outgoing/fleet.h"
-#include "components/shared/outgoing/intake.h"
+#include "components/shared/outgoing/endpoint_set.h"
+#include "components/shared/outgoing/writer_input.h"
 #include "components/shared/shown_url.h"
 #include "net/url.h"
 #include "services/identity.h"
@@ -44,10 +44,10 @@ struct EndpointPlan {
   Duration upload_timeout;
 };
 
-struct Endpoint : outgoing::FleetMember<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
 };
-using Fleet = outgoing::Fleet<Endpoint>;
+using EndpointSet = outgoing::EndpointSet<Endpoint>;
 
 // Refuses labels that Pyroscope refuses: their sender hears of it at once.
 Result<> check_labels(std::span<const Label> labels) {
@@ -69,10 +69,11 @@ Result<> check_labels(std::span<const Label> labels) {
   return {};
 }
 
-class Intake final : public outgoing::Intake<ProfileBatch, Outbox>, public HasDebugInfoEndpoint {
+class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
+                          public HasDebugInfoEndpoint {
  public:
-  Intake(std::string name, MetricRegistry& metrics)
-      : outgoing::Intake<ProfileBatch, Outbox>(std::move(name)),
+  WriterInput(std::string name, MetricRegistry& metrics)
+      : outgoing::WriterInput<ProfileBatch, Outbox>(std::move(name)),
         received_(metrics.counter("alloy_writer_received_profiles_total",
                                   "Profiles that were taken in.", flow::in(flow::profiles))) {}
 
@@ -108,18 +109,18 @@ class Intake final : public outgoing::Intake<ProfileBatch, Outbox>, public HasDe
 bool finish_nothing(std::span<const char>, queue::RecordInfo&, std::string&) { return false; }
 
 class Write final : public ComponentWith<Arguments, Exports>,
-                    private outgoing::FleetOwner<Endpoint> {
+                    private outgoing::EndpointSetOwner<Endpoint> {
  public:
   explicit Write(Options options)
       : ComponentWith(std::move(options)),
-        intake_(std::make_shared<Intake>(this->options().global_id() + ".receiver",
-                                         this->options().metrics)),
+        writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
+                                                    this->options().metrics)),
         sending_(profiles_executor(this->options().services, this->options().executor).any()),
-        fleet_(*this, intake_->outboxes(), this->options(), sending_) {}
-  ~Write() override { intake_->close(); }
+        endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_) {}
+  ~Write() override { writer_input_->close(); }
 
   Result<> update(Arguments arguments) override;
-  Task<> run(StopToken stop) override { return fleet_.run(std::move(stop)); }
+  Task<> run(StopToken stop) override { return endpoint_set_.run(std::move(stop)); }
 
  private:
   void fill_in(Arguments& arguments) const override;
@@ -155,10 +156,10 @@ class Write final : public ComponentWith<Arguments, Exports>,
     return known != nullptr ? *known : nobody;
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<WriterInput> writer_input_;
   const AnyExecutor sending_;
   std::map<std::string, std::shared_ptr<EndpointMetrics>> metrics_;  // The key is the URL.
-  Fleet fleet_;
+  EndpointSet endpoint_set_;
 };
 
 // The series of a URL go when no endpoint and no request has it any more.
@@ -171,7 +172,7 @@ void Write::housekeep() {
 }
 
 void Write::show_pending() {
-  const auto pending = [store = fleet_.store()] {
+  const auto pending = [store = endpoint_set_.store()] {
     uint64_t profiles = 0;
     for (const auto& log : store->logs()) {
       for (const std::string& key : log->reader_keys())
@@ -191,11 +192,11 @@ Result<> Write::update(Arguments arguments) {
     next.identity.copy = outgoing::count_copies(plans, next.identity);
     plans.push_back(std::move(next));
   }
-  TRY(fleet_.open_store({.folder = options().data_path + "/queue",
-                         .age_max = age_max,
-                         .clock = clock(),
-                         .logger = logger(),
-                         .finish = finish_nothing}));
+  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
+                                .age_max = age_max,
+                                .clock = clock(),
+                                .logger = logger(),
+                                .finish = finish_nothing}));
   show_pending();
   std::optional<DebugInfoEndpoint> first;
   if (!plans.empty()) {
@@ -205,9 +206,9 @@ Result<> Write::update(Arguments arguments) {
              .headers = transport.headers,
              .upload_timeout = plans.front().upload_timeout};
   }
-  intake_->set_debug_info_endpoint(std::move(first));
-  TRY(fleet_.update(std::move(plans)));
-  set_exports({.receiver = intake_});
+  writer_input_->set_debug_info_endpoint(std::move(first));
+  TRY(endpoint_set_.update(std::move(plans)));
+  set_exports({.receiver = writer_input_});
   return {};
 }
 

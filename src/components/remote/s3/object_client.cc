@@ -1,7 +1,7 @@
 // GetObject (docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 #include "components/remote/s3/object_client.h"
 
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "components/shared/aws/bucket_url.h"
 #include "components/shared/aws/endpoints.h"

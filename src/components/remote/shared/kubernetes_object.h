@@ -6,7 +6,7 @@
 #include <string>
 
 #include "component/component.h"
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "values/secret.h"
 
 namespace alloy::remote {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/clock.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/remote/vault/client.h"
 
 namespace alloy::remote::vault {

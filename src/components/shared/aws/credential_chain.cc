@@ -30,7 +30,7 @@ Role role_of(const Profile& profile) {
           .duration_seconds = std::string(entry(profile, "duration_seconds"))};
 }
 
-// The mistakes that AWS's own client complains about.
+// The errors that AWS's own client complains about.
 Result<> check(const Profile& profile, const std::string& name) {
   constexpr std::string_view sources[] = {"source_profile", "credential_source",
                                           "credential_process", "web_identity_token_file"};
@@ -51,19 +51,19 @@ Result<> check(const Profile& profile, const std::string& name) {
 }  // namespace
 
 Sts CredentialChain::sts() const {
-  return {.surroundings = surroundings_,
+  return {.cloud_context = cloud_context_,
           .region = options_.region,
           .use_fips = options_.use_fips_endpoint};
 }
 
 Credentials CredentialChain::of_environment() const {
   const auto first_of = [&](const char* one, const char* other) {
-    std::string value = surroundings_->variable(one);
-    return value.empty() ? surroundings_->variable(other) : value;
+    std::string value = cloud_context_->variable(one);
+    return value.empty() ? cloud_context_->variable(other) : value;
   };
   return {.access_key = first_of("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"),
           .secret_key = first_of("AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"),
-          .session_token = surroundings_->variable("AWS_SESSION_TOKEN")};
+          .session_token = cloud_context_->variable("AWS_SESSION_TOKEN")};
 }
 
 Task<Result<TimedCredentials>> CredentialChain::find(StopToken stop) {
@@ -81,20 +81,20 @@ Task<Result<TimedCredentials>> CredentialChain::find_own(StopToken stop) {
   if (!options_.profile.empty()) co_return co_await from_profiles(std::move(stop));
   if (const Credentials keys = of_environment(); is_complete(keys))
     co_return TimedCredentials{keys, std::nullopt};
-  const std::string token_file = surroundings_->variable("AWS_WEB_IDENTITY_TOKEN_FILE");
+  const std::string token_file = cloud_context_->variable("AWS_WEB_IDENTITY_TOKEN_FILE");
   if (!token_file.empty()) {
-    const Role role{.arn = surroundings_->variable("AWS_ROLE_ARN"),
-                    .session_name = surroundings_->variable("AWS_ROLE_SESSION_NAME")};
+    const Role role{.arn = cloud_context_->variable("AWS_ROLE_ARN"),
+                    .session_name = cloud_context_->variable("AWS_ROLE_SESSION_NAME")};
     co_return co_await assume_role_with_token(sts(), role, token_file, std::move(stop));
   }
   co_return co_await from_profiles(std::move(stop));
 }
 
 Task<Result<TimedCredentials>> CredentialChain::from_profiles(StopToken stop) {
-  const Profiles profiles = co_await Profiles::read(surroundings_);
+  const Profiles profiles = co_await Profiles::read(cloud_context_);
   std::string name = options_.profile;
   if (name.empty())
-    name = profile_of_environment([&](const char* of) { return surroundings_->variable(of); });
+    name = profile_of_environment([&](const char* of) { return cloud_context_->variable(of); });
   if (!name.empty() && profiles.find(name) == nullptr)
     co_return fail("failed to get shared config profile, " + name);
   co_return co_await from_profile(&profiles, name.empty() ? "default" : name, 0, std::move(stop));
@@ -135,13 +135,13 @@ Task<Result<TimedCredentials>> CredentialChain::source_of(const Profiles* profil
   if (const std::string file(entry(profile, "web_identity_token_file")); !file.empty())
     co_return co_await assume_role_with_token(sts(), role_of(profile), file, std::move(stop));
   CO_TRY(auto login, SingleSignOn::of(profile, *profiles));
-  if (login) co_return co_await ask_single_sign_on(surroundings_, *std::move(login), stop);
+  if (login) co_return co_await ask_single_sign_on(cloud_context_, *std::move(login), stop);
   if (const std::string line(entry(profile, "credential_process")); !line.empty())
-    co_return co_await ask_process(surroundings_, line, std::move(stop));
+    co_return co_await ask_process(cloud_context_, line, std::move(stop));
   if (!entry(profile, "login_session").empty())
     co_return fail("credentials of aws login (login_session) are not supported; aws sso login is");
-  if (auto url = container_url(*surroundings_))
-    co_return co_await ask_container(surroundings_, *std::move(url), std::move(stop));
+  if (auto url = container_url(*cloud_context_))
+    co_return co_await ask_container(cloud_context_, *std::move(url), std::move(stop));
   if (!co_await machine_.is_there()) co_return fail("no credentials for AWS were found");
   co_return co_await from_machine(std::move(stop));
 }
@@ -157,13 +157,13 @@ Task<Result<TimedCredentials>> CredentialChain::from_named_source(std::string so
   if (source != "EcsContainer")
     co_return fail(
         "credential_source values must be EcsContainer, Ec2InstanceMetadata, or Environment");
-  auto url = container_url(*surroundings_);
+  auto url = container_url(*cloud_context_);
   if (!url)
     co_return fail(
         "EcsContainer was specified as the credential_source, but "
         "'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI' or AWS_CONTAINER_CREDENTIALS_FULL_URI' was not "
         "set");
-  co_return co_await ask_container(surroundings_, *std::move(url), std::move(stop));
+  co_return co_await ask_container(cloud_context_, *std::move(url), std::move(stop));
 }
 
 Task<Result<TimedCredentials>> CredentialChain::from_machine(StopToken stop) {

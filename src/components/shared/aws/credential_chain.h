@@ -27,10 +27,10 @@ struct CredentialOptions {
 // All calls on one strand.
 class CredentialChain {
  public:
-  CredentialChain(CredentialOptions options, std::shared_ptr<clouds::Surroundings> surroundings)
+  CredentialChain(CredentialOptions options, std::shared_ptr<clouds::CloudContext> cloud_context)
       : options_(std::move(options)),
-        surroundings_(std::move(surroundings)),
-        machine_(surroundings_, options_.machine_endpoint) {}
+        cloud_context_(std::move(cloud_context)),
+        machine_(cloud_context_, options_.machine_endpoint) {}
 
   Task<Result<TimedCredentials>> find(StopToken stop);
   MachineMetadata& machine() { return machine_; }
@@ -50,7 +50,7 @@ class CredentialChain {
   Sts sts() const;
 
   const CredentialOptions options_;
-  const std::shared_ptr<clouds::Surroundings> surroundings_;
+  const std::shared_ptr<clouds::CloudContext> cloud_context_;
   MachineMetadata machine_;
 };
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/shared/aws/endpoints.h"
 #include "net/url.h"
 #include "text/json_document.h"
@@ -12,8 +12,8 @@
 namespace alloy::aws {
 namespace {
 
-using clouds::Question;
-using clouds::Surroundings;
+using clouds::CloudContext;
+using clouds::CloudRequest;
 using clouds::Whom;
 
 constexpr std::string_view sts_version = "2011-06-15";
@@ -22,7 +22,7 @@ constexpr std::string_view container_address = "http://169.254.170.2";
 constexpr Duration answer_timeout = 10s;
 
 std::string sts_url(const Sts& sts) {
-  const auto variable = [&](const char* name) { return sts.surroundings->variable(name); };
+  const auto variable = [&](const char* name) { return sts.cloud_context->variable(name); };
   const std::string url = service_url("sts", sts.region, variable);
   if (!url.starts_with("https://sts.")) return url + "/";  // Another store with the same protocol.
   if (sts.region.empty()) return "https://sts.amazonaws.com/";
@@ -91,22 +91,23 @@ Result<TimedCredentials> read_credentials(std::string_view json) {
 }
 
 Task<Result<TimedCredentials>> assume_role(Sts sts, Role role, Credentials own, StopToken stop) {
-  Question question{.method = "POST",
-                    .url = sts_url(sts),
-                    .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-                    .body = net::encode_query(form_of("AssumeRole", role)),
-                    .timeout = answer_timeout};
-  CO_TRY(const auto url, net::parse_url(question.url));
+  CloudRequest cloud_request{.method = "POST",
+                             .url = sts_url(sts),
+                             .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
+                             .body = net::encode_query(form_of("AssumeRole", role)),
+                             .timeout = answer_timeout};
+  CO_TRY(const auto url, net::parse_url(cloud_request.url));
   const SignableRequest request{
-      .method = question.method,
+      .method = cloud_request.method,
       .url = url,
-      .headers = question.headers,
-      .body = question.body,
+      .headers = cloud_request.headers,
+      .body = cloud_request.body,
       .region = sts.region.empty() ? region_of_the_world : std::string_view(sts.region),
       .service = "sts"};
-  const net::Headers proof = sign(request, own, sts.surroundings->clock().wall());
-  for (const net::Header& header : proof) question.headers.set(header.name, header.value);
-  CO_TRY(const auto answer, co_await sts.surroundings->ask(std::move(question), std::move(stop)));
+  const net::Headers proof = sign(request, own, sts.cloud_context->clock().wall());
+  for (const net::Header& header : proof) cloud_request.headers.set(header.name, header.value);
+  CO_TRY(const auto answer,
+         co_await sts.cloud_context->ask(std::move(cloud_request), std::move(stop)));
   co_return read_sts_answer(answer, "AssumeRole");
 }
 
@@ -114,46 +115,48 @@ Task<Result<TimedCredentials>> assume_role_with_token(Sts sts, Role role, std::s
                                                       StopToken stop) {
   constexpr std::string_view action = "AssumeRoleWithWebIdentity";
   if (role.arn.empty()) co_return fail("role ARN is not set");
-  CO_TRY(const auto token, co_await sts.surroundings->read(token_file));
+  CO_TRY(const auto token, co_await sts.cloud_context->read(token_file));
   auto form = form_of(action, role);
   form.emplace("WebIdentityToken", std::string(trim(token)));
-  Question question{.method = "POST",
-                    .url = sts_url(sts),
-                    .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-                    .body = net::encode_query(form),
-                    .timeout = answer_timeout};
-  CO_TRY(const auto answer, co_await sts.surroundings->ask(std::move(question), std::move(stop)));
+  CloudRequest cloud_request{.method = "POST",
+                             .url = sts_url(sts),
+                             .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
+                             .body = net::encode_query(form),
+                             .timeout = answer_timeout};
+  CO_TRY(const auto answer,
+         co_await sts.cloud_context->ask(std::move(cloud_request), std::move(stop)));
   co_return read_sts_answer(answer, action);
 }
 
-std::optional<std::string> container_url(const Surroundings& surroundings) {
-  if (const auto path = surroundings.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+std::optional<std::string> container_url(const CloudContext& cloud_context) {
+  if (const auto path = cloud_context.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
       !path.empty())
     return std::string(container_address) + path;
-  if (const auto url = surroundings.variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"); !url.empty())
+  if (const auto url = cloud_context.variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"); !url.empty())
     return url;
   return std::nullopt;
 }
 
-Task<Result<TimedCredentials>> ask_container(std::shared_ptr<Surroundings> surroundings,
+Task<Result<TimedCredentials>> ask_container(std::shared_ptr<CloudContext> cloud_context,
                                              std::string url, StopToken stop) {
   CO_TRY(check_container_url(url));
-  Question question{.url = std::move(url), .whom = Whom::machine, .timeout = answer_timeout};
-  std::string token = surroundings->variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-  const std::string file = surroundings->variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
+  CloudRequest cloud_request{
+      .url = std::move(url), .whom = Whom::machine, .timeout = answer_timeout};
+  std::string token = cloud_context->variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+  const std::string file = cloud_context->variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
   if (!file.empty()) {
-    CO_TRY(token, co_await surroundings->read(file));
+    CO_TRY(token, co_await cloud_context->read(file));
   }
-  if (!token.empty()) question.headers.add("Authorization", std::string(trim(token)));
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+  if (!token.empty()) cloud_request.headers.add("Authorization", std::string(trim(token)));
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(cloud_request), std::move(stop)));
   if (!answer.is_success())
     co_return fail("asking the container for credentials: " + answer.status_line);
   co_return read_credentials(answer.body);
 }
 
-Task<Result<TimedCredentials>> ask_process(std::shared_ptr<Surroundings> surroundings,
+Task<Result<TimedCredentials>> ask_process(std::shared_ptr<CloudContext> cloud_context,
                                            std::string line, StopToken stop) {
-  auto output = co_await surroundings->run({.line = line}, std::move(stop));
+  auto output = co_await cloud_context->run({.line = line}, std::move(stop));
   if (!output)
     co_return std::unexpected(std::move(output).error().with_context("credential_process"));
   co_return read_credentials(*output);

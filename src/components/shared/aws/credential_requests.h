@@ -7,7 +7,7 @@
 
 #include "components/shared/aws/profiles.h"
 #include "components/shared/aws/sigv4.h"
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::aws {
 
@@ -22,7 +22,7 @@ Result<TimedCredentials> read_credentials(std::string_view json);
 
 // Roles are given by STS, the Security Token Service.
 struct Sts {
-  std::shared_ptr<clouds::Surroundings> surroundings;
+  std::shared_ptr<clouds::CloudContext> cloud_context;
   std::string region;  // Empty: the one that answers for the whole world.
   bool use_fips = false;
 };
@@ -40,12 +40,12 @@ Task<Result<TimedCredentials>> assume_role_with_token(Sts sts, Role role, std::s
                                                       StopToken stop);
 
 // Returns the URL in the environment of a container, or nothing.
-std::optional<std::string> container_url(const clouds::Surroundings& surroundings);
-Task<Result<TimedCredentials>> ask_container(std::shared_ptr<clouds::Surroundings> surroundings,
+std::optional<std::string> container_url(const clouds::CloudContext& cloud_context);
+Task<Result<TimedCredentials>> ask_container(std::shared_ptr<clouds::CloudContext> cloud_context,
                                              std::string url, StopToken stop);
 
 // A program that prints credentials.
-Task<Result<TimedCredentials>> ask_process(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<TimedCredentials>> ask_process(std::shared_ptr<clouds::CloudContext> cloud_context,
                                            std::string line, StopToken stop);
 
 }  // namespace alloy::aws

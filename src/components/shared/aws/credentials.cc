@@ -1,6 +1,6 @@
 #include "components/shared/aws/credentials.h"
 
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 
 namespace alloy::aws {
@@ -30,8 +30,8 @@ Result<std::unique_ptr<CredentialSource>> CredentialSource::create(
     CredentialOptions options, Executor& executor, Clock& clock, net::HttpClientOptions internet) {
   if (internet.tls.ca_pem.empty() && internet.tls.ca_file.empty())
     internet.tls.ca_file = environment("AWS_CA_BUNDLE");
-  TRY(auto surroundings, clouds::make_surroundings(executor, clock, std::move(internet)));
-  return std::make_unique<CredentialSource>(std::move(options), std::move(surroundings));
+  TRY(auto cloud_context, clouds::make_context(executor, clock, std::move(internet)));
+  return std::make_unique<CredentialSource>(std::move(options), std::move(cloud_context));
 }
 
 Task<Result<Credentials>> CredentialSource::get(StopToken stop) {

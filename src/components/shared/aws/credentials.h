@@ -17,8 +17,8 @@ class CredentialSource {
   static Result<std::unique_ptr<CredentialSource>> create(CredentialOptions options,
                                                           Executor& executor, Clock& clock,
                                                           net::HttpClientOptions internet);
-  CredentialSource(CredentialOptions options, std::shared_ptr<clouds::Surroundings> surroundings)
-      : clock_(surroundings->clock()), chain_(std::move(options), std::move(surroundings)) {}
+  CredentialSource(CredentialOptions options, std::shared_ptr<clouds::CloudContext> cloud_context)
+      : clock_(cloud_context->clock()), chain_(std::move(options), std::move(cloud_context)) {}
 
   // Gets new ones some minutes before the old ones expire, which do until then.
   Task<Result<Credentials>> get(StopToken stop);

@@ -4,15 +4,15 @@
 #include <doctest/doctest.h>
 
 #include "components/shared/aws/endpoints.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "net/signing.h"
 
 namespace alloy::aws {
 namespace {
 
 using clouds::run_now;
-using clouds::TestSurroundings;
-using Answer = TestSurroundings::Answer;
+using clouds::TestCloudContext;
+using Answer = TestCloudContext::Answer;
 
 // Returns a response of STS. The access key in it tells the tests which role was assumed.
 Answer role_answer(std::string_view action, std::string_view key) {
@@ -31,7 +31,7 @@ const std::string metadata = "http://169.254.169.254/latest/";
 const std::string role_folder = "meta-data/iam/security-credentials/";
 
 // A machine of AWS's with a role.
-void add_machine(TestSurroundings& around) {
+void add_machine(TestCloudContext& around) {
   around.files["/sys/devices/virtual/dmi/id/sys_vendor"] = "Amazon EC2\n";
   around.answers["PUT " + metadata + "api/token"] = {{.body = "machine-token"}};
   around.answers["GET " + metadata + role_folder] = {{.body = "a-role\n"}};
@@ -40,7 +40,7 @@ void add_machine(TestSurroundings& around) {
 }
 
 // Whose credentials are found: the access key, or the error.
-std::string whose(const std::shared_ptr<TestSurroundings>& around, CredentialOptions options = {}) {
+std::string whose(const std::shared_ptr<TestCloudContext>& around, CredentialOptions options = {}) {
   if (options.region.empty()) options.region = "eu-west-1";
   around->variables.try_emplace("HOME", "/home/me");
   CredentialSource source(std::move(options), around);
@@ -187,8 +187,8 @@ const Case cases[] = {
      "",
      "the machine is not asked, as AWS_EC2_METADATA_DISABLED says"}};
 
-std::shared_ptr<TestSurroundings> surroundings_of(const Case& of) {
-  auto around = std::make_shared<TestSurroundings>();
+std::shared_ptr<TestCloudContext> context_of(const Case& of) {
+  auto around = std::make_shared<TestCloudContext>();
   add_machine(*around);
   around->variables = of.variables;
   around->files["/token"] = "jwt\n";
@@ -218,33 +218,33 @@ std::shared_ptr<TestSurroundings> surroundings_of(const Case& of) {
 TEST_CASE("credentials for AWS are searched for in the order of AWS's own client") {
   for (const Case& one : cases) {
     CAPTURE(one.name);
-    CHECK(whose(surroundings_of(one)) == one.expected);
+    CHECK(whose(context_of(one)) == one.expected);
   }
 }
 
 TEST_CASE("what the arguments say comes before everything else") {
-  const auto around = surroundings_of({.variables = web_identity, .credentials = base_keys});
+  const auto around = context_of({.variables = web_identity, .credentials = base_keys});
   CHECK(whose(around, {.access_key = "given", .secret_key = "s"}) == "given");
   CHECK(whose(around, {.profile = "base"}) == "base");
   CHECK(whose(around, {.profile = "gone"}) == "failed to get shared config profile, gone");
 }
 
 TEST_CASE("a role is assumed with what has been found") {
-  const auto around = surroundings_of({});
+  const auto around = context_of({});
   CHECK(whose(around, {.access_key = "given",
                        .secret_key = "s",
                        .role_arn = "arn:aws:iam::1:role/metrics",
                        .external_id = "e"}) == "of-role");
   REQUIRE(around->asked.size() == 1);
-  const clouds::Question& question = around->asked[0];
-  CHECK(question.body.contains("ExternalId=e&RoleArn=arn%3Aaws%3Aiam%3A%3A1%3Arole%2Fmetrics"));
-  CHECK(question.headers.get("Authorization").contains("Credential=given/20300101/eu-west-1/sts/"));
+  const clouds::CloudRequest& request = around->asked[0];
+  CHECK(request.body.contains("ExternalId=e&RoleArn=arn%3Aaws%3Aiam%3A%3A1%3Arole%2Fmetrics"));
+  CHECK(request.headers.get("Authorization").contains("Credential=given/20300101/eu-west-1/sts/"));
 }
 
 TEST_CASE("STS has another host in each partition, and where the environment says so") {
   const auto host_for = [](const std::string& region,
                            std::map<std::string, std::string> variables = {}) {
-    const auto around = std::make_shared<TestSurroundings>();
+    const auto around = std::make_shared<TestCloudContext>();
     around->variables = std::move(variables);
     whose(around, {.access_key = "a", .secret_key = "s", .role_arn = "r", .region = region});
     return around->asked[0].url;
@@ -261,7 +261,7 @@ TEST_CASE("STS has another host in each partition, and where the environment say
 }
 
 TEST_CASE("a machine that hands out no tokens is asked without one") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   add_machine(*around);
   around->answers.erase("PUT " + metadata + "api/token");
   CHECK(whose(around) == "of-machine");
@@ -277,7 +277,7 @@ TEST_CASE("a machine that hands out no tokens is asked without one") {
 }
 
 TEST_CASE("a machine that wants a token again gets one") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   add_machine(*around);
   auto& roles = around->answers["GET " + metadata + role_folder];
   roles.insert(roles.begin(), {.status = 401});
@@ -286,7 +286,7 @@ TEST_CASE("a machine that wants a token again gets one") {
 }
 
 TEST_CASE("only machines of AWS are asked, or what the environment names") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   CHECK(whose(around) == "no credentials for AWS were found");
   CHECK(around->asked.empty());
   around->variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] = "http://127.0.0.1:9911/";
@@ -295,7 +295,7 @@ TEST_CASE("only machines of AWS are asked, or what the environment names") {
 }
 
 TEST_CASE("credentials are renewed before they expire, and used until then") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   around->variables = {{"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/task"}};
   auto& answers = around->answers["GET http://169.254.170.2/task"];
   answers = {{.body = fmt::format(json_answer, "first")}};
@@ -317,7 +317,7 @@ TEST_CASE("credentials are renewed before they expire, and used until then") {
 }
 
 TEST_CASE("a login that has ended is renewed for all programs") {
-  const auto around = surroundings_of(
+  const auto around = context_of(
       {.config = "[default]\nsso_session = s\nsso_account_id = 1\nsso_role_name = r\n"
                  "[sso-session s]\nsso_region = eu-west-1\nsso_start_url = https://x\n"});
   std::string& cache =

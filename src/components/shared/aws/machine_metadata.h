@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::aws {
 
@@ -16,13 +16,13 @@ bool has_machine_metadata();
 class MachineMetadata {
  public:
   // `endpoint` is the URL of a service that stands in for AWS's; empty: as the environment says.
-  explicit MachineMetadata(std::shared_ptr<clouds::Surroundings> surroundings,
-                           std::string endpoint = {}, clouds::Patience patience = {})
-      : surroundings_(std::move(surroundings)),
+  explicit MachineMetadata(std::shared_ptr<clouds::CloudContext> cloud_context,
+                           std::string endpoint = {}, clouds::RetryPolicy retry_policy = {})
+      : cloud_context_(std::move(cloud_context)),
         endpoint_(std::move(endpoint)),
-        patience_(patience) {}
+        retry_policy_(retry_policy) {}
 
-  // Does the same as has_machine_metadata(), but through the surroundings.
+  // Does the same as has_machine_metadata(), but through the context.
   Task<bool> is_there();
   // Returns the content at this path: "/latest/meta-data/placement/region".
   Task<Result<std::string>> get(std::string path, StopToken stop);
@@ -31,9 +31,9 @@ class MachineMetadata {
   std::string address() const;
   Task<Result<>> renew_token(StopToken stop);
 
-  const std::shared_ptr<clouds::Surroundings> surroundings_;
+  const std::shared_ptr<clouds::CloudContext> cloud_context_;
   const std::string endpoint_;
-  const clouds::Patience patience_;
+  const clouds::RetryPolicy retry_policy_;
   std::string token_;
   SteadyTime token_expires_{};
   bool goes_without_token_ = false;  // Requests for a single object are refused.

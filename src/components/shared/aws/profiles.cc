@@ -4,8 +4,8 @@
 #include <array>
 
 #include "base/ascii.h"
-#include "base/environment.h"
 #include "base/file.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 
 namespace alloy::aws {
@@ -91,11 +91,11 @@ void Profiles::add(std::string_view text, File file) {
   }
 }
 
-Task<Profiles> Profiles::read(std::shared_ptr<clouds::Surroundings> surroundings) {
-  const auto variable = [&](const char* name) { return surroundings->variable(name); };
+Task<Profiles> Profiles::read(std::shared_ptr<clouds::CloudContext> cloud_context) {
+  const auto variable = [&](const char* name) { return cloud_context->variable(name); };
   Profiles profiles;
   for (const auto& [file, path] : paths(variable))
-    if (const auto text = co_await surroundings->read(path)) profiles.add(*text, file);
+    if (const auto text = co_await cloud_context->read(path)) profiles.add(*text, file);
   co_return profiles;
 }
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::aws {
 
@@ -23,7 +23,7 @@ std::map<std::string, Profile, std::less<>> parse_profiles(std::string_view text
 class Profiles {
  public:
   // Reads both files. Missing ones are treated as empty.
-  static Task<Profiles> read(std::shared_ptr<clouds::Surroundings> surroundings);
+  static Task<Profiles> read(std::shared_ptr<clouds::CloudContext> cloud_context);
   // The same at once, of this program's own files. Blocks.
   static Profiles read_own();
 

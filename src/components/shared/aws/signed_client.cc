@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "components/shared/aws/endpoints.h"
 #include "text/digest.h"
 #include "text/json_document.h"
@@ -109,7 +109,7 @@ Task<Result<net::Response>> SignedClient::send(net::Request request, StopToken s
   if (options_.service == "s3") {
     request.headers.set("X-Amz-Content-Sha256", sha256_hex(request.body));
   }
-  clouds::Retries retries(clock_, options_.patience);
+  clouds::Retries retries(clock_, options_.retry_policy);
   while (true) {
     CO_TRY(const Credentials credentials,
            co_await boost::asio::co_spawn(strand_, find_credentials(this, stop),

@@ -22,7 +22,7 @@ class SignedClient {
     std::string region;    // Empty: that of the environment, the profile or the machine.
     CredentialOptions credentials;
     net::HttpClientOptions http = {.proxy = {.from_environment = true}};
-    clouds::Patience patience = {};
+    clouds::RetryPolicy retry_policy = {};
   };
   static Result<std::unique_ptr<SignedClient>> create(Options options, Executor& executor,
                                                       Clock& clock);

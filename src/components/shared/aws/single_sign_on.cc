@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/shared/aws/endpoints.h"
 #include "net/signing.h"
 #include "net/url.h"
@@ -16,8 +16,8 @@
 namespace alloy::aws {
 namespace {
 
-using clouds::Question;
-using clouds::Surroundings;
+using clouds::CloudContext;
+using clouds::CloudRequest;
 
 // A token with less time left is renewed.
 constexpr Duration sign_in_margin = 5min;
@@ -48,9 +48,9 @@ Result<Login> read_login(std::string_view json) {
 }
 
 std::string url_of(std::string_view service, const SingleSignOn& login,
-                   const Surroundings& surroundings) {
+                   const CloudContext& cloud_context) {
   return service_url(service, login.region,
-                     [&](const char* name) { return surroundings.variable(name); });
+                     [&](const char* name) { return cloud_context.variable(name); });
 }
 
 // The same text with other values of these members, all of which are texts.
@@ -73,7 +73,7 @@ Result<std::string> with_members(std::string_view json,
 
 // Gets another token, and keeps it where all programs look for it: the old one is worth nothing any
 // more.
-Task<Result<std::string>> renew(std::shared_ptr<Surroundings> surroundings, SingleSignOn sso,
+Task<Result<std::string>> renew(std::shared_ptr<CloudContext> cloud_context, SingleSignOn sso,
                                 std::string path, std::string text, StopToken stop) {
   CO_TRY(const Login login, read_login(text));
   if (login.refresh_token.empty()) co_return fail(std::string(refused));
@@ -85,24 +85,24 @@ Task<Result<std::string>> renew(std::shared_ptr<Surroundings> surroundings, Sing
     body += fmt::format(",\"{}\":", name);
     append_json_string(body, value);
   }
-  Question question{.method = "POST",
-                    .url = url_of("oidc", sso, *surroundings) + "/token",
-                    .headers = {{"Content-Type", "application/json"}},
-                    .body = body + "}"};
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+  CloudRequest request{.method = "POST",
+                       .url = url_of("oidc", sso, *cloud_context) + "/token",
+                       .headers = {{"Content-Type", "application/json"}},
+                       .body = body + "}"};
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
   if (!answer.is_success()) co_return fail(fmt::format("{}: {}", refused, answer.status_line));
   CO_TRY(const auto document, JsonDocument::parse(answer.body));
   std::string token(document.root()["accessToken"].text());
   const std::string next(document.root()["refreshToken"].text());
   const std::chrono::seconds lifetime(document.root()["expiresIn"].integer());
   CO_TRY(document.check());
-  const WallTime expires = surroundings->clock().wall() + lifetime;
+  const WallTime expires = cloud_context->clock().wall() + lifetime;
   CO_TRY(auto kept,
          with_members(text, {{"accessToken", token},
                              {"refreshToken", next.empty() ? login.refresh_token : next},
                              {"expiresAt",
                               format_rfc3339(std::chrono::floor<std::chrono::seconds>(expires))}}));
-  CO_TRY(co_await surroundings->write(std::move(path), std::move(kept)));
+  CO_TRY(co_await cloud_context->write(std::move(path), std::move(kept)));
   co_return token;
 }
 
@@ -150,29 +150,29 @@ Result<std::optional<SingleSignOn>> SingleSignOn::of(const Profile& profile,
   return login;
 }
 
-Task<Result<TimedCredentials>> ask_single_sign_on(std::shared_ptr<Surroundings> surroundings,
+Task<Result<TimedCredentials>> ask_single_sign_on(std::shared_ptr<CloudContext> cloud_context,
                                                   SingleSignOn login, StopToken stop) {
   const std::string path =
-      fmt::format("{}/.aws/sso/cache/{}.json", surroundings->variable("HOME"),
+      fmt::format("{}/.aws/sso/cache/{}.json", cloud_context->variable("HOME"),
                   net::sha1_hex(login.session.empty() ? login.start_url : login.session));
-  const auto text = co_await surroundings->read(path);
+  const auto text = co_await cloud_context->read(path);
   if (!text) co_return fail(fmt::format("{}: {}", refused, text.error().message()));
   CO_TRY(const Login kept, read_login(*text));
   std::string token = kept.access_token;
-  const WallTime now = surroundings->clock().wall();
+  const WallTime now = cloud_context->clock().wall();
   if (token.empty() || (kept.expires && *kept.expires < now + sign_in_margin)) {
-    auto renewed = co_await renew(surroundings, login, path, *text, stop);
+    auto renewed = co_await renew(cloud_context, login, path, *text, stop);
     // The old one may still do.
     const bool is_valid = !token.empty() && kept.expires && *kept.expires > now;
     if (!renewed && !is_valid) co_return std::unexpected(std::move(renewed).error());
     if (renewed) token = *std::move(renewed);
   }
-  Question question{
+  CloudRequest request{
       .url = fmt::format(
-          "{}/federation/credentials?{}", url_of("portal.sso", login, *surroundings),
+          "{}/federation/credentials?{}", url_of("portal.sso", login, *cloud_context),
           net::encode_query({{"account_id", login.account}, {"role_name", login.role}}))};
-  question.headers.add("x-amz-sso_bearer_token", token);
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+  request.headers.add("x-amz-sso_bearer_token", token);
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
   if (answer.status == 401) co_return fail(std::string(refused));
   if (!answer.is_success())
     co_return fail("asking SSO for the credentials of a role: " + answer.status_line);

@@ -18,6 +18,6 @@ struct SingleSignOn {
 };
 
 Task<Result<TimedCredentials>> ask_single_sign_on(
-    std::shared_ptr<clouds::Surroundings> surroundings, SingleSignOn login, StopToken stop);
+    std::shared_ptr<clouds::CloudContext> cloud_context, SingleSignOn login, StopToken stop);
 
 }  // namespace alloy::aws

@@ -39,11 +39,11 @@ struct AzureDefault {
 };
 using AzureLogin = std::variant<AzureSecret, AzureWorkload, AzureManagedIdentity, AzureDefault>;
 
-std::shared_ptr<TokenSource> azure_tokens(std::shared_ptr<Surroundings> surroundings,
+std::shared_ptr<TokenSource> azure_tokens(std::shared_ptr<CloudContext> cloud_context,
                                           AzurePlace place, AzureLogin login);
 
 // The authority that the environment names, for those who have not chosen a cloud.
-std::string azure_authority(const Surroundings& surroundings);
+std::string azure_authority(const CloudContext& cloud_context);
 
 // Tokens as the environment says, for these scopes.
 using GetToken = std::function<Task<Result<OAuth2Token>>(StopToken)>;
@@ -52,13 +52,13 @@ Result<GetToken> azure_default_tokens(const Options& options,
 
 // The single ways. Where one does not exist here its error is of kind not_found, and the next one
 // is tried.
-Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<Surroundings> surroundings, AzurePlace place,
+Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<CloudContext> cloud_context, AzurePlace place,
                                     AzureSecret login, StopToken stop);
-Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<Surroundings> surroundings, AzurePlace place,
+Task<Result<OAuth2Token>> ask_azure(std::shared_ptr<CloudContext> cloud_context, AzurePlace place,
                                     AzureWorkload login, StopToken stop);
 // `is_certain`: or it is first looked whether there is a managed identity at all.
 enum class Certainty : unsigned char { is_certain, is_to_be_tried };
-Task<Result<OAuth2Token>> ask_azure_identity(std::shared_ptr<Surroundings> surroundings,
+Task<Result<OAuth2Token>> ask_azure_identity(std::shared_ptr<CloudContext> cloud_context,
                                              AzurePlace place, AzureManagedIdentity login,
                                              Certainty certainty, StopToken stop);
 

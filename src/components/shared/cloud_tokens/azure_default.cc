@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
 #include "net/signing.h"
 #include "net/tls/key_pair.h"
@@ -76,7 +76,7 @@ const AzureDefaultChain::Way AzureDefaultChain::ways[] = {
 
 // AZURE_TOKEN_CREDENTIALS names one of them, "dev" for the tools or "prod" for the others.
 bool AzureDefaultChain::is_wanted(const Way& way) const {
-  const std::string wanted = surroundings_->variable("AZURE_TOKEN_CREDENTIALS");
+  const std::string wanted = cloud_context_->variable("AZURE_TOKEN_CREDENTIALS");
   if (wanted.empty()) return true;
   if (net::equals_ignoring_case(wanted, "dev")) return way.is_for_people;
   if (net::equals_ignoring_case(wanted, "prod")) return !way.is_for_people;
@@ -100,13 +100,13 @@ Task<Result<OAuth2Token>> AzureDefaultChain::ask(std::shared_ptr<AzureDefaultCha
 }
 
 Task<Result<OAuth2Token>> AzureDefaultChain::ask_as_environment_says(StopToken stop) {
-  const auto variable = [this](const char* name) { return surroundings_->variable(name); };
+  const auto variable = [this](const char* name) { return cloud_context_->variable(name); };
   const std::string tenant = variable("AZURE_TENANT_ID");
   const std::string client = variable("AZURE_CLIENT_ID");
   if (tenant.empty()) co_return not_here("missing environment variable AZURE_TENANT_ID");
   if (client.empty()) co_return not_here("missing environment variable AZURE_CLIENT_ID");
   if (const std::string secret = variable("AZURE_CLIENT_SECRET"); !secret.empty())
-    co_return co_await ask_azure(surroundings_, place_, AzureSecret{tenant, client, secret}, stop);
+    co_return co_await ask_azure(cloud_context_, place_, AzureSecret{tenant, client, secret}, stop);
   if (const std::string path = variable("AZURE_CLIENT_CERTIFICATE_PATH"); !path.empty())
     co_return co_await ask_with_certificate(path, std::move(stop));
   const std::string user = variable("AZURE_USERNAME");
@@ -115,18 +115,18 @@ Task<Result<OAuth2Token>> AzureDefaultChain::ask_as_environment_says(StopToken s
     co_return not_here(
         "incomplete environment variable configuration. Only AZURE_TENANT_ID and AZURE_CLIENT_ID "
         "are set");
-  Question question = ask_authority(place_, tenant,
-                                    {{"grant_type", "password"},
-                                     {"client_id", client},
-                                     {"username", user},
-                                     {"password", password}});
-  co_return co_await ask_for_token(surroundings_, std::move(question), std::move(stop));
+  CloudRequest request = ask_authority(place_, tenant,
+                                       {{"grant_type", "password"},
+                                        {"client_id", client},
+                                        {"username", user},
+                                        {"password", password}});
+  co_return co_await ask_for_token(cloud_context_, std::move(request), std::move(stop));
 }
 
 Task<Result<OAuth2Token>> AzureDefaultChain::ask_with_certificate(std::string path,
                                                                   StopToken stop) {
-  const auto variable = [this](const char* name) { return surroundings_->variable(name); };
-  const auto file = co_await surroundings_->read(path);
+  const auto variable = [this](const char* name) { return cloud_context_->variable(name); };
+  const auto file = co_await cloud_context_->read(path);
   if (!file) co_return fail("failed to read certificate file: " + file.error().message());
   const auto pair = net::read_key_pair(*file, variable("AZURE_CLIENT_CERTIFICATE_PASSWORD"));
   if (!pair)
@@ -134,30 +134,30 @@ Task<Result<OAuth2Token>> AzureDefaultChain::ask_with_certificate(std::string pa
         fmt::format("failed to load certificate from {}: {}", path, pair.error().message()));
   const std::string client = variable("AZURE_CLIENT_ID");
   const std::string sends_chain = variable("AZURE_CLIENT_SEND_CERTIFICATE_CHAIN");
-  Question question = ask_authority(place_, variable("AZURE_TENANT_ID"), {});
+  CloudRequest request = ask_authority(place_, variable("AZURE_TENANT_ID"), {});
   CO_TRY(auto assertion,
-         make_assertion(*pair, client, question.url, sends_chain == "1" || sends_chain == "true",
-                        surroundings_->clock().wall()));
+         make_assertion(*pair, client, request.url, sends_chain == "1" || sends_chain == "true",
+                        cloud_context_->clock().wall()));
   auto form = assertion_form(client, std::move(assertion));
-  question = ask_authority(place_, variable("AZURE_TENANT_ID"), std::move(form));
-  co_return co_await ask_for_token(surroundings_, std::move(question), std::move(stop));
+  request = ask_authority(place_, variable("AZURE_TENANT_ID"), std::move(form));
+  co_return co_await ask_for_token(cloud_context_, std::move(request), std::move(stop));
 }
 
 Task<Result<OAuth2Token>> AzureDefaultChain::ask_as_workload(StopToken stop) {
   const AzureWorkload login{
-      .tenant = tenant_.empty() ? surroundings_->variable("AZURE_TENANT_ID") : tenant_,
-      .client = surroundings_->variable("AZURE_CLIENT_ID"),
-      .token_file = surroundings_->variable("AZURE_FEDERATED_TOKEN_FILE")};
+      .tenant = tenant_.empty() ? cloud_context_->variable("AZURE_TENANT_ID") : tenant_,
+      .client = cloud_context_->variable("AZURE_CLIENT_ID"),
+      .token_file = cloud_context_->variable("AZURE_FEDERATED_TOKEN_FILE")};
   if (login.tenant.empty() || login.client.empty() || login.token_file.empty())
     co_return not_here(
         "no client ID, tenant ID or token file specified. Check pod configuration or set them in "
         "the environment");
-  co_return co_await ask_azure(surroundings_, place_, login, std::move(stop));
+  co_return co_await ask_azure(cloud_context_, place_, login, std::move(stop));
 }
 
 Task<Result<OAuth2Token>> AzureDefaultChain::ask_as_machine(StopToken stop) {
-  return ask_azure_identity(surroundings_, place_,
-                            {.client = surroundings_->variable("AZURE_CLIENT_ID")},
+  return ask_azure_identity(cloud_context_, place_,
+                            {.client = cloud_context_->variable("AZURE_CLIENT_ID")},
                             Certainty::is_to_be_tried, std::move(stop));
 }
 
@@ -181,7 +181,7 @@ Task<Result<OAuth2Token>> AzureDefaultChain::run_tool(std::string line, StopToke
   });
   if (!is_safe) co_return not_here("a scope or tenant with characters that no tool takes");
   const auto output =
-      co_await surroundings_->run({.line = std::move(line), .timeout = tool_timeout}, stop);
+      co_await cloud_context_->run({.line = std::move(line), .timeout = tool_timeout}, stop);
   if (!output) co_return not_here(output.error().message());
   CO_TRY(const auto document, JsonDocument::parse(*output));
   // The two tools spell it differently.
@@ -192,7 +192,7 @@ Task<Result<OAuth2Token>> AzureDefaultChain::run_tool(std::string line, StopToke
   auto expires = seconds > 0 ? std::optional(WallTime{std::chrono::seconds(seconds)})
                              : parse_rfc3339(root["expiresOn"].text());
   CO_TRY(document.check());
-  const auto& clock = surroundings_->clock();
+  const auto& clock = cloud_context_->clock();
   // A token without a valid expiry time is requested again soon.
   token.expires = clock.steady() + (expires ? *expires - clock.wall() : Duration(5min));
   co_return token;

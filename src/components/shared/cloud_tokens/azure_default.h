@@ -11,9 +11,9 @@ namespace alloy::cloud_tokens {
 
 class AzureDefaultChain {
  public:
-  AzureDefaultChain(std::shared_ptr<Surroundings> surroundings, AzurePlace place,
+  AzureDefaultChain(std::shared_ptr<CloudContext> cloud_context, AzurePlace place,
                     std::string tenant)
-      : surroundings_(std::move(surroundings)),
+      : cloud_context_(std::move(cloud_context)),
         place_(std::move(place)),
         tenant_(std::move(tenant)) {}
 
@@ -39,7 +39,7 @@ class AzureDefaultChain {
   Task<Result<OAuth2Token>> ask_developer_command_line(StopToken stop);
   Task<Result<OAuth2Token>> run_tool(std::string line, StopToken stop);
 
-  const std::shared_ptr<Surroundings> surroundings_;
+  const std::shared_ptr<CloudContext> cloud_context_;
   const AzurePlace place_;
   const std::string tenant_;
   std::atomic<int> chosen_ = -1;
@@ -47,8 +47,8 @@ class AzureDefaultChain {
 
 // Creates requests to the authority: with a form, or with a signed assertion of the client's
 // identity.
-Question ask_authority(const AzurePlace& place, const std::string& tenant,
-                       std::multimap<std::string, std::string> form);
+CloudRequest ask_authority(const AzurePlace& place, const std::string& tenant,
+                           std::multimap<std::string, std::string> form);
 std::multimap<std::string, std::string> assertion_form(const std::string& client,
                                                        std::string assertion);
 

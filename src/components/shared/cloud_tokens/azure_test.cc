@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "net/testing/test_key_pair.h"
 #include "net/url.h"
 #include "text/base64.h"
@@ -12,7 +12,7 @@ namespace alloy::cloud_tokens {
 namespace {
 
 using clouds::run_now;
-using clouds::TestSurroundings;
+using clouds::TestCloudContext;
 
 const AzurePlace place{.scope = "https://monitor.azure.com/.default"};
 const std::string machine = "http://169.254.169.254/metadata/identity/oauth2/token";
@@ -22,7 +22,7 @@ std::string token(std::string_view name, std::string_view more = R"("expires_in"
   return fmt::format(R"({{"access_token":"{}","token_type":"Bearer",{}}})", name, more);
 }
 
-std::string whose(const std::shared_ptr<TestSurroundings>& around, AzureLogin login) {
+std::string whose(const std::shared_ptr<TestCloudContext>& around, AzureLogin login) {
   const auto tokens = azure_tokens(around, place, std::move(login));
   const auto found = run_now(TokenSource::get(tokens, {}));
   return found ? found->authorization : found.error().message();
@@ -87,8 +87,8 @@ const AzureCase azure_cases[] = {
      "http://127.0.0.1:40342/metadata/identity/oauth2/token?api-version=2020-06-01&"
      "resource=https%3A%2F%2Fmonitor.azure.com"}};
 
-std::shared_ptr<TestSurroundings> surroundings_of(std::map<std::string, std::string> variables) {
-  auto around = std::make_shared<TestSurroundings>();
+std::shared_ptr<TestCloudContext> context_of(std::map<std::string, std::string> variables) {
+  auto around = std::make_shared<TestCloudContext>();
   around->variables = std::move(variables);
   around->files["/jwt"] = "jwt\n";
   around->files["/pair.pem"] =
@@ -113,7 +113,7 @@ std::shared_ptr<TestSurroundings> surroundings_of(std::map<std::string, std::str
 TEST_CASE("tokens of Azure come from whom Azure's own clients ask") {
   for (const AzureCase& one : azure_cases) {
     CAPTURE(one.name);
-    const auto around = surroundings_of(one.variables);
+    const auto around = context_of(one.variables);
     CHECK(whose(around, AzureDefault()) == one.expected);
     CHECK(around->asked.back().url == one.asked);
   }
@@ -121,7 +121,7 @@ TEST_CASE("tokens of Azure come from whom Azure's own clients ask") {
 
 TEST_CASE("each place of Azure's wants its own proof") {
   const auto asked = [](std::map<std::string, std::string> variables) {
-    const auto around = surroundings_of(std::move(variables));
+    const auto around = context_of(std::move(variables));
     whose(around, AzureManagedIdentity());
     return around->asked.back();
   };
@@ -134,9 +134,9 @@ TEST_CASE("each place of Azure's wants its own proof") {
 }
 
 TEST_CASE("an application proves who it is by a secret, a token or its certificate") {
-  const auto around = surroundings_of({{"AZURE_TENANT_ID", "t"},
-                                       {"AZURE_CLIENT_ID", "c"},
-                                       {"AZURE_CLIENT_CERTIFICATE_PATH", "/pair.pem"}});
+  const auto around = context_of({{"AZURE_TENANT_ID", "t"},
+                                  {"AZURE_CLIENT_ID", "c"},
+                                  {"AZURE_CLIENT_CERTIFICATE_PATH", "/pair.pem"}});
   whose(around, AzureSecret{.tenant = "t", .client = "c", .secret = "s"});
   CHECK(around->asked.back().body ==
         "client_id=c&client_secret=s&grant_type=client_credentials&"
@@ -157,7 +157,7 @@ TEST_CASE("an application proves who it is by a secret, a token or its certifica
 }
 
 TEST_CASE("what people have logged in with comes last, and stays") {
-  const auto around = std::make_shared<TestSurroundings>();
+  const auto around = std::make_shared<TestCloudContext>();
   const std::string line =
       "az account get-access-token -o json --resource https://monitor.azure.com";
   around->outputs[line] = R"({"accessToken":"of-person","expires_on":1893459600})";
@@ -182,7 +182,7 @@ TEST_CASE("what people have logged in with comes last, and stays") {
 }
 
 TEST_CASE("a login that is refused ends the search: another one would be somebody else") {
-  const auto around = surroundings_of(
+  const auto around = context_of(
       {{"AZURE_TENANT_ID", "t"}, {"AZURE_CLIENT_ID", "c"}, {"AZURE_CLIENT_SECRET", "s"}});
   around->answers["POST " + authority] = {
       {.status = 401, .body = R"({"error":"invalid_client","error_description":"no"})"}};
@@ -193,7 +193,7 @@ TEST_CASE("a login that is refused ends the search: another one would be somebod
 }
 
 TEST_CASE("a token is renewed before it expires, and used until then") {
-  const auto around = surroundings_of(app_service);
+  const auto around = context_of(app_service);
   const auto tokens = azure_tokens(around, place, AzureManagedIdentity());
   auto& answers = around->answers["GET http://127.0.0.1:8082/msi/token"];
   const auto get = [&] { return run_now(TokenSource::get(tokens, {})).has_value(); };

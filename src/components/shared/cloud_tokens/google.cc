@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
 #include "net/http/client/authorization.h"
 #include "net/url.h"
@@ -15,7 +15,7 @@
 namespace alloy::cloud_tokens {
 namespace {
 
-using Pointer = std::shared_ptr<Surroundings>;
+using Pointer = std::shared_ptr<CloudContext>;
 
 constexpr std::string_view token_url_usual = "https://oauth2.googleapis.com/token";
 constexpr std::string_view jwt_grant = "urn:ietf:params:oauth:grant-type:jwt-bearer";
@@ -28,40 +28,41 @@ std::string text_or(const JsonNode& node, std::string_view otherwise) {
   return std::string(text.empty() ? otherwise : text);
 }
 
-Question ask_as_user(const JsonNode& key) {
+CloudRequest ask_as_user(const JsonNode& key) {
   const auto text = [&](std::string_view name) { return std::string(key[name].text()); };
-  return form_question(text_or(key["token_uri"], token_url_usual),
-                       {{"grant_type", "refresh_token"},
-                        {"client_id", text("client_id")},
-                        {"client_secret", text("client_secret")},
-                        {"refresh_token", text("refresh_token")}});
+  return form_request(text_or(key["token_uri"], token_url_usual),
+                      {{"grant_type", "refresh_token"},
+                       {"client_id", text("client_id")},
+                       {"client_secret", text("client_secret")},
+                       {"refresh_token", text("refresh_token")}});
 }
 
 // A user of another organisation that Google trusts.
-Question ask_as_external_user(const JsonNode& key) {
+CloudRequest ask_as_external_user(const JsonNode& key) {
   const auto text = [&](std::string_view name) { return std::string(key[name].text()); };
-  Question question = form_question(text("token_url"), {{"grant_type", "refresh_token"},
-                                                        {"refresh_token", text("refresh_token")}});
-  question.headers.add("Authorization",
-                       net::basic_authorization(text("client_id"), text("client_secret")));
-  return question;
+  CloudRequest request =
+      form_request(text("token_url"),
+                   {{"grant_type", "refresh_token"}, {"refresh_token", text("refresh_token")}});
+  request.headers.add("Authorization",
+                      net::basic_authorization(text("client_id"), text("client_secret")));
+  return request;
 }
 
 // The machine wants commas between scopes
 // (cloud.google.com/run/docs/securing/service-identity#access_tokens).
-Task<Result<OAuth2Token>> ask_machine(Pointer surroundings, std::string scope, StopToken stop) {
+Task<Result<OAuth2Token>> ask_machine(Pointer cloud_context, std::string scope, StopToken stop) {
   std::ranges::replace(scope, ' ', ',');
-  Question question =
-      ask_google_machine(*surroundings, "/instance/service-accounts/default/token?" +
-                                            net::encode_query({{"scopes", std::move(scope)}}));
+  CloudRequest request =
+      ask_google_machine(*cloud_context, "/instance/service-accounts/default/token?" +
+                                             net::encode_query({{"scopes", std::move(scope)}}));
   auto token =
-      co_await ask_for_token(std::move(surroundings), std::move(question), std::move(stop));
+      co_await ask_for_token(std::move(cloud_context), std::move(request), std::move(stop));
   if (token) co_return token;
   co_return std::unexpected(std::move(token).error().with_context(
       "google: could not find default credentials, and the machine gives none"));
 }
 
-Task<Result<OAuth2Token>> ask_as_impersonated(Pointer surroundings, std::string json,
+Task<Result<OAuth2Token>> ask_as_impersonated(Pointer cloud_context, std::string json,
                                               std::string scope, StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(json));
   const JsonNode root = document.root();
@@ -75,14 +76,14 @@ Task<Result<OAuth2Token>> ask_as_impersonated(Pointer surroundings, std::string 
         "missing 'source_credentials' field or 'service_account_impersonation_url' in credentials");
   std::string source_json = source.minified();
   CO_TRY(document.check());
-  CO_TRY(auto own, co_await ask_google_with(surroundings, std::move(source_json), scope, stop));
-  co_return co_await impersonate(surroundings, std::move(wanted), std::move(own), std::move(stop));
+  CO_TRY(auto own, co_await ask_google_with(cloud_context, std::move(source_json), scope, stop));
+  co_return co_await impersonate(cloud_context, std::move(wanted), std::move(own), std::move(stop));
 }
 
 }  // namespace
 
-Result<Question> ask_as_service_account(const JsonNode& key, std::string_view claim,
-                                        std::string_view value, WallTime now) {
+Result<CloudRequest> ask_as_service_account(const JsonNode& key, std::string_view claim,
+                                            std::string_view value, WallTime now) {
   const std::string url = text_or(key["token_uri"], token_url_usual);
   const int64_t seconds = to_unix_milliseconds(now) / 1000;
   std::string header = R"({"alg":"RS256","typ":"JWT")";
@@ -99,12 +100,12 @@ Result<Question> ask_as_service_account(const JsonNode& key, std::string_view cl
   append_json_string(claims, text_or(key["audience"], url));
   claims += fmt::format(R"(,"iat":{},"exp":{}}})", seconds, seconds + lifetime_seconds_usual);
   TRY(std::string assertion, sign_jwt(header, claims, std::string(key["private_key"].text())));
-  return form_question(
+  return form_request(
       url, {{"grant_type", std::string(jwt_grant)}, {"assertion", std::move(assertion)}});
 }
 
-Question ask_google_machine(const Surroundings& surroundings, std::string_view path) {
-  std::string host = surroundings.variable("GCE_METADATA_HOST");
+CloudRequest ask_google_machine(const CloudContext& cloud_context, std::string_view path) {
+  std::string host = cloud_context.variable("GCE_METADATA_HOST");
   if (host.empty()) host = metadata_host;
   return {.url = fmt::format("http://{}/computeMetadata/v1{}", host, path),
           .headers = {{"Metadata-Flavor", "Google"}},
@@ -112,7 +113,7 @@ Question ask_google_machine(const Surroundings& surroundings, std::string_view p
           .timeout = machine_timeout};
 }
 
-Task<Result<OAuth2Token>> impersonate(Pointer surroundings, Impersonation wanted, OAuth2Token own,
+Task<Result<OAuth2Token>> impersonate(Pointer cloud_context, Impersonation wanted, OAuth2Token own,
                                       StopToken stop) {
   std::string delegates;
   for (const std::string& delegate : wanted.delegates) {
@@ -127,12 +128,12 @@ Task<Result<OAuth2Token>> impersonate(Pointer surroundings, Impersonation wanted
     if (!body.ends_with('[')) body += ',';
     append_json_string(body, scope);
   }
-  Question question{.method = "POST",
-                    .url = wanted.url,
-                    .headers = {{"Content-Type", "application/json"},
-                                {"Authorization", std::move(own.authorization)}},
-                    .body = body + "]}"};
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+  CloudRequest request{.method = "POST",
+                       .url = wanted.url,
+                       .headers = {{"Content-Type", "application/json"},
+                                   {"Authorization", std::move(own.authorization)}},
+                       .body = body + "]}"};
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
   if (!answer.is_success())
     co_return fail(fmt::format("oauth2/google: status code {}: {}", answer.status, answer.body));
   CO_TRY(const auto document, JsonDocument::parse(answer.body));
@@ -140,70 +141,70 @@ Task<Result<OAuth2Token>> impersonate(Pointer surroundings, Impersonation wanted
   const auto expires = parse_rfc3339(document.root()["expireTime"].text());
   CO_TRY(document.check());
   if (token.empty() || !expires) co_return fail("oauth2/google: the answer has no token");
-  const Clock& clock = surroundings->clock();
+  const Clock& clock = cloud_context->clock();
   co_return OAuth2Token{.authorization = "Bearer " + token,
                         .expires = clock.steady() + (*expires - clock.wall())};
 }
 
-Task<Result<OAuth2Token>> ask_google_with(Pointer surroundings, std::string json, std::string scope,
-                                          StopToken stop) {
+Task<Result<OAuth2Token>> ask_google_with(Pointer cloud_context, std::string json,
+                                          std::string scope, StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(json));
   const JsonNode key = document.root();
   const std::string kind(key["type"].text());
   CO_TRY(document.check());
   if (kind == "external_account")
-    co_return co_await ask_google_as_external(surroundings, json, std::move(scope), stop);
+    co_return co_await ask_google_as_external(cloud_context, json, std::move(scope), stop);
   if (kind == "impersonated_service_account")
-    co_return co_await ask_as_impersonated(surroundings, json, std::move(scope), stop);
-  Question question;
+    co_return co_await ask_as_impersonated(cloud_context, json, std::move(scope), stop);
+  CloudRequest request;
   if (kind == "service_account" || kind == "gdch_service_account") {
-    CO_TRY(question, ask_as_service_account(key, "scope", scope, surroundings->clock().wall()));
+    CO_TRY(request, ask_as_service_account(key, "scope", scope, cloud_context->clock().wall()));
   } else if (kind == "authorized_user") {
-    question = ask_as_user(key);
+    request = ask_as_user(key);
   } else if (kind == "external_account_authorized_user") {
-    question = ask_as_external_user(key);
+    request = ask_as_external_user(key);
   } else if (kind.empty()) {
     co_return fail("missing 'type' field in credentials");
   } else {
     co_return fail("unknown credential type: " + quote(kind));
   }
   CO_TRY(document.check());
-  co_return co_await ask_for_token(std::move(surroundings), std::move(question), std::move(stop));
+  co_return co_await ask_for_token(std::move(cloud_context), std::move(request), std::move(stop));
 }
 
-Task<Result<std::optional<GoogleCredentials>>> find_google_credentials(Pointer surroundings) {
-  std::string file = surroundings->variable("GOOGLE_APPLICATION_CREDENTIALS");
+Task<Result<std::optional<GoogleCredentials>>> find_google_credentials(Pointer cloud_context) {
+  std::string file = cloud_context->variable("GOOGLE_APPLICATION_CREDENTIALS");
   if (file.empty()) {
-    file = surroundings->variable("HOME") + "/.config/gcloud/application_default_credentials.json";
-    if (!co_await surroundings->exists(file)) co_return std::nullopt;
+    file = cloud_context->variable("HOME") + "/.config/gcloud/application_default_credentials.json";
+    if (!co_await cloud_context->exists(file)) co_return std::nullopt;
   }
-  CO_TRY(auto json, co_await surroundings->read(file));
+  CO_TRY(auto json, co_await cloud_context->read(file));
   co_return GoogleCredentials{std::move(file), std::move(json)};
 }
 
-Task<Result<OAuth2Token>> ask_google(Pointer surroundings, std::string credentials_file,
+Task<Result<OAuth2Token>> ask_google(Pointer cloud_context, std::string credentials_file,
                                      std::string scope, StopToken stop) {
   std::optional<GoogleCredentials> found;
   if (credentials_file.empty()) {
-    CO_TRY(found, co_await find_google_credentials(surroundings));
+    CO_TRY(found, co_await find_google_credentials(cloud_context));
   } else {
-    CO_TRY(auto json, co_await surroundings->read(credentials_file));
+    CO_TRY(auto json, co_await cloud_context->read(credentials_file));
     found = GoogleCredentials{std::move(credentials_file), std::move(json)};
   }
-  if (!found) co_return co_await ask_machine(std::move(surroundings), std::move(scope), stop);
-  auto token = co_await ask_google_with(surroundings, std::move(found->json), std::move(scope),
+  if (!found) co_return co_await ask_machine(std::move(cloud_context), std::move(scope), stop);
+  auto token = co_await ask_google_with(cloud_context, std::move(found->json), std::move(scope),
                                         std::move(stop));
   if (token) co_return token;
   co_return std::unexpected(std::move(token).error().with_context(found->file));
 }
 
-std::shared_ptr<TokenSource> google_tokens(Pointer surroundings, std::string credentials_file,
+std::shared_ptr<TokenSource> google_tokens(Pointer cloud_context, std::string credentials_file,
                                            std::string scope) {
-  Clock& clock = surroundings->clock();
+  Clock& clock = cloud_context->clock();
   return std::make_shared<TokenSource>(
-      [surroundings = std::move(surroundings), file = std::move(credentials_file),
+      [cloud_context = std::move(cloud_context), file = std::move(credentials_file),
        scope = std::move(scope)](StopToken stop) {
-        return ask_google(surroundings, file, scope, std::move(stop));
+        return ask_google(cloud_context, file, scope, std::move(stop));
       },
       clock);
 }

@@ -11,15 +11,15 @@ namespace alloy::cloud_tokens {
 
 // With the credentials of a file; empty: those that Google's own clients find (Application Default
 // Credentials), which may be the machine's.
-std::shared_ptr<TokenSource> google_tokens(std::shared_ptr<Surroundings> surroundings,
+std::shared_ptr<TokenSource> google_tokens(std::shared_ptr<CloudContext> cloud_context,
                                            std::string credentials_file, std::string scope);
 
 // The steps of it, for credentials that lead to others.
-Task<Result<OAuth2Token>> ask_google(std::shared_ptr<Surroundings> surroundings,
+Task<Result<OAuth2Token>> ask_google(std::shared_ptr<CloudContext> cloud_context,
                                      std::string credentials_file, std::string scope,
                                      StopToken stop);
 // `json` is the content of a file with credentials, of whichever type.
-Task<Result<OAuth2Token>> ask_google_with(std::shared_ptr<Surroundings> surroundings,
+Task<Result<OAuth2Token>> ask_google_with(std::shared_ptr<CloudContext> cloud_context,
                                           std::string json, std::string scope, StopToken stop);
 
 // The file with the credentials that Google's own clients find; nothing: the machine has to be
@@ -29,27 +29,27 @@ struct GoogleCredentials {
   std::string json;
 };
 Task<Result<std::optional<GoogleCredentials>>> find_google_credentials(
-    std::shared_ptr<Surroundings> surroundings);
+    std::shared_ptr<CloudContext> cloud_context);
 
 // The projects that those credentials belong to, as far as they say.
 struct GoogleProjects {
   std::string project;
   std::string quota_project;  // The project for quotas and billing.
 };
-Task<Result<GoogleProjects>> find_google_projects(std::shared_ptr<Surroundings> surroundings,
+Task<Result<GoogleProjects>> find_google_projects(std::shared_ptr<CloudContext> cloud_context,
                                                   StopToken stop);
 
 // Tokens that tell a service who sends a request (ID tokens of OpenID Connect), not what the sender
 // may do.
-std::shared_ptr<TokenSource> google_identity_tokens(std::shared_ptr<Surroundings> surroundings,
+std::shared_ptr<TokenSource> google_identity_tokens(std::shared_ptr<CloudContext> cloud_context,
                                                     std::string audience);
 
 // Creates the request of a service account with a signed statement. `claim` is scope or
 // target_audience.
-Result<Question> ask_as_service_account(const JsonNode& key, std::string_view claim,
-                                        std::string_view value, WallTime now);
+Result<CloudRequest> ask_as_service_account(const JsonNode& key, std::string_view claim,
+                                            std::string_view value, WallTime now);
 // Creates a request for the machine's metadata at this path, such as "/project/project-id".
-Question ask_google_machine(const Surroundings& surroundings, std::string_view path);
+CloudRequest ask_google_machine(const CloudContext& cloud_context, std::string_view path);
 
 // A token for a service account that the owner of another token may speak for.
 struct Impersonation {
@@ -58,12 +58,12 @@ struct Impersonation {
   std::vector<std::string> delegates = {};
   int64_t lifetime_seconds = 0;  // 0 means one hour.
 };
-Task<Result<OAuth2Token>> impersonate(std::shared_ptr<Surroundings> surroundings,
+Task<Result<OAuth2Token>> impersonate(std::shared_ptr<CloudContext> cloud_context,
                                       Impersonation wanted, OAuth2Token own, StopToken stop);
 
 // Uses the type external_account: an identity from another cloud or issuer (workload identity
 // federation).
-Task<Result<OAuth2Token>> ask_google_as_external(std::shared_ptr<Surroundings> surroundings,
+Task<Result<OAuth2Token>> ask_google_as_external(std::shared_ptr<CloudContext> cloud_context,
                                                  std::string json, std::string scope,
                                                  StopToken stop);
 

@@ -17,7 +17,7 @@
 namespace alloy::cloud_tokens {
 namespace {
 
-using Pointer = std::shared_ptr<Surroundings>;
+using Pointer = std::shared_ptr<CloudContext>;
 
 constexpr std::string_view exchange_url_usual = "https://sts.googleapis.com/v1/token";
 constexpr std::string_view exchange_grant = "urn:ietf:params:oauth:grant-type:token-exchange";
@@ -44,9 +44,9 @@ Result<std::string> pick_token(std::string_view text, const JsonNode& format) {
   return token;
 }
 
-Task<Result<std::string>> fetch(Pointer surroundings, Question question, StopToken stop) {
-  const std::string url = question.url;
-  CO_TRY(auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
+Task<Result<std::string>> fetch(Pointer cloud_context, CloudRequest request, StopToken stop) {
+  const std::string url = request.url;
+  CO_TRY(auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
   if (!answer.is_success())
     co_return fail(fmt::format("{}: status code {}: {}", url, answer.status, answer.body));
   co_return std::move(answer.body);
@@ -58,21 +58,21 @@ struct AwsIdentity {
   std::string region;
 };
 
-Task<Result<AwsIdentity>> find_aws_identity(Pointer surroundings, std::string source_json,
+Task<Result<AwsIdentity>> find_aws_identity(Pointer cloud_context, std::string source_json,
                                             StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(source_json));
   const JsonNode source = document.root();
-  AwsIdentity found{{.access_key = surroundings->variable("AWS_ACCESS_KEY_ID"),
-                     .secret_key = surroundings->variable("AWS_SECRET_ACCESS_KEY"),
-                     .session_token = surroundings->variable("AWS_SESSION_TOKEN")},
-                    surroundings->variable("AWS_REGION")};
-  if (found.region.empty()) found.region = surroundings->variable("AWS_DEFAULT_REGION");
+  AwsIdentity found{{.access_key = cloud_context->variable("AWS_ACCESS_KEY_ID"),
+                     .secret_key = cloud_context->variable("AWS_SECRET_ACCESS_KEY"),
+                     .session_token = cloud_context->variable("AWS_SESSION_TOKEN")},
+                    cloud_context->variable("AWS_REGION")};
+  if (found.region.empty()) found.region = cloud_context->variable("AWS_DEFAULT_REGION");
   const bool has_keys =
       !found.credentials.access_key.empty() && !found.credentials.secret_key.empty();
   if (has_keys && !found.region.empty()) co_return found;
   net::Headers headers;
   if (const std::string url(source["imdsv2_session_token_url"].text()); !url.empty()) {
-    CO_TRY(auto token, co_await fetch(surroundings,
+    CO_TRY(auto token, co_await fetch(cloud_context,
                                       {.method = "PUT",
                                        .url = url,
                                        .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "300"}},
@@ -81,7 +81,7 @@ Task<Result<AwsIdentity>> find_aws_identity(Pointer surroundings, std::string so
     headers.add("X-aws-ec2-metadata-token", std::move(token));
   }
   const auto ask = [&](std::string url) {
-    return fetch(surroundings, {.url = std::move(url), .headers = headers, .whom = Whom::machine},
+    return fetch(cloud_context, {.url = std::move(url), .headers = headers, .whom = Whom::machine},
                  stop);
   };
   if (!has_keys) {
@@ -102,9 +102,9 @@ Task<Result<AwsIdentity>> find_aws_identity(Pointer surroundings, std::string so
   co_return found;
 }
 
-// A question to AWS's STS who this is, signed but not asked: Google does that.
-Result<std::string> sign_aws_question(const AwsIdentity& identity, const JsonNode& source,
-                                      const std::string& audience, WallTime now) {
+// A request to AWS's STS who this is, signed but not asked: Google does that.
+Result<std::string> sign_aws_request(const AwsIdentity& identity, const JsonNode& source,
+                                     const std::string& audience, WallTime now) {
   std::string address(source["regional_cred_verification_url"].text());
   if (address.empty())
     address = "https://sts.{region}.amazonaws.com?Action=GetCallerIdentity&Version=2011-06-15";
@@ -155,8 +155,8 @@ Result<std::string> read_program_answer(std::string_view text, WallTime now) {
   return token;
 }
 
-Task<Result<std::string>> ask_program(Pointer surroundings, Account account, StopToken stop) {
-  if (surroundings->variable("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES") != "1")
+Task<Result<std::string>> ask_program(Pointer cloud_context, Account account, StopToken stop) {
+  if (cloud_context->variable("GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES") != "1")
     co_return fail(
         "executables need to be explicitly allowed (set GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES "
         "to '1') to run");
@@ -164,10 +164,10 @@ Task<Result<std::string>> ask_program(Pointer surroundings, Account account, Sto
   const JsonNode program = document.root()["executable"];
   const std::string output_file(program["output_file"].text());
   const int64_t timeout_ms = program["timeout_millis"].integer();
-  const WallTime now = surroundings->clock().wall();
+  const WallTime now = cloud_context->clock().wall();
   if (!output_file.empty()) {
     // An earlier answer may still do.
-    const auto kept = co_await surroundings->read(output_file);
+    const auto kept = co_await cloud_context->read(output_file);
     if (auto token = kept ? read_program_answer(*kept, now) : Result<std::string>(fail("")))
       co_return token;
   }
@@ -186,12 +186,12 @@ Task<Result<std::string>> ask_program(Pointer surroundings, Account account, Sto
     command.variables.emplace("GOOGLE_EXTERNAL_ACCOUNT_IMPERSONATED_EMAIL",
                               name.substr(0, name.rfind(':')));
   CO_TRY(document.check());
-  CO_TRY(const auto output, co_await surroundings->run(std::move(command), std::move(stop)));
+  CO_TRY(const auto output, co_await cloud_context->run(std::move(command), std::move(stop)));
   co_return read_program_answer(output, now);
 }
 
 // Returns the token of the other issuer.
-Task<Result<std::string>> find_subject_token(Pointer surroundings, Account account,
+Task<Result<std::string>> find_subject_token(Pointer cloud_context, Account account,
                                              StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(account.source));
   const JsonNode source = document.root();
@@ -199,28 +199,28 @@ Task<Result<std::string>> find_subject_token(Pointer surroundings, Account accou
   if (environment.starts_with("aws")) {
     if (environment != "aws1")
       co_return fail(fmt::format("aws version '{}' is not supported", environment.substr(3)));
-    CO_TRY(const auto identity, co_await find_aws_identity(surroundings, account.source, stop));
-    co_return sign_aws_question(identity, source, account.audience, surroundings->clock().wall());
+    CO_TRY(const auto identity, co_await find_aws_identity(cloud_context, account.source, stop));
+    co_return sign_aws_request(identity, source, account.audience, cloud_context->clock().wall());
   }
   if (const std::string file(source["file"].text()); !file.empty()) {
-    CO_TRY(const auto text, co_await surroundings->read(file));
+    CO_TRY(const auto text, co_await cloud_context->read(file));
     co_return pick_token(text, source["format"]);
   }
   if (const std::string url(source["url"].text()); !url.empty()) {
-    Question question{.url = url, .whom = Whom::machine};
+    CloudRequest request{.url = url, .whom = Whom::machine};
     for (const auto& [name, value] : source["headers"].members())
-      question.headers.add(std::string(name), std::string(value.text()));
-    CO_TRY(const auto text, co_await fetch(surroundings, std::move(question), std::move(stop)));
+      request.headers.add(std::string(name), std::string(value.text()));
+    CO_TRY(const auto text, co_await fetch(cloud_context, std::move(request), std::move(stop)));
     co_return pick_token(text, source["format"]);
   }
   if (source["executable"])
-    co_return co_await ask_program(surroundings, std::move(account), std::move(stop));
+    co_return co_await ask_program(cloud_context, std::move(account), std::move(stop));
   co_return fail("unable to parse credential source: it is none of aws1, file, url, executable");
 }
 
 }  // namespace
 
-Task<Result<OAuth2Token>> ask_google_as_external(Pointer surroundings, std::string json,
+Task<Result<OAuth2Token>> ask_google_as_external(Pointer cloud_context, std::string json,
                                                  std::string scope, StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(json));
   const JsonNode root = document.root();
@@ -251,18 +251,18 @@ Task<Result<OAuth2Token>> ask_google_as_external(Pointer surroundings, std::stri
   const int64_t lifetime =
       root["service_account_impersonation"]["token_lifetime_seconds"].integer();
   CO_TRY(document.check());
-  auto subject = co_await find_subject_token(surroundings, account, stop);
+  auto subject = co_await find_subject_token(cloud_context, account, stop);
   if (!subject)
     co_return std::unexpected(
         std::move(subject).error().with_context("oauth2/google/externalaccount"));
   form.emplace("subject_token", *std::move(subject));
-  Question question = form_question(std::move(url), form);
+  CloudRequest request = form_request(std::move(url), form);
   if (!client.empty() && !secret.empty())
-    question.headers.add("Authorization", net::basic_authorization(client, secret));
-  CO_TRY(auto token, co_await ask_for_token(surroundings, std::move(question), stop));
+    request.headers.add("Authorization", net::basic_authorization(client, secret));
+  CO_TRY(auto token, co_await ask_for_token(cloud_context, std::move(request), stop));
   if (!impersonates) co_return token;
   co_return co_await impersonate(
-      surroundings,
+      cloud_context,
       {.url = account.impersonation_url, .scope = std::move(scope), .lifetime_seconds = lifetime},
       std::move(token), std::move(stop));
 }

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "components/shared/cloud_tokens/json_web_token.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "net/testing/test_key_pair.h"
 #include "net/url.h"
 
@@ -13,14 +13,14 @@ namespace alloy::cloud_tokens {
 namespace {
 
 using clouds::run_now;
-using clouds::TestSurroundings;
+using clouds::TestCloudContext;
 
 constexpr std::string_view scope = "https://www.googleapis.com/auth/x";
 const std::string exchange = "POST https://sts.googleapis.com/v1/token";
 const std::string impersonation =
     "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/a@p:generateAccessToken";
 
-std::string whose(const std::shared_ptr<TestSurroundings>& around, const std::string& file = "") {
+std::string whose(const std::shared_ptr<TestCloudContext>& around, const std::string& file = "") {
   around->variables.try_emplace("HOME", "/home/me");
   const auto found = run_now(TokenSource::get(google_tokens(around, file, std::string(scope)), {}));
   return found ? found->authorization : found.error().message();
@@ -84,8 +84,8 @@ const GoogleCase google_cases[] = {
      "/credentials: oauth2/google/externalaccount: unable to parse credential source: it is none "
      "of aws1, file, url, executable"}};
 
-std::shared_ptr<TestSurroundings> surroundings_with(const std::string& credentials) {
-  auto around = std::make_shared<TestSurroundings>();
+std::shared_ptr<TestCloudContext> context_with(const std::string& credentials) {
+  auto around = std::make_shared<TestCloudContext>();
   around->variables["GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES"] = "1";
   around->files = {
       {"/credentials", credentials}, {"/jwt", "jwt\n"}, {"/json", R"({"t":"from-json"})"}};
@@ -93,7 +93,7 @@ std::shared_ptr<TestSurroundings> surroundings_with(const std::string& credentia
       R"({"version":1,"success":true,"token_type":"urn:ietf:params:oauth:token-type:jwt",)"
       R"("id_token":"of-program"})";
   const auto token = [](std::string_view name) {
-    return std::vector<TestSurroundings::Answer>{
+    return std::vector<TestCloudContext::Answer>{
         {.body = fmt::format(R"({{"access_token":"{}","expires_in":3599}})", name)}};
   };
   around->answers = {{"POST https://oauth2.googleapis.com/token", token("of-google")},
@@ -111,11 +111,12 @@ std::shared_ptr<TestSurroundings> surroundings_with(const std::string& credentia
 TEST_CASE("tokens of Google come from whom the credentials name") {
   for (const GoogleCase& one : google_cases) {
     CAPTURE(one.name);
-    const auto around = surroundings_with(one.credentials);
+    const auto around = context_with(one.credentials);
     CHECK(whose(around, "/credentials") == one.expected);
     if (one.subject.empty()) continue;
-    const auto exchanged = std::ranges::find_if(
-        around->asked, [](const Question& question) { return "POST " + question.url == exchange; });
+    const auto exchanged = std::ranges::find_if(around->asked, [](const CloudRequest& request) {
+      return "POST " + request.url == exchange;
+    });
     REQUIRE(exchanged != around->asked.end());
     CHECK(form_value(exchanged->body, "subject_token") == one.subject);
     CHECK(form_value(exchanged->body, "audience") == "//iam/p");
@@ -123,23 +124,23 @@ TEST_CASE("tokens of Google come from whom the credentials name") {
 }
 
 TEST_CASE("several scopes are spelt as each service of Google wants them") {
-  const auto ask = [](const std::shared_ptr<TestSurroundings>& around, const std::string& file) {
+  const auto ask = [](const std::shared_ptr<TestCloudContext>& around, const std::string& file) {
     const auto found = run_now(ask_google(around, file, "a b", {}));
     return found ? found->authorization : found.error().message();
   };
-  auto around = surroundings_with("");
+  auto around = context_with("");
   around->answers
       ["GET http://169.254.169.254/computeMetadata/v1/instance/service-accounts/default/"
        "token"] = {{.body = R"({"access_token":"of-machine","expires_in":300})"}};
   CHECK(ask(around, "") == "Bearer of-machine");
   CHECK(around->asked.back().url.ends_with("?scopes=a%2Cb"));
-  around = surroundings_with(external_account(R"({"file":"/jwt"})", by_impersonation));
+  around = context_with(external_account(R"({"file":"/jwt"})", by_impersonation));
   CHECK(ask(around, "/credentials") == "Bearer impersonated");
   CHECK(around->asked.back().body.ends_with(R"("scope":["a","b"]})"));
 }
 
 TEST_CASE("credentials of Google are searched for in the order of Google's own clients") {
-  const auto around = surroundings_with(R"({"type":"authorized_user"})");
+  const auto around = context_with(R"({"type":"authorized_user"})");
   around->answers
       ["GET http://169.254.169.254/computeMetadata/v1/instance/service-accounts/default/"
        "token"] = {{.body = R"({"access_token":"of-machine","expires_in":300})"}};
@@ -159,7 +160,7 @@ TEST_CASE("credentials of Google are searched for in the order of Google's own c
 
 TEST_CASE("an identity of AWS is proved by a question that only it can sign") {
   const std::string metadata = "http://169.254.169.254/latest/";
-  const auto around = surroundings_with(external_account(fmt::format(
+  const auto around = context_with(external_account(fmt::format(
       R"({{"environment_id":"aws1","region_url":"{0}zone","url":"{0}creds",)"
       R"("imdsv2_session_token_url":"{0}api/token","regional_cred_verification_url":)"
       R"("https://sts.{{region}}.amazonaws.com?Action=GetCallerIdentity&Version=2011-06-15"}})",
@@ -184,7 +185,7 @@ TEST_CASE("an identity of AWS is proved by a question that only it can sign") {
 }
 
 TEST_CASE("a program runs only if that is allowed, and not while its last answer does") {
-  const auto around = surroundings_with(external_account(
+  const auto around = context_with(external_account(
       R"({"executable":{"command":"get-jwt","output_file":"/kept"}})", by_impersonation));
   CHECK(whose(around, "/credentials") == "Bearer impersonated");
   REQUIRE(around->commands.size() == 1);

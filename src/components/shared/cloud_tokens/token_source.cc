@@ -61,13 +61,13 @@ Result<OAuth2Token> read_token(const net::Response& answer, const Clock& clock) 
   return token;
 }
 
-Task<Result<OAuth2Token>> ask_for_token(std::shared_ptr<Surroundings> surroundings,
-                                        Question question, StopToken stop) {
-  CO_TRY(const auto answer, co_await surroundings->ask(std::move(question), std::move(stop)));
-  co_return read_token(answer, surroundings->clock());
+Task<Result<OAuth2Token>> ask_for_token(std::shared_ptr<CloudContext> cloud_context,
+                                        CloudRequest request, StopToken stop) {
+  CO_TRY(const auto answer, co_await cloud_context->ask(std::move(request), std::move(stop)));
+  co_return read_token(answer, cloud_context->clock());
 }
 
-Question form_question(std::string url, const std::multimap<std::string, std::string>& form) {
+CloudRequest form_request(std::string url, const std::multimap<std::string, std::string>& form) {
   return {.method = "POST",
           .url = std::move(url),
           .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},

@@ -6,13 +6,13 @@
 #include <mutex>
 #include <string>
 
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 #include "net/http/client/oauth2.h"
 
 namespace alloy::cloud_tokens {
 
-using clouds::Question;
-using clouds::Surroundings;
+using clouds::CloudContext;
+using clouds::CloudRequest;
 using clouds::Whom;
 using net::OAuth2Token;
 
@@ -37,11 +37,11 @@ class TokenSource {
 
 // Requests a token from an OAuth 2.0 endpoint, or from a service of an Azure machine. The latter
 // return the time of expiry instead of the lifetime.
-Task<Result<OAuth2Token>> ask_for_token(std::shared_ptr<Surroundings> surroundings,
-                                        Question question, StopToken stop);
+Task<Result<OAuth2Token>> ask_for_token(std::shared_ptr<CloudContext> cloud_context,
+                                        CloudRequest request, StopToken stop);
 Result<OAuth2Token> read_token(const net::Response& answer, const Clock& clock);
 
 // "application/x-www-form-urlencoded" in a POST.
-Question form_question(std::string url, const std::multimap<std::string, std::string>& form);
+CloudRequest form_request(std::string url, const std::multimap<std::string, std::string>& form);
 
 }  // namespace alloy::cloud_tokens

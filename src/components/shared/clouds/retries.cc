@@ -22,12 +22,12 @@ bool may_pass(const Result<net::Response>& answer) {
 std::optional<Duration> Retries::next_pause(const Result<net::Response>& answer,
                                             bool is_refused_for_now) {
   if (!may_pass(answer) && !is_refused_for_now) return std::nullopt;
-  if (++attempts_ >= patience_.attempts_max) return std::nullopt;
+  if (++attempts_ >= retry_policy_.attempts_max) return std::nullopt;
   const Duration pause = backoff_.next();
   if (answer) {
     const Duration wanted =
         net::parse_retry_after(answer->headers.get("Retry-After"), clock_.wall());
-    if (wanted > patience_.obedience_max) return std::nullopt;
+    if (wanted > retry_policy_.obedience_max) return std::nullopt;
     if (wanted > Duration::zero()) return wanted;
   }
   return pause;

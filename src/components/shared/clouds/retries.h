@@ -10,7 +10,7 @@
 
 namespace alloy::clouds {
 
-struct Patience {
+struct RetryPolicy {
   int attempts_max = 4;
   Duration pause_min = std::chrono::milliseconds(800);
   Duration pause_max = std::chrono::minutes(1);  // The limit for our own delays.
@@ -28,7 +28,8 @@ struct Patience {
 //   }
 class Retries {
  public:
-  explicit Retries(Clock& clock, Patience patience = {}) : clock_(clock), patience_(patience) {}
+  explicit Retries(Clock& clock, RetryPolicy retry_policy = {})
+      : clock_(clock), retry_policy_(retry_policy) {}
 
   // Returns the delay before the next attempt, or nothing if this response is final.
   // `is_refused_for_now` is for clouds that report it in the body.
@@ -37,8 +38,8 @@ class Retries {
 
  private:
   Clock& clock_;
-  Patience patience_;
-  Backoff backoff_{patience_.pause_min, patience_.pause_max};
+  RetryPolicy retry_policy_;
+  Backoff backoff_{retry_policy_.pause_min, retry_policy_.pause_max};
   int attempts_ = 0;
 };
 

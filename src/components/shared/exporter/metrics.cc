@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 
 namespace alloy {
 namespace {

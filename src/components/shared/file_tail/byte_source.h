@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "components/shared/file_tail/file_identity.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::file_tail {
 

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <optional>
 
-#include "components/shared/file_tail/read_marks.h"
+#include "components/shared/file_tail/rotation/read_marks.h"
 #include "signals/delivery.h"
 
 namespace alloy::file_tail {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/shared/file_tail/file_identity.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::file_tail {
 

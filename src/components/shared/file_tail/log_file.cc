@@ -13,7 +13,7 @@ constexpr size_t chunk_bytes = size_t{256} << 10;
 constexpr int64_t line_bytes_max = int64_t{16} << 20;
 // How long a file that is being overwritten must be quiet before it is read, and after which time
 // it is read anyway, because it may be written to all the time.
-constexpr Duration rewrite_patience = 100ms;
+constexpr Duration rewrite_timeout = 100ms;
 constexpr Duration rewrite_time_max = 1s;
 
 }  // namespace
@@ -199,7 +199,7 @@ LogFile::Check LogFile::check() {
 
 bool LogFile::is_being_rewritten() const {
   const SteadyTime now = environment_.clock.steady();
-  if (!other_since_ || now - grown_at_ >= rewrite_patience) return false;
+  if (!other_since_ || now - grown_at_ >= rewrite_timeout) return false;
   // Shorter, it may only get back what it had if that was not little.
   if (size_ < position_)
     return is_distinctive() && (size_ < head_.size() || head_.matches(file_.get())) &&

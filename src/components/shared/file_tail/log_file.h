@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/file_events.h"
 #include "base/log.h"
+#include "base/system/file_events.h"
 #include "components/shared/file_tail/byte_source.h"
 #include "components/shared/file_tail/delivery_ledger.h"
-#include "components/shared/file_tail/read_history.h"
+#include "components/shared/file_tail/rotation/read_history.h"
 #include "components/shared/file_tail/text_encoding.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"

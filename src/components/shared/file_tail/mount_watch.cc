@@ -8,8 +8,8 @@
 #include <sys/statvfs.h>
 
 #include "base/file.h"
+#include "base/system/thread.h"
 #include "base/text.h"
-#include "base/thread.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -98,7 +98,7 @@ MountWatch::System MountWatch::real_system() {
                 const auto table = read_file("/proc/self/mountinfo");
                 return table ? network_mounts(*table) : std::vector<std::string>();
               },
-          // Unlike other questions, this one is never answered from a cache.
+          // Unlike other queries, this one is never answered from a cache.
           .ask =
               [](const std::string& mount) {
                 struct statvfs info = {};
@@ -106,36 +106,36 @@ MountWatch::System MountWatch::real_system() {
               }};
 }
 
-// State that the threads of questions share. They may outlive the watch.
-struct MountWatch::Questions {
+// State that the threads of queries share. They may outlive the watch.
+struct MountWatch::Queries {
   std::mutex mutex;  // Guards everything below.
   std::condition_variable answered;
   std::set<std::string> open;  // The mounts that owe an answer, and other work that isn't done.
 };
 
 MountWatch::MountWatch(System system)
-    : system_(std::move(system)), questions_(std::make_shared<Questions>()) {}
+    : system_(std::move(system)), queries_(std::make_shared<Queries>()) {}
 
 // Does the work on a thread of its own. Returns false if that takes too long, or if earlier work of
 // this name isn't done yet.
 bool MountWatch::is_done_in_time(const std::string& name, std::function<void()> work) const {
   {
-    const std::lock_guard lock(questions_->mutex);
-    if (!questions_->open.insert(name).second) return false;
+    const std::lock_guard lock(queries_->mutex);
+    if (!queries_->open.insert(name).second) return false;
   }
-  auto thread = start_thread([questions = questions_, work = std::move(work), name] {
+  auto thread = start_thread([queries = queries_, work = std::move(work), name] {
     work();
-    const std::lock_guard lock(questions->mutex);
-    questions->open.erase(name);
-    questions->answered.notify_all();
+    const std::lock_guard lock(queries->mutex);
+    queries->open.erase(name);
+    queries->answered.notify_all();
   });
-  std::unique_lock lock(questions_->mutex);
+  std::unique_lock lock(queries_->mutex);
   if (!thread) {
-    questions_->open.erase(name);  // Nobody can tell, so mounts are used as if they answered.
+    queries_->open.erase(name);  // Nobody can tell, so mounts are used as if they answered.
     return true;
   }
-  const bool is_done = questions_->answered.wait_for(
-      lock, system_.patience, [&] { return !questions_->open.contains(name); });
+  const bool is_done = queries_->answered.wait_for(lock, system_.timeout,
+                                                   [&] { return !queries_->open.contains(name); });
   lock.unlock();
   // The kernel may hold the thread for ever; it touches nothing but what it shares.
   is_done ? thread->join() : thread->detach();

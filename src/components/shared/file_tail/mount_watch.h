@@ -41,7 +41,7 @@ class MountWatch {
   struct System {
     std::function<std::vector<std::string>()> list;
     std::function<void(const std::string& mount)> ask;
-    Duration patience = 1s;  // A slower answer means that the mount hangs.
+    Duration timeout = 1s;  // A slower answer means that the mount hangs.
   };
   static System real_system();
 
@@ -58,12 +58,12 @@ class MountWatch {
   void touch_files(std::function<void()> touch) const;
 
  private:
-  struct Questions;
+  struct Queries;
   bool is_done_in_time(const std::string& name, std::function<void()> work) const;
 
   const System system_;
-  const std::shared_ptr<Questions> questions_;
-  std::mutex looking_;  // Held by a look: another one would take its questions for unanswered.
+  const std::shared_ptr<Queries> queries_;
+  std::mutex looking_;        // Held by a look: another one would take its queries for unanswered.
   mutable std::mutex mutex_;  // Guards the following.
   HangingMounts hanging_;
 };

@@ -59,7 +59,7 @@ TEST_CASE("a mount that two threads ask at the same time doesn't count as hangin
                           // Only a look that doesn't wait for this answer ends before it.
                           second_is_over.get_future().wait_for(100ms);
                         },
-                    .patience = 100s});
+                    .timeout = 100s});
   std::thread first([&watch] { CHECK(watch.look().empty()); });
   asked.get_future().wait();
   CHECK(watch.look().empty());

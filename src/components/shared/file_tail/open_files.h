@@ -6,8 +6,8 @@
 #include <mutex>
 #include <unordered_map>
 
-#include "components/shared/file_tail/read_marks.h"
-#include "components/shared/file_tail/rotated_files.h"
+#include "components/shared/file_tail/rotation/read_marks.h"
+#include "components/shared/file_tail/rotation/rotated_files.h"
 
 namespace alloy::file_tail {
 

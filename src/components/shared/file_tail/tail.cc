@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
-#include "components/shared/file_tail/archives.h"
+#include "components/shared/file_tail/rotation/archives.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -25,13 +25,13 @@ constexpr Duration refused_pause_min = 100ms;
 constexpr Duration refused_pause_max = 1s;
 // How long a file must be quiet before its unfinished last line counts as complete, and before it
 // is closed once it has left its path. Its writer may notice the rotation late.
-constexpr Duration rest_patience = 1s;
-constexpr Duration deleted_patience = 1s;
-constexpr Duration rotated_patience = 60s;
-constexpr Duration rotated_patience_short = 5s;
+constexpr Duration rest_timeout = 1s;
+constexpr Duration deleted_timeout = 1s;
+constexpr Duration rotated_timeout = 60s;
+constexpr Duration rotated_timeout_short = 5s;
 constexpr size_t rotated_many = 8;  // With more than these, the short one.
 // A copy of a replaced file may contain more, so it is searched for during this time.
-constexpr Duration continuation_patience = 10s;
+constexpr Duration continuation_timeout = 10s;
 
 }  // namespace
 
@@ -139,9 +139,9 @@ void Tail::read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffe
   const bool is_compressed = turn_.is_compressed();
   const Duration quiet = turn_.now() - file.grown_at();
   if (is_current(file) && !is_compressed) {
-    const Duration patience = turn_.settings->partial_line_patience;
-    if (patience == Duration::zero() || quiet < patience) return;
-  } else if (!is_compressed && quiet < rest_patience && !is_retired() &&
+    const Duration timeout = turn_.settings->partial_line_timeout;
+    if (timeout == Duration::zero() || quiet < timeout) return;
+  } else if (!is_compressed && quiet < rest_timeout && !is_retired() &&
              (successor == nullptr || successor->size() == 0)) {
     return;
   }
@@ -163,16 +163,16 @@ bool Tail::is_over(LogFile& file) const {
   const SteadyTime now = turn_.now();
   // The file that replaces the last one is compared with it.
   const bool is_last = &file == &files_.last();
-  if (is_last && (path_.is_waiting() || now - file.changed_at() < deleted_patience)) return false;
+  if (is_last && (path_.is_waiting() || now - file.changed_at() < deleted_timeout)) return false;
   const Duration quiet = now - file.grown_at();
   const auto is_written = has_writer(file.descriptor());
   if (is_written == false) {
     file.look();  // The last lines may have come just before.
     return file.position() >= file.size();
   }
-  if (files_.size() > rotated_many) return quiet >= rotated_patience_short;
+  if (files_.size() > rotated_many) return quiet >= rotated_timeout_short;
   if (is_written == true) return false;
-  return quiet >= (file.links() == 0 ? deleted_patience : rotated_patience);
+  return quiet >= (file.links() == 0 ? deleted_timeout : rotated_timeout);
 }
 
 bool Tail::is_finished(const LogFile& file) const {
@@ -185,10 +185,10 @@ bool Tail::is_finished(const LogFile& file) const {
   // later. The files are remembered until then.
   if (file.is_let_go())
     return !is_last && (file.links() > 0 || file.is_handed_over() ||
-                        now - file.grown_at() >= continuation_patience);
-  if (file.failed_since()) return now - *file.failed_since() >= rotated_patience;
+                        now - file.grown_at() >= continuation_timeout);
+  if (file.failed_since()) return now - *file.failed_since() >= rotated_timeout;
   const bool is_compressed = turn_.is_compressed();
-  return is_compressed && now - file.grown_at() >= rotated_patience;
+  return is_compressed && now - file.grown_at() >= rotated_timeout;
 }
 
 // Tells whether the file is now under the path of another target, which continues with it, while
@@ -196,7 +196,7 @@ bool Tail::is_finished(const LogFile& file) const {
 bool Tail::is_given_away(const LogFile& file) const {
   if (!turn_.is_missing || !(file.inode() == wanted_)) return false;
   const SteadyTime now = turn_.now();
-  return file.is_let_go() || now >= lingers_until() - (linger_time - deleted_patience);
+  return file.is_let_go() || now >= lingers_until() - (linger_time - deleted_timeout);
 }
 
 void Tail::finish_files() {
@@ -257,8 +257,8 @@ Duration Tail::next_pause() {
   poll_pause_ = has_progress_ ? settings.poll_min
                               : grown_pause(poll_pause_, settings.poll_min, settings.poll_max);
   const bool has_partial_line = last != nullptr && last->position() < last->size();
-  if (has_partial_line && settings.partial_line_patience > Duration::zero())
-    at_most(settings.partial_line_patience);
+  if (has_partial_line && settings.partial_line_timeout > Duration::zero())
+    at_most(settings.partial_line_timeout);
   if (is_lingering()) poll_pause_ = linger_interval;
   if (is_polled || turn_.is_missing || last == nullptr)
     at_most(std::max<Duration>(poll_pause_, 10ms));

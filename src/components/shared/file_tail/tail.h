@@ -5,7 +5,7 @@
 #include <atomic>
 #include <memory>
 
-#include "components/shared/file_tail/path_follower.h"
+#include "components/shared/file_tail/rotation/path_follower.h"
 
 namespace alloy::file_tail {
 

@@ -7,7 +7,7 @@
 
 #include <doctest/doctest.h>
 
-#include "base/is_sanitized.h"
+#include "base/system/is_sanitized.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {

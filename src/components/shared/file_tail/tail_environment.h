@@ -20,7 +20,7 @@ struct TailSettings {
   Duration poll_min = 250ms;
   Duration poll_max = 250ms;
   // After which an unfinished last line counts as one; 0: never, as long as the file is written to.
-  Duration partial_line_patience = Duration::zero();
+  Duration partial_line_timeout = Duration::zero();
   bool tail_from_end = false;
   bool has_legacy_positions = false;
   // It is shown if there is no file under a path that looks like a pattern; empty means never.

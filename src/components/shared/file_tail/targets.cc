@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "text/glob.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
 namespace {

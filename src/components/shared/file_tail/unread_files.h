@@ -1,12 +1,12 @@
 // Finds rotated files that nobody has read, because they were under the path only briefly or while
-// the program wasn't running. Like what_happened.h, it only asks and changes nothing.
+// the program wasn't running. Like rotation_detector.h, it only asks and changes nothing.
 #pragma once
 
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "components/shared/file_tail/folder.h"
+#include "components/shared/file_tail/rotation/folder.h"
 
 namespace alloy::file_tail {
 

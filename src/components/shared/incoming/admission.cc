@@ -48,9 +48,9 @@ Result<> Admission::Ticket::reserve(uint64_t request_bytes, uint64_t memory_byte
               ErrorKind::full);
 }
 
-Task<Result<>> Admission::Ticket::reserve_patiently(uint64_t request_bytes, Duration patience,
-                                                    StopToken stop) {
-  for (Duration waited{}; waited < patience; waited += memory_look_interval) {
+Task<Result<>> Admission::Ticket::reserve_with_timeout(uint64_t request_bytes, Duration timeout,
+                                                       StopToken stop) {
+  for (Duration waited{}; waited < timeout; waited += memory_look_interval) {
     refusal_ = try_to_reserve(request_bytes, request_bytes * copies);
     if (!is_told_to_retry()) break;
     admission_.note_shortage();

@@ -10,8 +10,8 @@
 #include <memory>
 #include <string_view>
 
-#include "base/memory_allowance.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_allowance.h"
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "net/http/server/request_memory.h"
@@ -48,8 +48,8 @@ class Admission {
     // The same for a request that is known to need this much memory. A failure is counted, and
     // leaves the ticket with what it had or less.
     Result<> reserve(uint64_t request_bytes, uint64_t memory_bytes);
-    // Waits for the memory, at most for `patience`. Only a final failure is counted.
-    Task<Result<>> reserve_patiently(uint64_t request_bytes, Duration patience, StopToken stop);
+    // Waits for the memory, at most for `timeout`. Only a final failure is counted.
+    Task<Result<>> reserve_with_timeout(uint64_t request_bytes, Duration timeout, StopToken stop);
     bool has_refused() const override { return !refusal_.empty(); }
     // Tells whether the last refusal was one that the sender should wait out.
     bool is_told_to_retry() const { return has_refused() && refusal_ != "too_large"; }

@@ -73,9 +73,10 @@ void Forwarder::settle_held(uint64_t number, Delivery::Outcome outcome) {
 
 // Stores the batch in a file until its receivers have finished it. Returns whether it is durable.
 Task<bool> Forwarder::hold(std::shared_ptr<Forwarder> self, std::shared_ptr<Attempt> attempt,
-                           ParcelPointer parcel) {
-  const auto number = co_await run_blocking(
-      self->executor_.blocking(), [self, parcel] { return self->held_.add(parcel->pack()); });
+                           OwnedBatchPointer owned_batch) {
+  const auto number = co_await run_blocking(self->executor_.blocking(), [self, owned_batch] {
+    return self->held_.add(owned_batch->pack());
+  });
   if (!number) {
     self->logger_.warn("can't keep what waits for more on disk, so its source waits",
                        {{"err", number.error()}});
@@ -92,19 +93,20 @@ Task<bool> Forwarder::hold(std::shared_ptr<Forwarder> self, std::shared_ptr<Atte
   co_return false;
 }
 
-Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self, ParcelPointer parcel,
-                                            Duration patience, StopToken stop) {
+Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self,
+                                            OwnedBatchPointer owned_batch,
+                                            Duration delivery_timeout, StopToken stop) {
   Clock& clock = self->clock_;
-  if (!self->has_begun_) co_await self->wait_until_begun(stop, patience);
+  if (!self->has_begun_) co_await self->wait_until_begun(stop, delivery_timeout);
   if (!self->has_begun_)
     co_return Outcome{fail("what an earlier run left waits for receivers", ErrorKind::full)};
   const SteadyTime deadline =
-      patience == Duration::max() ? SteadyTime::max() : clock.steady() + patience;
+      delivery_timeout == Duration::max() ? SteadyTime::max() : clock.steady() + delivery_timeout;
   auto attempt = std::make_shared<Attempt>();
   DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(pause_min, pause_max);
   while (true) {
-    Outcome outcome{parcel->hand_on(delivery)};
+    Outcome outcome{owned_batch->hand_on(delivery)};
     if (outcome.result) {
       delivery.reset();
       const Duration left =
@@ -114,7 +116,7 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self, Par
       if (!attempt->get_outcome() && attempt->is_awaited()) {
         (void)co_await attempt->settled.wait(stop, std::clamp<Duration>(left, 0s, answer_time));
       }
-      if (!attempt->get_outcome() && co_await hold(self, attempt, parcel)) co_return outcome;
+      if (!attempt->get_outcome() && co_await hold(self, attempt, owned_batch)) co_return outcome;
       if (!attempt->get_outcome())
         (void)co_await attempt->settled.wait(stop, std::max<Duration>(left, 0s));
       const auto settled = attempt->get_outcome();
@@ -131,17 +133,17 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self, Par
   }
 }
 
-Result<ParcelPointer> Forwarder::read_held(uint64_t number) {
+Result<OwnedBatchPointer> Forwarder::read_held(uint64_t number) {
   TRY(std::string packed, held_.read(number));
   return open(std::move(packed));
 }
 
 Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop) {
-  const auto parcel = co_await run_blocking(self->executor_.blocking(),
-                                            [self, number] { return self->read_held(number); });
-  if (!parcel) {
+  const auto owned_batch = co_await run_blocking(
+      self->executor_.blocking(), [self, number] { return self->read_held(number); });
+  if (!owned_batch) {
     self->unreadable_.add();
-    self->logger_.error("left out a batch of an earlier run", {{"err", parcel.error()}});
+    self->logger_.error("left out a batch of an earlier run", {{"err", owned_batch.error()}});
     self->held_.remove(number);
     co_return;
   }
@@ -149,7 +151,7 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   attempt->number = number;
   const DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(pause_min, pause_max);
-  while (!(*parcel)->hand_on(delivery)) {
+  while (!(*owned_batch)->hand_on(delivery)) {
     if (stop.stop_requested()) {
       delivery->fail();
       co_return;
@@ -186,14 +188,14 @@ void Forwarder::begin() {
   waiting_.clear();
 }
 
-Task<> Forwarder::wait_until_begun(StopToken stop, Duration patience) {
+Task<> Forwarder::wait_until_begun(StopToken stop, Duration delivery_timeout) {
   const auto begun = std::make_shared<Event>();
   {
     const std::lock_guard lock(mutex_);
     if (has_begun_) co_return;
     waiting_.push_back(begun);
   }
-  co_await begun->wait(stop, patience);
+  co_await begun->wait(stop, delivery_timeout);
   const std::lock_guard lock(mutex_);
   std::erase(waiting_, begun);
 }

@@ -21,17 +21,17 @@
 namespace alloy::incoming {
 
 // A batch of any signal, with the memory that it points into.
-class Parcel {
+class OwnedBatch {
  public:
-  virtual ~Parcel() = default;
+  virtual ~OwnedBatch() = default;
   // To the receivers, see Receiver::receive().
   virtual Result<> hand_on(const DeliveryPointer& delivery) const = 0;
   // For a file; Forwarder::open() makes the same of it again.
   virtual std::string pack() const = 0;
 };
-using ParcelPointer = std::shared_ptr<const Parcel>;
+using OwnedBatchPointer = std::shared_ptr<const OwnedBatch>;
 
-// Each signal derives its own, which makes parcels of what its sources have.
+// Each signal derives its own, which makes batches of what its sources have.
 class Forwarder {
  public:
   virtual ~Forwarder() = default;
@@ -44,10 +44,10 @@ class Forwarder {
     Result<> result;
     Refusal refusal = {};  // The response of the backend, if it was requested.
   };
-  // Hands it on, again as long as receivers refuse it or lose it, for at most `patience` or until
-  // asked to stop; the last error then.
-  static Task<Outcome> deliver(std::shared_ptr<Forwarder> self, ParcelPointer parcel,
-                               Duration patience, StopToken stop);
+  // Hands it on, again as long as receivers refuse it or lose it, for at most `delivery_timeout` or
+  // until asked to stop; the last error then.
+  static Task<Outcome> deliver(std::shared_ptr<Forwarder> self, OwnedBatchPointer owned_batch,
+                               Duration delivery_timeout, StopToken stop);
 
  protected:
   // `held_bytes_max` is how much may wait on disk; beyond, callers of deliver() do. `unreadable`
@@ -65,18 +65,18 @@ class Forwarder {
  private:
   struct Attempt;
 
-  virtual Result<ParcelPointer> open(std::string packed) = 0;
+  virtual Result<OwnedBatchPointer> open(std::string packed) = 0;
 
   static DeliveryPointer make_delivery(const std::shared_ptr<Forwarder>& self,
                                        std::shared_ptr<Attempt> attempt);
   static Task<bool> hold(std::shared_ptr<Forwarder> self, std::shared_ptr<Attempt> attempt,
-                         ParcelPointer parcel);
+                         OwnedBatchPointer owned_batch);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
-  Result<ParcelPointer> read_held(uint64_t number);
+  Result<OwnedBatchPointer> read_held(uint64_t number);
   void settle_held(uint64_t number, Delivery::Outcome outcome);
   std::set<uint64_t> take_lost();
   void begin();
-  Task<> wait_until_begun(StopToken stop, Duration patience);
+  Task<> wait_until_begun(StopToken stop, Duration delivery_timeout);
 
   Clock& clock_;
   Executor& executor_;

@@ -15,13 +15,13 @@ class OneForwarder final : public Forwarder {
       : Forwarder(real_clock(), executor, {}, unreadable, std::move(folder), 1 << 20) {}
 
  private:
-  Result<ParcelPointer> open(std::string) override { return fail("not in this test"); }
+  Result<OwnedBatchPointer> open(std::string) override { return fail("not in this test"); }
 };
 
 // A receiver that promises an answer, but waits for more data.
-class KeptParcel final : public Parcel {
+class KeptOwnedBatch final : public OwnedBatch {
  public:
-  explicit KeptParcel(DeliveryPointer& keeper) : keeper_(keeper) {}
+  explicit KeptOwnedBatch(DeliveryPointer& keeper) : keeper_(keeper) {}
   Result<> hand_on(const DeliveryPointer& delivery) const override {
     delivery->expect_answer();
     keeper_ = delivery;
@@ -54,7 +54,7 @@ struct ForwarderFixture {
   }
   static Task<> deliver_to(ForwarderFixture* self, std::optional<Forwarder::Outcome>* outcome) {
     *outcome =
-        co_await Forwarder::deliver(self->forwarder, std::make_shared<KeptParcel>(self->keeper),
+        co_await Forwarder::deliver(self->forwarder, std::make_shared<KeptOwnedBatch>(self->keeper),
                                     Duration::max(), self->stop.get_token());
   }
   bool is_on_disk() const { return !std::filesystem::is_empty(folder + "/held"); }

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::incoming {
 namespace {

@@ -12,13 +12,13 @@ constexpr size_t stream_piece_bytes = 64 << 10;
 constexpr size_t reserved_step_bytes = 1 << 20;
 // A connection that has a reservation waits only this long for more, because others may be waiting
 // for what it holds.
-constexpr Duration growth_patience = 5s;
+constexpr Duration growth_timeout = 5s;
 constexpr Duration unfinished_record_timeout = 1min;
 constexpr Duration answer_timeout = 30s;
 // Datagrams wait this long for full receivers. Meanwhile, the kernel buffers the next ones.
-constexpr Duration datagram_patience = 5s;
+constexpr Duration datagram_timeout = 5s;
 constexpr Duration pause_after_error = 100ms;
-constexpr Duration last_patience = 1s;
+constexpr Duration last_timeout = 1s;
 
 Ends::End end_of(std::string_view address) {
   const size_t colon = address.rfind(':');
@@ -54,8 +54,8 @@ class SinkFeeder : public LineServer {
       ends->local.names = co_await options_.names->names_of(ends->local.ip, stop);
   }
 
-  Task<> pass_on(LineSink* sink, Duration patience) const {
-    const auto passed = co_await sink->pass_on(patience, given_up_.get_token());
+  Task<> pass_on(LineSink* sink, Duration delivery_timeout) const {
+    const auto passed = co_await sink->pass_on(delivery_timeout, given_up_.get_token());
     if (passed) co_return;
     const bool is_final = passed.error().kind() == ErrorKind::invalid;
     sink->drop(is_final                     ? "refused"
@@ -75,7 +75,7 @@ class SinkFeeder : public LineServer {
   static Task<> give_up_later(StopSource given_up, StopToken stop) {
     Event never;
     co_await never.wait(std::move(stop));
-    co_await sleep_for(last_patience, given_up.get_token());
+    co_await sleep_for(last_timeout, given_up.get_token());
     given_up.request_stop();
   }
 
@@ -157,8 +157,8 @@ class StreamFeeder final : public SinkFeeder {
     Duration timeout = options_.idle_timeout;
     if (is_large) {
       const size_t steps = (unfinished + reserved_step_bytes - 1) / reserved_step_bytes;
-      CO_TRY(co_await connection->ticket.reserve_patiently(
-          steps * reserved_step_bytes, had_reservation ? growth_patience : Duration::max(), stop));
+      CO_TRY(co_await connection->ticket.reserve_with_timeout(
+          steps * reserved_step_bytes, had_reservation ? growth_timeout : Duration::max(), stop));
       if (timeout == Duration() || timeout > unfinished_record_timeout)
         timeout = unfinished_record_timeout;
     } else {
@@ -210,7 +210,7 @@ class DatagramFeeder final : public SinkFeeder {
       if (admission_.drops_datagrams()) {
         sink->drop("memory", Error("memory is short"));
       } else {
-        co_await pass_on(sink.get(), datagram_patience);
+        co_await pass_on(sink.get(), datagram_timeout);
       }
       ticket.release();
     }

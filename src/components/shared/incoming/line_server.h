@@ -37,9 +37,9 @@ class LineSink {
   virtual void add(std::string_view bytes, const Ends& ends) = 0;
   // Called when the stream has ended, with an error if it was broken off.
   virtual void finish(const Ends&, const Result<>&) {}
-  // Passes on what was gathered, and tries again for `patience` or until asked to stop. An error of
-  // the kind `invalid` means that it was refused for good.
-  virtual Task<Result<>> pass_on(Duration patience, StopToken stop) = 0;
+  // Passes on what was gathered, and tries again for `delivery_timeout` or until asked to stop. An
+  // error of the kind `invalid` means that it was refused for good.
+  virtual Task<Result<>> pass_on(Duration delivery_timeout, StopToken stop) = 0;
   // Counts what was gathered as lost, and forgets it. The reason is "full", "refused", "stopped" or
   // "memory".
   virtual void drop(std::string_view reason, const Error& error) = 0;

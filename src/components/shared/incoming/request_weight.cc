@@ -35,7 +35,7 @@ constexpr uint64_t parsed_message_bytes = 96;
 constexpr int weighed_depth_max = 8;
 
 // Returns the number of messages, including this one. Bytes that can't be parsed are a text, but
-// a reader has made all that stands before the mistake.
+// a reader has made all that stands before the error.
 size_t count_messages(std::string_view bytes, int depth) {
   size_t count = 0;
   ProtobufReader fields(bytes);

@@ -3,7 +3,7 @@
 
 #include <librdkafka/rdkafka.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 
 namespace alloy::kafka {
 

@@ -11,12 +11,12 @@ constexpr size_t pending_items_max = 8192;
 constexpr size_t pending_bytes_max = 8 << 20;
 constexpr int events_at_once = 1024;
 // Kafka is asked to pause if the pending data has been full for this long.
-constexpr Duration full_patience = 3s;
+constexpr Duration full_timeout = 3s;
 constexpr Duration poll_interval = 1s;
 constexpr Duration topics_interval = 30s;
 constexpr Duration topics_retry_interval = 5s;
-constexpr Duration close_patience = 5s;
-constexpr Duration close_patience_in_outage = 1s;
+constexpr Duration close_timeout = 5s;
+constexpr Duration close_timeout_in_outage = 1s;
 
 std::string joined(const std::vector<std::string>& texts) {
   std::string text;
@@ -102,7 +102,7 @@ Task<> Session::poll(StopToken stop) {
   while (!stop.stop_requested()) {
     if (is_full() && !is_paused_) {
       ready_.notify();
-      if (co_await room_.wait(stop, full_patience) == Wake::elapsed && is_full()) set_paused(true);
+      if (co_await room_.wait(stop, full_timeout) == Wake::elapsed && is_full()) set_paused(true);
       continue;
     }
     if (is_paused_ && !is_full()) set_paused(false);
@@ -179,7 +179,7 @@ void Session::commit() {
 Task<> Session::close() {
   consumer_->close();
   const SteadyTime deadline =
-      real_clock().steady() + (has_failed_ ? close_patience_in_outage : close_patience);
+      real_clock().steady() + (has_failed_ ? close_timeout_in_outage : close_timeout);
   while (!consumer_->is_closed() && real_clock().steady() < deadline) {
     auto event = consumer_->poll();
     if (!event) {

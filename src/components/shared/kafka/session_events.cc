@@ -10,7 +10,7 @@ namespace alloy::kafka {
 namespace {
 
 // A rebalance waits this long for the batch under way.
-constexpr Duration handover_patience = 5s;
+constexpr Duration handover_timeout = 5s;
 constexpr int offset_lookups_max = 10;
 constexpr Duration offset_lookup_pause = 200ms;
 
@@ -70,7 +70,7 @@ Task<> Session::take_back(Partitions partitions) {
     std::erase_if(reached_, [&](const Reached& each) { return each.partition == partition; });
   }
   if (reached_.empty()) bytes_ = 0;  // Nothing will be delivered that makes room.
-  const SteadyTime deadline = real_clock().steady() + handover_patience;
+  const SteadyTime deadline = real_clock().steady() + handover_timeout;
   while (is_delivering_ && real_clock().steady() < deadline)
     co_await delivered_.wait({}, deadline - real_clock().steady());
   for (const auto& [partition, offset] : committing_) committable_.try_emplace(partition, offset);

@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "net/tls/authorities.h"
+#include "net/tls/ca_certificates.h"
 #include "net/tls/tls_names.h"
 
 namespace alloy::kafka {
@@ -18,14 +18,14 @@ void add_unless_empty(const char* name, const std::string& value, Settings& sett
 }
 
 // The library would look only where its OpenSSL was built to look.
-Result<> add_authorities(const net::TlsClientOptions& tls, Settings& settings) {
+Result<> add_ca_certificates(const net::TlsClientOptions& tls, Settings& settings) {
   const bool has_own = !tls.ca_pem.empty() || !tls.ca_file.empty();
-  if (has_own && !tls.includes_system_authorities) {
+  if (has_own && !tls.includes_system_ca_certificates) {
     add_unless_empty("ssl.ca.pem", tls.ca_pem, settings);
     add_unless_empty("ssl.ca.location", tls.ca_file, settings);
     return {};
   }
-  std::string all = net::system_authorities();
+  std::string all = net::system_ca_certificates();
   if (!tls.ca_pem.empty()) all += "\n" + tls.ca_pem;
   if (!tls.ca_file.empty()) {
     TRY(const std::string text, read_file(tls.ca_file));
@@ -53,7 +53,7 @@ Result<> add_tls(const net::TlsClientOptions& tls, Settings& settings) {
   add_unless_empty("ssl.certificate.location", tls.cert_file, settings);
   add_unless_empty("ssl.key.pem", tls.key_pem, settings);
   add_unless_empty("ssl.key.location", tls.key_file, settings);
-  if (!tls.insecure_skip_verify) return add_authorities(tls, settings);
+  if (!tls.insecure_skip_verify) return add_ca_certificates(tls, settings);
   settings.emplace_back("enable.ssl.certificate.verification", "false");
   return {};
 }

@@ -34,7 +34,7 @@ TEST_CASE("Kafka's clients trust the system's authorities where Go's do") {
   CHECK(setting_for({.tls = tls}, "ssl.ca.pem").contains("c3lz"));
   tls.ca_pem = "own";
   CHECK(setting_for({.tls = tls}, "ssl.ca.pem") == "own");
-  tls.includes_system_authorities = true;
+  tls.includes_system_ca_certificates = true;
   CHECK(setting_for({.tls = tls}, "ssl.ca.pem").contains("c3lz"));
   CHECK(setting_for({.tls = tls}, "ssl.ca.pem").contains("own"));
 }

@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/system/thread.h"
 #include "base/text.h"
-#include "base/thread.h"
 
 namespace alloy::kernel {
 namespace {
@@ -91,7 +91,7 @@ bool UsageReader::is_stuck(const std::string& path) const {
   return stuck_->paths.contains(path);
 }
 
-// Answers one path after the other, until somebody has lost patience with one of them.
+// Answers one path after the other, until one of them has timed out.
 void UsageReader::work(std::shared_ptr<Batch> batch, std::shared_ptr<Stuck> stuck, Ask ask) {
   std::unique_lock lock(batch->mutex);
   while (batch->done < batch->paths.size()) {

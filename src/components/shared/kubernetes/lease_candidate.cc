@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/times.h"
 #include "net/url.h"
 #include "text/json_document.h"

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 
 namespace alloy::kubernetes {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "net/url.h"
 #include "text/number_text.h"
 

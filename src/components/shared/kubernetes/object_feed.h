@@ -11,8 +11,8 @@
 
 #include "base/log.h"
 #include "base/mutex.h"
-#include "components/shared/kubernetes/api_resources.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/api_resources.h"
+#include "components/shared/kubernetes/api/informer.h"
 
 namespace alloy::kubernetes {
 

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/roles.h"
 
 namespace alloy::discovery::kubernetes {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/log.h"
-#include "components/shared/kubernetes/api_client.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/api_client.h"
+#include "components/shared/kubernetes/api/informer.h"
 
 namespace alloy::kubernetes {
 

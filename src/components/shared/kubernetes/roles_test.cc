@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "components/shared/kubernetes/list_reader.h"
+#include "components/shared/kubernetes/api/list_reader.h"
 #include "components/shared/kubernetes/object_stores.h"
 
 namespace alloy::discovery::kubernetes {

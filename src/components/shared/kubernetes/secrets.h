@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "text/json_document.h"
 
 namespace alloy::kubernetes {

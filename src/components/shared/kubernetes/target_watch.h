@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/object_stores.h"
 
 namespace alloy::discovery::kubernetes {

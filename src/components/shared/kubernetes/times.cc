@@ -1,6 +1,6 @@
 #include "components/shared/kubernetes/times.h"
 
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 
 namespace alloy::kubernetes {
 

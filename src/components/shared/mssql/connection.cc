@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 
 namespace alloy::mssql {
 namespace {

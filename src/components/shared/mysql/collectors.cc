@@ -9,7 +9,7 @@
 
 #include "base/contains.h"
 #include "base/text.h"
-#include "components/shared/mysql/questions.h"
+#include "components/shared/mysql/queries.h"
 #include "components/shared/mysql/server_values.h"
 #include "components/shared/mysql/table_collectors.h"
 
@@ -20,7 +20,7 @@ using enum MetricKind;
 
 struct Collector {
   std::string_view name;
-  // Null: a question says it all.
+  // Null: a query says it all.
   Result<> (*run)(sql::Connection&, const ExporterArguments&, Metrics&) = nullptr;
   bool is_usual = false;
 };
@@ -235,10 +235,10 @@ Result<> collect(std::string_view name, sql::Connection& connection,
   if ((name == "info_schema.schemastats" || name == "info_schema.tablestats") &&
       !is_on(connection, "userstat"))
     return {};
-  for (const auto& questions : {schema_questions(), performance_questions()}) {
-    for (const sql::Question& question : questions) {
-      if (question.collector != name) continue;
-      const auto done = sql::ask(connection, question, {}, out);
+  for (const auto& queries : {schema_queries(), performance_queries()}) {
+    for (const sql::Query& query : queries) {
+      if (query.collector != name) continue;
+      const auto done = sql::ask(connection, query, {}, out);
       // Both are on by default, and many users may not read them.
       if (name == "info_schema.innodb_cmp" || name == "info_schema.innodb_cmpmem") continue;
       TRY(done);

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 #include "components/shared/sql/authority_file.h"
 #include "net/socket/dial.h"
 #include "net/tls/tls_names.h"
@@ -133,7 +133,7 @@ class MysqlConnection final : public sql::Connection {
   sql::Limits limits_;
   MYSQL* handle_ = nullptr;
   Result<> within_limits_;
-  std::unique_ptr<FileInMemory> authorities_;
+  std::unique_ptr<FileInMemory> ca_certificates_;
 };
 
 int MysqlConnection::wait(int wanted) {
@@ -183,8 +183,8 @@ Result<> MysqlConnection::set_options(const DataSource& source) {
                            source.tls == DataSource::Tls::verified ? &yes : &no);
   if (source.allows_cleartext) is_good = is_good && set(MYSQL_ENABLE_CLEARTEXT_PLUGIN, &yes);
   if (source.tls == DataSource::Tls::verified) {
-    TRY(authorities_, sql::authority_file(net::system_authorities()));
-    is_good = is_good && set(MYSQL_OPT_SSL_CA, authorities_->path().c_str());
+    TRY(ca_certificates_, sql::authority_file(net::system_ca_certificates()));
+    is_good = is_good && set(MYSQL_OPT_SSL_CA, ca_certificates_->path().c_str());
   }
   // Otherwise a server can ask for any of our files.
   const unsigned never = 0;
@@ -235,7 +235,7 @@ Result<> MysqlConnection::open(const DataSource& source) {
     }
     state = mysql.real_connect_cont(&connected, handle_, happened);
   }
-  authorities_.reset();
+  ca_certificates_.reset();
   // The library's own message has bytes of the login in place of the name.
   if (connected == nullptr && mysql.errno_of(handle_) == CR_PLUGIN_NOT_ALLOWED)
     return fail(

@@ -91,14 +91,14 @@ Result<DataSource> DataSource::parse(std::string_view text) {
   if (source.network != "tcp" && source.network != "unix")
     return fail("invalid DSN: default addr for network '" + source.network + "' unknown",
                 ErrorKind::invalid);
-  const size_t question = rest.find('?');
+  const size_t query = rest.find('?');
   // In a path, "+" is no blank. A "%" that begins no escape stands for itself.
-  const std::string_view database = rest.substr(0, question);
+  const std::string_view database = rest.substr(0, query);
   source.database =
       net::unescape_query(replace_text(database, "+", "%2B", -1)).value_or(std::string(database));
-  if (question == rest.npos) return source;
+  if (query == rest.npos) return source;
   bool may_fall_back = false;
-  for (auto& [name, value] : net::parse_query(rest.substr(question + 1))) {
+  for (auto& [name, value] : net::parse_query(rest.substr(query + 1))) {
     if (name == "allowFallbackToPlaintext") may_fall_back = is_yes(value);
     TRY(read_parameter(name, std::move(value), source));
   }

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/shared/mysql/questions.h"
+#include "components/shared/mysql/queries.h"
 #include "text/go_strings.h"
 
 namespace alloy::mysql {

@@ -1,7 +1,7 @@
 // Reads the statistics of clients and users in MariaDB and Percona Server, if userstat is enabled.
 #include <array>
 
-#include "components/shared/mysql/questions.h"
+#include "components/shared/mysql/queries.h"
 
 namespace alloy::mysql {
 namespace {

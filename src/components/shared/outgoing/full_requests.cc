@@ -12,7 +12,7 @@ constexpr size_t requests_max = 16;
 constexpr ptrdiff_t unpacked_max = 3;
 
 // Deliveries of what only the log's memory has.
-class KeptDeliveries final : public queue::Safekeeping {
+class KeptDeliveries final : public queue::RecordOwner {
  public:
   explicit KeptDeliveries(std::vector<DeliveryPointer> deliveries)
       : deliveries_(std::move(deliveries)) {}
@@ -47,7 +47,8 @@ class FullRequests::Spares {
     requests_.pop_back();
     return request;
   }
-  // Far fewer requests are being packed or lent than have a file, so they share the memory for it.
+  // Far fewer requests are being packed or borrowed than have a file, so they share the memory for
+  // it.
   PackingSpace take_space() {
     const std::lock_guard lock(mutex_);
     if (spaces_.empty()) return {};
@@ -68,9 +69,9 @@ class FullRequests::Spares {
 
 // A request that the log reads from its file. If the log ends before it is done, the file stays for
 // the next process.
-class FullRequests::Lent final : public queue::Safekeeping {
+class FullRequests::Borrowed final : public queue::RecordOwner {
  public:
-  Lent(std::unique_ptr<FullRequest> request, std::shared_ptr<Spares> spares)
+  Borrowed(std::unique_ptr<FullRequest> request, std::shared_ptr<Spares> spares)
       : request_(std::move(request)), spares_(std::move(spares)) {}
   void done() override {
     request_->batch.forget();
@@ -162,11 +163,11 @@ void FullRequests::append(std::unique_ptr<FullRequest> request) {
 
 // False: the request has to be written into the log.
 bool FullRequests::lend(std::unique_ptr<FullRequest>& request) {
-  auto lent = std::make_unique<Lent>(std::move(request), spares_);
-  FullRequest& full = lent->request();
-  std::unique_ptr<queue::Safekeeping> kept = std::move(lent);
+  auto borrowed = std::make_unique<Borrowed>(std::move(request), spares_);
+  FullRequest& full = borrowed->request();
+  std::unique_ptr<queue::RecordOwner> kept = std::move(borrowed);
   if (full.batch.lend(*log_, full.payload_, full.info_, kept)) return true;
-  request = static_cast<Lent&>(*kept).take_back();
+  request = static_cast<Borrowed&>(*kept).take_back();
   return false;
 }
 
@@ -176,7 +177,7 @@ void FullRequests::finish() {
     std::unique_lock lock(mutex_);
     moved_.wait(lock, [this, last = added_] { return appended_ >= last; });
   }
-  log_->write_lent();
+  log_->write_borrowed();
 }
 
 void FullRequests::give_back() {

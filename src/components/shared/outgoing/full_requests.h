@@ -73,7 +73,7 @@ class FullRequests {
 
  private:
   class Spares;
-  class Lent;
+  class Borrowed;
 
   void append_packed(std::unique_lock<std::mutex>& lock);
   void append(std::unique_ptr<FullRequest> request);

@@ -22,7 +22,7 @@ void Outages::failed(const void* endpoint, std::string_view url, std::string_vie
   const bool has_changed = !waiting.empty() && waiting != outage.waiting;
   if (has_changed) outage.waiting = waiting;
   const bool is_news = outage.problem.empty();
-  if (now - outage.begin < patience || (!is_news && !has_changed)) return;
+  if (now - outage.begin < report_delay || (!is_news && !has_changed)) return;
   outage.problem = fmt::format("cannot deliver to {}: {}", url, error);
   if (!outage.waiting.empty()) outage.problem += fmt::format(" (waiting: {})", outage.waiting);
   if (is_news) logger_.warn("nothing was delivered for a minute", {{"err", outage.problem}});

@@ -18,7 +18,7 @@ namespace alloy::outgoing {
 class Outages {
  public:
   // Shorter ones are everyday life: restarts, a lost packet, a moment of too much.
-  static constexpr Duration patience = 1min;
+  static constexpr Duration report_delay = 1min;
 
   // `report` gets what is wrong, "" once all endpoints take data again. From any thread, never two
   // at a time.

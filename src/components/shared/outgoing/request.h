@@ -19,7 +19,7 @@ struct SentQueue {
   std::array<queue::Counts, queue::drop_reasons> counted_drops = {};
 };
 
-// While it waits, it belongs to Turns; from then on, to the task that sends it.
+// While it waits, it belongs to RequestOrder; from then on, to the task that sends it.
 class Request {
  public:
   enum class State : unsigned char {
@@ -60,7 +60,7 @@ class Request {
   std::shared_ptr<void> progress;    // See Transport::Attempt.
 
  private:
-  friend class Turns;
+  friend class RequestOrder;
   bool is_read_ahead_ = false;       // It waits in the line of a tenant that isn't limited.
   size_t awaited_ = 0;               // The number of things that it waits for in its line.
   std::vector<Request*> followers_;  // Those that wait for it; their line owns them.

@@ -24,7 +24,7 @@ constexpr uint64_t everyday_records_max = 8;
 
 Sender::Sender(Options options, std::string key)
     : options_(std::move(options)),
-      link_(options_.clock, options_.logger, options_.outages),
+      endpoint_health_(options_.clock, options_.logger, options_.outages),
       tasks_(options_.executor),
       key_(std::move(key)) {}
 
@@ -34,7 +34,7 @@ void Sender::set_destination(std::shared_ptr<const Transport> destination) {
     concurrency_.set_range(destination->concurrency);
     slots_.set_limit(concurrency_.limit());
   }
-  link_.set_transport(std::move(destination));
+  endpoint_health_.set_transport(std::move(destination));
 }
 
 void Sender::set_store(std::shared_ptr<QueueStore> store) {
@@ -82,7 +82,7 @@ queue::ReaderStats Sender::stats() const {
 
 uint64_t Sender::records_set_aside() const {
   const MutexLock lock(mutex_);
-  return turns_.limited_requests();
+  return order_.limited_requests();
 }
 
 size_t Sender::requests_allowed() const {
@@ -100,7 +100,7 @@ Task<> Sender::run(std::shared_ptr<Sender> self, StopToken stop) {
     const queue::ReaderStats open = sender->stats();
     return open.records_pending > 0 ? std::optional(open.pending[0]) : std::nullopt;
   };
-  self->tasks_.spawn(self->link_.watch(waiting, stop));
+  self->tasks_.spawn(self->endpoint_health_.watch(waiting, stop));
   co_await self->dispatch(stop);
   co_await self->tasks_.join();
   self->end_run();
@@ -132,7 +132,7 @@ Task<> Sender::dispatch(StopToken stop) {
 }
 
 void Sender::start_ready(const StopToken& stop) {
-  const bool has_given_up = link_.has_given_up();
+  const bool has_given_up = endpoint_health_.has_given_up();
   const auto start = [&](RequestPointer request) {
     request->become(Request::State::sending);
     tasks_.spawn(deliver(std::move(request), stop));
@@ -142,8 +142,8 @@ void Sender::start_ready(const StopToken& stop) {
     slots_.enter_at_once();
     start(std::move(request));
   }
-  while (!has_given_up && repeated_ == 0 && turns_.has_ready() && slots_.enter())
-    start(turns_.take_ready());
+  while (!has_given_up && repeated_ == 0 && order_.has_ready() && slots_.enter())
+    start(order_.take_ready());
 }
 
 // Returns false if there is nothing to read for now.
@@ -151,7 +151,7 @@ Result<bool> Sender::read_next() {
   if (place_parked()) return true;
   for (size_t i = 0;; ++i) {
     MutexLock lock(mutex_);
-    if (i >= queues_.size() || !turns_.wants_more(concurrency_.limit())) return false;
+    if (i >= queues_.size() || !order_.wants_more(concurrency_.limit())) return false;
     const QueuePointer source = queues_[i];
     const bool is_last = i + 1 == queues_.size();
     if (!source->reader) {
@@ -172,10 +172,10 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   if (!record) return false;
   if (record->header.payload_bytes == 0) {
     reader->acknowledge(record->header.sequence);
-    link_.way().transport->listener().on_settled(record->header.sequence);
+    endpoint_health_.way().transport->listener().on_settled(record->header.sequence);
     return true;
   }
-  const auto transport = link_.way().transport;
+  const auto transport = endpoint_health_.way().transport;
   auto request = std::make_shared<Request>();
   request->source = source;
   request->reader = reader;
@@ -184,14 +184,14 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   request->is_ordered = transport->keeps_order && request->record.header.info.lanes > 0;
   MutexLock lock(mutex_);
   ++source->requests;
-  if (turns_.park_if_limited(request)) return true;
+  if (order_.park_if_limited(request)) return true;
   const bool may_overlap = request->is_ordered && concurrency_.limit() > 1;
   lock.unlock();
   // Looking into a record costs CPU time, which only a backlog is worth.
   if (may_overlap && records_pending() > everyday_records_max)
     request->order_keys = transport->listener().order_keys(request->record, scratch_);
   const MutexLock again(mutex_);
-  turns_.add(std::move(request));
+  order_.add(std::move(request));
   return true;
 }
 
@@ -199,7 +199,7 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
 bool Sender::place_parked() {
   MutexLock lock(mutex_);
   const size_t at_once = concurrency_.limit();
-  const RequestPointer request = turns_.next_parked(at_once);
+  const RequestPointer request = order_.next_parked(at_once);
   lock.unlock();
   if (!request) return false;
   // If it can't be read, its lane decides, and its courier will find out why.
@@ -207,10 +207,11 @@ bool Sender::place_parked() {
     const auto found =
         request->reader->again(request->record.header.sequence, request->record.offset);
     if (found && *found)
-      request->order_keys = link_.way().transport->listener().order_keys(**found, scratch_);
+      request->order_keys =
+          endpoint_health_.way().transport->listener().order_keys(**found, scratch_);
   }
   const MutexLock again(mutex_);
-  turns_.place_parked(request->tenant);
+  order_.place_parked(request->tenant);
   return true;
 }
 
@@ -227,7 +228,8 @@ void Sender::count_drops() {
   lock.unlock();
   for (size_t i = 0; i < queue::drop_reasons; ++i) {
     if (fresh[i] == queue::Counts{}) continue;
-    link_.way().transport->listener().on_dropped(static_cast<queue::DropReason>(i), fresh[i]);
+    endpoint_health_.way().transport->listener().on_dropped(static_cast<queue::DropReason>(i),
+                                                            fresh[i]);
   }
 }
 
@@ -245,8 +247,9 @@ void Sender::finish_if_sent(const QueuePointer& source) {
 
 Task<> Sender::deliver(RequestPointer request, StopToken stop) {
   const queue::Counts counts = request->record.header.info.total();
-  Courier courier({options_.clock, options_.logger, link_, slots_, *this}, *request);
-  const bool is_settled = co_await courier.run(std::move(stop));
+  RequestRetrier retrier({options_.clock, options_.logger, endpoint_health_, slots_, *this},
+                         *request);
+  const bool is_settled = co_await retrier.run(std::move(stop));
   const bool has_slot = request->has_slot();
   if (is_settled) {
     settle(*request);
@@ -276,14 +279,14 @@ void Sender::settle(Request& request) {
     ASSERT(request.source->requests > 0);
     --request.source->requests;
     if (request.is_repeated) --repeated_;
-    turns_.let_pass(request);
-    if (turns_.has_ready() || request.is_ordered || queues_.size() > 1) changed_->notify();
+    order_.let_pass(request);
+    if (order_.has_ready() || request.is_ordered || queues_.size() > 1) changed_->notify();
   }
-  link_.way().transport->listener().on_settled(sequence);
+  endpoint_health_.way().transport->listener().on_settled(sequence);
 }
 
 void Sender::abandon_unqueued(Request& request) {
-  const auto transport = link_.way().transport;
+  const auto transport = endpoint_health_.way().transport;
   const Answer answer{.verdict = Answer::Verdict::stopped, .error = "the component has stopped"};
   transport->listener().on_refused(request.record, answer);
   for (const queue::Record& part : request.later_parts)
@@ -314,8 +317,8 @@ void Sender::end_attempt(const Concurrency::Attempt& attempt, const Answer& answ
 
 void Sender::let_pass(Request& request) {
   const MutexLock lock(mutex_);
-  turns_.let_pass(request);
-  if (turns_.has_ready()) changed_->notify();
+  order_.let_pass(request);
+  if (order_.has_ready()) changed_->notify();
 }
 
 void Sender::hold_back_for(Request& request) {
@@ -325,39 +328,39 @@ void Sender::hold_back_for(Request& request) {
 
 bool Sender::limit_tenant(const Request& request, Duration wait) {
   MutexLock lock(mutex_);
-  const Turns::Limit limit = turns_.limit(request.tenant);
+  const RequestOrder::Limit limit = order_.limit(request.tenant);
   lock.unlock();
-  if (limit == Turns::Limit::begins) {
+  if (limit == RequestOrder::Limit::begins) {
     options_.logger.warn("The endpoint limits a tenant, whose data waits",
-                         {{"url", link_.way().transport->shown_url},
+                         {{"url", endpoint_health_.way().transport->shown_url},
                           {"tenant", request.tenant},
                           {"retry_after", wait}});
     changed_->notify();
   }
-  return limit != Turns::Limit::no_room;
+  return limit != RequestOrder::Limit::no_room;
 }
 
 // A request under way may still arrive, and would be sent again by the next run.
 bool Sender::is_drained(bool waits_for_tenants) const {
-  if (link_.has_given_up()) return slots_.taken() == 0;
+  if (endpoint_health_.has_given_up()) return slots_.taken() == 0;
   const uint64_t open = records_pending();
   return open == 0 || (!waits_for_tenants && open <= records_set_aside() && slots_.taken() == 0);
 }
 
 Task<> Sender::drain(std::shared_ptr<Sender> self, Duration time) {
   Clock& clock = self->options_.clock;
-  const SteadyTime patient_until =
+  const SteadyTime retry_until =
       self->options_.grace != nullptr ? self->options_.grace->end() : SteadyTime::min();
   const SteadyTime begin = clock.steady();
-  const SteadyTime end = std::max(begin + time, patient_until);
+  const SteadyTime end = std::max(begin + time, retry_until);
   // The time also runs out beside a clock that stands still.
   const SteadyTime real_end = real_clock().steady() + (end - begin);
-  self->link_.hurry(patient_until, end - std::min(last_answers_time, time / 2));
+  self->endpoint_health_.hurry(retry_until, end - std::min(last_answers_time, time / 2));
   while (clock.steady() < end && real_clock().steady() < real_end &&
-         !self->is_drained(clock.steady() < patient_until)) {
+         !self->is_drained(clock.steady() < retry_until)) {
     co_await self->request_ended_.wait({}, drain_poll);
   }
-  const auto transport = self->link_.way().transport;
+  const auto transport = self->endpoint_health_.way().transport;
   if (const size_t open = self->requests_under_way(); open > 0 && self->records_pending() > 0) {
     self->options_.logger.warn("stopping without an answer to requests, which may arrive twice",
                                {{"url", transport->shown_url}, {"requests", open}});
@@ -375,20 +378,20 @@ void Sender::end_run() {
   MutexLock lock(mutex_);
   const auto unqueued = std::exchange(unqueued_, {});
   const std::vector<QueuePointer> queues = queues_;
-  const Turns left = std::exchange(turns_, {});
+  const RequestOrder left = std::exchange(order_, {});
   unqueued_stats_ = {};
   repeated_ = 0;
   lock.unlock();
   for (const RequestPointer& request : unqueued) abandon_unqueued(*request);
   for (const QueuePointer& source : queues) {
-    source->log->write_lent();
+    source->log->write_borrowed();
     if (!source->reader) continue;
     source->reader->close();
     const MutexLock again(mutex_);
     source->reader.reset();
     source->requests = 0;
   }
-  link_.reset();
+  endpoint_health_.reset();
 }
 
 }  // namespace alloy::outgoing

@@ -1,9 +1,9 @@
 // The durable sender of all signals: sends the records in an endpoint's queues, and only lets go of
 // one when the endpoint has answered.
 //
-// It reads the queues and starts requests. Turns decides which may be under way together, and
-// Concurrency how many; each has one of the Places, and a Courier makes its attempts. The Link
-// knows whether the endpoint works.
+// It reads the queues and starts requests. RequestOrder decides which may be under way together,
+// and Concurrency how many; each has one of the RequestSlots, and a RequestRetrier makes its
+// attempts. The EndpointHealth knows whether the endpoint works.
 #pragma once
 
 #include <memory>
@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "components/shared/outgoing/courier.h"
 #include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/queue_store.h"
-#include "components/shared/outgoing/turns.h"
+#include "components/shared/outgoing/request_order.h"
+#include "components/shared/outgoing/request_retrier.h"
 
 namespace alloy::outgoing {
 
@@ -84,17 +84,17 @@ class Sender final : private Traffic {
   void end_run();
 
   const Options options_;
-  Link link_;
+  EndpointHealth endpoint_health_;
   TaskGroup tasks_;
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();  // There may be work.
   Event request_ended_;
-  Places slots_{*changed_};
+  RequestSlots slots_{*changed_};
   std::string scratch_;  // Only the task that reads uses it.
   mutable Mutex mutex_;
   std::string key_ GUARDED_BY(mutex_);
   std::shared_ptr<QueueStore> store_ GUARDED_BY(mutex_);
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
-  Turns turns_ GUARDED_BY(mutex_);
+  RequestOrder order_ GUARDED_BY(mutex_);
   Concurrency concurrency_ GUARDED_BY(mutex_);
   std::vector<RequestPointer> unqueued_ GUARDED_BY(mutex_);  // Those that haven't begun.
   queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);     // Those that aren't settled.

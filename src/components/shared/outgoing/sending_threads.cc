@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/usable_cores.h"
+#include "base/system/usable_cores.h"
 
 namespace alloy::outgoing {
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
-#include "components/shared/postgres/questions.h"
+#include "components/shared/postgres/queries.h"
 #include "text/number_text.h"
 
 namespace alloy::postgres {
@@ -181,13 +181,13 @@ Result<> collect(std::string_view collector, sql::Connection& connection, const 
     return collect_statements(connection, server, arguments.stat_statements, out);
   if (collector == "process_idle") return collect_process_idle(connection, out);
   // Servers that don't have what it asks for have nothing to say.
-  for (const auto& questions : {server_questions(), table_questions()}) {
-    for (const sql::Question& question : questions) {
-      if (question.collector != collector || server.version < question.version_min ||
-          server.version > question.version_max)
+  for (const auto& queries : {server_queries(), table_queries()}) {
+    for (const sql::Query& metric_query : queries) {
+      if (metric_query.collector != collector || server.version < metric_query.version_min ||
+          server.version > metric_query.version_max)
         continue;
-      sql::Question asked = question;
-      std::string query(question.query);
+      sql::Query asked = metric_query;
+      std::string query(metric_query.query);
       if (collector == "database")
         query += leave_out("datname", arguments.autodiscovery.database_denylist);
       asked.query = query;

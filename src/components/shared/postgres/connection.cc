@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
 #include "base/file.h"
+#include "base/system/dynamic_library.h"
 #include "base/text.h"
 #include "components/shared/sql/authority_file.h"
 #include "net/tls/tls_names.h"
@@ -230,12 +230,12 @@ Result<> check_library() { return library_file().load(library); }
 Result<std::unique_ptr<sql::Connection>> connect(const DataSource& source, sql::Limits limits) {
   TRY(check_library());
   DataSource::Options options = source.connection_options();
-  std::unique_ptr<FileInMemory> authorities;
-  const std::string named = source.authorities();
+  std::unique_ptr<FileInMemory> ca_certificates;
+  const std::string named = source.ca_certificates();
   // libpq knows what to do about a file that isn't there.
-  if (const auto pem = named == "system" ? net::system_authorities() : read_file(named)) {
-    TRY(authorities, sql::authority_file(*pem));
-    options["sslrootcert"] = authorities->path();
+  if (const auto pem = named == "system" ? net::system_ca_certificates() : read_file(named)) {
+    TRY(ca_certificates, sql::authority_file(*pem));
+    options["sslrootcert"] = ca_certificates->path();
   }
   auto connection = std::make_unique<PostgresConnection>(limits);
   const Result<> opened = connection->open(options);

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/shared/yaml_document.h"
 #include "text/number_text.h"
 #include "text/template/value.h"

@@ -144,7 +144,7 @@ std::string DataSource::setting(std::string_view keyword, const char* variable) 
   return value != nullptr ? value : "";
 }
 
-std::string DataSource::authorities() const {
+std::string DataSource::ca_certificates() const {
   // A service may name them, and only libpq reads its file.
   const bool has_service = !setting("service", "PGSERVICE").empty();
   std::string named = setting("sslrootcert", "PGSSLROOTCERT");

@@ -27,8 +27,8 @@ class DataSource {
   // What libpq needs to connect, by its keywords: the options, and the defaults of Go's driver
   // where libpq has others.
   Options connection_options() const;
-  // Returns the file with the authorities that verify the server, "system", or nothing.
-  std::string authorities() const;
+  // Returns the file with the CA certificates that verify the server, "system", or nothing.
+  std::string ca_certificates() const;
 
  private:
   // Returns an option, or else the variable of the environment that stands for it.

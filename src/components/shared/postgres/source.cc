@@ -11,14 +11,14 @@
 #include "base/text.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "components/shared/postgres/connection.h"
-#include "components/shared/postgres/questions.h"
+#include "components/shared/postgres/queries.h"
 #include "text/digest.h"
 
 namespace alloy::postgres {
 namespace {
 
 constexpr size_t servers_at_once_max = 16;
-constexpr Duration idle_patience = 1s;  // With a connection that may have been lost in silence.
+constexpr Duration idle_timeout = 1s;  // With a connection that may have been lost in silence.
 constexpr const char* environment_name = "POSTGRES_EXPORTER_DATA_SOURCE_NAME";
 
 double seconds_since(SteadyTime start) {
@@ -127,7 +127,7 @@ Task<Result<>> Source::collect(Scrape scrape, Metrics* out) {
 
 Result<Source::Reached> Source::reach(size_t index, const sql::Limits& limits) {
   if (auto idle = idle_[index].take()) {
-    const SteadyTime soon = real_clock().steady() + idle_patience;
+    const SteadyTime soon = real_clock().steady() + idle_timeout;
     idle->set_limits({.deadline = std::min(soon, limits.deadline), .stop = limits.stop});
     auto server = identify(*idle);
     idle->set_limits(limits);
@@ -181,10 +181,10 @@ Result<> Source::read_older(sql::Connection& connection, const Server& server, L
   out.untyped("pg_static", "Version string as reported by postgres",
               {labels[0], {"version", server.version_text}, {"short_version", version}}, 1);
   const auto custom = custom_queries();
-  for (const sql::Question& question : older_questions()) {
-    if (contains(*custom, question.collector, &CustomQuery::name)) continue;  // It is replaced.
-    const auto done = sql::ask(connection, question, labels, out);
-    problems_.note(question.collector, done);
+  for (const sql::Query& metric_query : older_queries()) {
+    if (contains(*custom, metric_query.collector, &CustomQuery::name)) continue;  // It is replaced.
+    const auto done = sql::ask(connection, metric_query, labels, out);
+    problems_.note(metric_query.collector, done);
     if (!done) result = done;
   }
   return result;

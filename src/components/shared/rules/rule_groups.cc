@@ -96,7 +96,7 @@ Result<std::vector<RuleGroup>> read_groups(const Value& list) {
   return groups;
 }
 
-// Finds mistakes that a ruler would refuse.
+// Finds errors that a ruler would refuse.
 Result<> check(const std::vector<RuleGroup>& groups) {
   std::set<std::string_view> names;
   for (const RuleGroup& group : groups) {

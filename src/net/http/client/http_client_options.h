@@ -26,8 +26,8 @@ struct TlsClientOptions {
   bool insecure_skip_verify = false;
   TlsVersion min_version = TlsVersion::unspecified;  // Unspecified: TLS 1.2.
   TlsVersion max_version = TlsVersion::unspecified;  // Unspecified: the newest.
-  // The system's authorities are trusted if no others are given, and with this in any case.
-  bool includes_system_authorities = false;
+  // The system's CA certificates are trusted if no others are given, and with this in any case.
+  bool includes_system_ca_certificates = false;
   std::vector<std::string> cipher_suites;      // Go's names; empty: the library's choice.
   std::vector<std::string> curve_preferences;  // CurveP256, CurveP384, CurveP521, X25519.
 };

@@ -9,8 +9,8 @@
 
 #include "base/clock.h"
 #include "base/mutex.h"
-#include "net/http/client/http1_client.h"
 #include "net/http/client/http_client.h"
+#include "net/http/client/transport/http1_client.h"
 
 namespace alloy::net {
 

@@ -47,7 +47,7 @@ struct MultilineArguments {
                       "trim_newlines", "Whether to remove line breaks from the ends of lines."));
   }
   Result<> validate() const;
-  std::vector<FieldMistake> check_strictly() const;
+  std::vector<FieldError> check_strictly() const;
 };
 
 // The name of an extracted value, which can't be empty.

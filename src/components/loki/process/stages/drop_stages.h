@@ -32,7 +32,7 @@ struct DropArguments {
         optional<&DropArguments::longer_than>("longer_than",
                                               "Drops lines with more bytes than this."));
   }
-  std::vector<FieldMistake> check_strictly() const;
+  std::vector<FieldError> check_strictly() const;
 };
 
 struct LimitArguments {

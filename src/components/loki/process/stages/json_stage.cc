@@ -4,7 +4,7 @@
 #include "components/loki/process/stages/parser_stages.h"
 #include "text/jmespath/jmespath.h"
 #include "text/json/json_parser.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

@@ -1,11 +1,11 @@
 // stage.luhn: hides numbers that pass the Luhn check, such as those of credit cards.
 #include <algorithm>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/loki/process/stages/output_stages.h"
 #include "text/number_text.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "components/loki/process/stages/label_stages.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

@@ -3,7 +3,7 @@
 #include <unordered_map>
 
 #include "components/loki/process/stages/container_stages.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

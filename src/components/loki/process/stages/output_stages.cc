@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "text/json/json_value.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "text/line_pattern.h"
 #include "text/logfmt.h"
-#include "text/search_expression.h"
+#include "text/patterns/line_pattern.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {

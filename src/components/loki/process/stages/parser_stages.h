@@ -61,7 +61,7 @@ struct RegexArguments {
         optional<&RegexArguments::labels_from_groups>("labels_from_groups",
                                                       "Whether the groups become labels as well."));
   }
-  std::vector<FieldMistake> check_strictly() const;
+  std::vector<FieldError> check_strictly() const;
 };
 
 struct PatternArguments {
@@ -78,7 +78,7 @@ struct PatternArguments {
         optional<&PatternArguments::labels_from_groups>(
             "labels_from_groups", "Whether the captures become labels as well."));
   }
-  std::vector<FieldMistake> check_strictly() const;
+  std::vector<FieldError> check_strictly() const;
 };
 
 struct EventLogMessageArguments {

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 #include "text/template/value.h"
 
 namespace alloy::loki::process {

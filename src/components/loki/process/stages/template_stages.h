@@ -37,7 +37,7 @@ struct ReplaceArguments {
                                              "Replacement for each group. It is a Go template in "
                                              "which .Value is the group's text."));
   }
-  std::vector<FieldMistake> check_strictly() const;
+  std::vector<FieldError> check_strictly() const;
 };
 
 Result<StagePointer> make_stage(const TemplateArguments& arguments, StageContext& context);

@@ -5,8 +5,8 @@
 #include <cmath>
 #include <unordered_map>
 
-#include "base/civil_time.h"
-#include "base/time_layout.h"
+#include "base/time/civil_time.h"
+#include "base/time/time_layout.h"
 #include "text/number_text.h"
 
 namespace alloy::loki::process {

@@ -9,7 +9,7 @@ constexpr size_t gaps_max = 1000;
 constexpr size_t gaps_min = 100;  // Fewer say nothing.
 constexpr Duration average_min = 2s;
 constexpr Duration average_unknown = 1h;
-constexpr int patience = 3;
+constexpr int silence_factor = 3;
 
 }  // namespace
 
@@ -34,7 +34,7 @@ Duration LineRhythm::average() const {
 }
 
 bool LineRhythm::is_broken(SteadyTime now) const {
-  return has_last_ && now - last_ > patience * average();
+  return has_last_ && now - last_ > silence_factor * average();
 }
 
 }  // namespace alloy::loki

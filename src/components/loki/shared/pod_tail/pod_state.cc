@@ -12,7 +12,7 @@ namespace {
 
 // The logs of a job's container are read for this long after its end, because the kubelet may have
 // buffered data.
-constexpr Duration job_patience = 60s;
+constexpr Duration job_timeout = 60s;
 
 enum class ContainerKind : unsigned char { app, init, ephemeral };
 enum class ContainerState : unsigned char { unknown, waiting, running, terminated };
@@ -72,7 +72,7 @@ bool has_job_ended(JsonNode pod, const ContainerStatus& status, WallTime now) {
   if (status.state != ContainerState::terminated) return false;
   if (pod["metadata"]["deletionTimestamp"]) return true;
   const WallTime finished{std::chrono::nanoseconds(status.finished_ns.value_or(0))};
-  return now - finished > job_patience;
+  return now - finished > job_timeout;
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include "base/backoff.h"
 #include "components/loki/shared/pod_tail/pod_state.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/times.h"
 #include "net/url.h"
 #include "signals/log_batch_builder.h"

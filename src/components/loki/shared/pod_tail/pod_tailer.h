@@ -15,8 +15,8 @@
 #include "components/loki/shared/pod_tail/log_volume.h"
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
-#include "components/shared/kubernetes/api_client.h"
-#include "components/shared/kubernetes/api_health.h"
+#include "components/shared/kubernetes/api/api_client.h"
+#include "components/shared/kubernetes/api/api_health.h"
 #include "signals/series.h"
 
 namespace alloy::loki {

@@ -13,7 +13,7 @@ constexpr Duration version_timeout = 30s;
 constexpr Duration version_retry = 30s;
 // A container that is missing for less time continues where it was: discovery may have begun anew,
 // or a resource may be wrong for a moment.
-constexpr Duration gone_patience = 1h;
+constexpr Duration gone_timeout = 1h;
 constexpr Duration gone_interval = 10min;
 
 }  // namespace
@@ -120,7 +120,7 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
     if (PodTailer::is_exact(key) || wanted.contains(key) || elsewhere.contains(key.path)) continue;
     const auto known = gone_.find(key);
     const SteadyTime since = known != gone_.end() ? known->second : now;
-    if (paths.contains(key.path) || now - since >= gone_patience) {
+    if (paths.contains(key.path) || now - since >= gone_timeout) {
       forget(key);
     } else {
       gone.emplace(key, since);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/shared/kafka/azure_records.h"
 #include "text/json_document.h"
 

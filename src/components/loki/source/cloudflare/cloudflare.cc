@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
-#include "base/environment.h"
-#include "base/private_storage.h"
+#include "base/system/environment.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/cloudflare/fields.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "components/loki/source/docker/container_tail.h"
 #include "net/url.h"

@@ -2,7 +2,7 @@
 // whatever is done to the files.
 
 #include "base/backoff.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "component/component.h"
 #include "component/tentative_host.h"
 #include "components/loki/source/file/arguments.h"

@@ -55,7 +55,7 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
   }
   declare(lines, flow::in(flow::logs));
   declare(active, flow::inputs(flow::logs));
-  // Nobody can tell how many lines these were, so the books get bytes.
+  // Nobody can tell how many lines these were, so the flow counters get bytes.
   declare(lost, flow::lost(flow::logs, "unread_bytes"));
 }
 

@@ -194,7 +194,7 @@ Task<Result<>> GcpLog::listen(Arguments arguments) {
                           .use_incoming_timestamp = push.use_incoming_timestamp,
                           .use_full_line = push.use_full_line});
   HttpSourceSettings settings;
-  if (push.push_timeout > 0s) settings.patience = push.push_timeout;
+  if (push.push_timeout > 0s) settings.timeout = push.push_timeout;
   used.source->configure(std::move(settings), std::move(arguments.forward_to));
   auto listening =
       co_await used.server.update(push.server, [source = used.source](net::ServerRequest request) {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/backoff.h"
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "components/shared/cloud_tokens/google.h"
 #include "net/url_escape.h"
@@ -83,9 +83,9 @@ Result<std::shared_ptr<Puller>> Puller::create(const Options& options, Subscript
   client.proxy.from_environment = true;
   TRY(puller->client_, net::HttpClient::create(options.executor.any(), client));
   if (emulator.empty()) {
-    TRY(auto surroundings,
-        clouds::make_surroundings(options.executor, options.clock, std::move(client)));
-    puller->tokens_ = cloud_tokens::google_tokens(std::move(surroundings), "", std::string(scope));
+    TRY(auto cloud_context,
+        clouds::make_context(options.executor, options.clock, std::move(client)));
+    puller->tokens_ = cloud_tokens::google_tokens(std::move(cloud_context), "", std::string(scope));
   }
   return puller;
 }

@@ -59,9 +59,9 @@ class GelfSink final : public incoming::LineSink {
     if (const auto added = read(datagram); !added) count_errors(1, added.error().message());
     count_errors(assembler_.take_lost(), "chunks of a message are missing");
   }
-  Task<Result<>> pass_on(Duration patience, StopToken stop) override {
+  Task<Result<>> pass_on(Duration timeout, StopToken stop) override {
     const std::span<const LogEntry> entries = batch_->entries();
-    CO_TRY(co_await Forwarder::deliver(shared_.forwarder, entries, batch_, patience, stop));
+    CO_TRY(co_await Forwarder::deliver(shared_.forwarder, entries, batch_, timeout, stop));
     shared_.entries.add(static_cast<double>(entries.size()));
     clear();
     co_return Result<>();

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
 #include "net/url_escape.h"

@@ -1,7 +1,7 @@
 // loki.source.journal reads the journal of systemd and hands its entries on.
 
 #include "base/ascii.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"

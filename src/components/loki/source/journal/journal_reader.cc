@@ -4,7 +4,7 @@
 #include <cstring>
 #include <systemd/sd-journal.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 
 namespace alloy::loki::source_journal {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/log.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/kubernetes_events/cluster_event.h"
-#include "components/shared/kubernetes/api_client.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/api_client.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/positions.h"
 #include "signals/series.h"
 

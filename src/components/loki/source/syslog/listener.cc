@@ -31,9 +31,9 @@ class MessageSink final : public incoming::LineSink {
     gather(stream_, ends);
   }
 
-  Task<Result<>> pass_on(Duration patience, StopToken stop) override {
+  Task<Result<>> pass_on(Duration timeout, StopToken stop) override {
     const std::span<const LogEntry> entries = batch_->entries();
-    CO_TRY(co_await Forwarder::deliver(forwarder_, entries, batch_, patience, std::move(stop)));
+    CO_TRY(co_await Forwarder::deliver(forwarder_, entries, batch_, timeout, std::move(stop)));
     maker_.metrics().entries.add(static_cast<double>(entries.size()));
     batch_->clear();
     co_return Result<>();

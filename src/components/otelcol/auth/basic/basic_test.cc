@@ -5,7 +5,7 @@
 #include "component/testing/component_harness.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "text/base64.h"
 
 namespace alloy {

@@ -46,9 +46,9 @@ class Google final : public ComponentWith<Arguments, AuthExports> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments a) override {
-    TRY(auto surroundings, clouds::make_surroundings(options().executor, clock()));
+    TRY(auto cloud_context, clouds::make_context(options().executor, clock()));
     set_exports(
-        {.handler = make_handler(std::move(surroundings),
+        {.handler = make_handler(std::move(cloud_context),
                                  {.scopes = std::move(a.scopes),
                                   .audience = a.token_type == "id_token" ? a.audience : "",
                                   .projects = {.project = std::move(a.project),

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/auth/google/handler.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "net/testing/test_key_pair.h"
 
 namespace alloy {
@@ -13,12 +13,12 @@ extern const ComponentType otelcol_auth_google;
 namespace otelcol::auth_google {
 namespace {
 
-using clouds::TestSurroundings;
+using clouds::TestCloudContext;
 
 constexpr const char* issuer = "POST https://oauth2.googleapis.com/token";
 
-std::shared_ptr<TestSurroundings> with_service_account() {
-  auto around = std::make_shared<TestSurroundings>();
+std::shared_ptr<TestCloudContext> with_service_account() {
+  auto around = std::make_shared<TestCloudContext>();
   around->variables["GOOGLE_APPLICATION_CREDENTIALS"] = "/key";
   std::string key;
   append_json_string(key, net::test_key_pem);

@@ -13,12 +13,12 @@ using cloud_tokens::TokenSource;
 
 class Handler final : public AuthHandler {
  public:
-  Handler(std::shared_ptr<clouds::Surroundings> surroundings, const HandlerOptions& options)
-      : surroundings_(std::move(surroundings)),
+  Handler(std::shared_ptr<clouds::CloudContext> cloud_context, const HandlerOptions& options)
+      : cloud_context_(std::move(cloud_context)),
         tokens_(options.audience.empty()
-                    ? cloud_tokens::google_tokens(surroundings_, "",
+                    ? cloud_tokens::google_tokens(cloud_context_, "",
                                                   fmt::format("{}", fmt::join(options.scopes, " ")))
-                    : cloud_tokens::google_identity_tokens(surroundings_, options.audience)),
+                    : cloud_tokens::google_identity_tokens(cloud_context_, options.audience)),
         projects_(options.projects) {}
 
   bool serves_clients() const override { return true; }
@@ -42,7 +42,7 @@ class Handler final : public AuthHandler {
       const std::lock_guard lock(mutex_);
       if (knows_projects_) co_return projects_;
     }
-    auto found = co_await cloud_tokens::find_google_projects(surroundings_, std::move(stop));
+    auto found = co_await cloud_tokens::find_google_projects(cloud_context_, std::move(stop));
     const std::lock_guard lock(mutex_);
     if (!found && projects_.project.empty()) co_return std::unexpected(std::move(found).error());
     if (found && projects_.project.empty()) projects_.project = found->project;
@@ -54,7 +54,7 @@ class Handler final : public AuthHandler {
     co_return projects_;
   }
 
-  const std::shared_ptr<clouds::Surroundings> surroundings_;
+  const std::shared_ptr<clouds::CloudContext> cloud_context_;
   const std::shared_ptr<TokenSource> tokens_;
   std::mutex mutex_;  // Guards everything below.
   GoogleProjects projects_;
@@ -63,9 +63,9 @@ class Handler final : public AuthHandler {
 
 }  // namespace
 
-AuthHandlerPointer make_handler(std::shared_ptr<clouds::Surroundings> surroundings,
+AuthHandlerPointer make_handler(std::shared_ptr<clouds::CloudContext> cloud_context,
                                 HandlerOptions options) {
-  return std::make_shared<Handler>(std::move(surroundings), options);
+  return std::make_shared<Handler>(std::move(cloud_context), options);
 }
 
 }  // namespace alloy::otelcol::auth_google

@@ -16,7 +16,7 @@ struct HandlerOptions {
   cloud_tokens::GoogleProjects projects;  // Empty fields are requested.
 };
 
-AuthHandlerPointer make_handler(std::shared_ptr<clouds::Surroundings> surroundings,
+AuthHandlerPointer make_handler(std::shared_ptr<clouds::CloudContext> cloud_context,
                                 HandlerOptions options);
 
 }  // namespace alloy::otelcol::auth_google

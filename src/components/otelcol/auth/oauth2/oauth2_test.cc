@@ -4,7 +4,7 @@
 #include "component/testing/component_harness.h"
 #include "components/otelcol/auth/oauth2/statement.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "net/http/server/http_server.h"
 #include "net/testing/test_key_pair.h"
 #include "net/url.h"

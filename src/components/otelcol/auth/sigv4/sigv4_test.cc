@@ -3,7 +3,7 @@
 #include "base/testing/test_variable.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/auth.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 
 namespace alloy {
 

@@ -6,7 +6,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::connector_routing {
 namespace {
@@ -80,15 +80,15 @@ Result<RouteCondition> RouteCondition::compile(const Source& source) {
       source.context == "otelcol" ? ottl::Level::resource : ottl::level_named(source.context);
   if (!level && !source.context.empty())
     return fail(fmt::format("unknown context {}", quote(source.context)), ErrorKind::invalid);
-  std::optional<Error> mistake;
+  std::optional<Error> error;
   for (int index = 0; index < otlp::signal_count; ++index) {
     const auto signal = static_cast<otlp::Signal>(index);
     const auto& group = compiled.groups_.emplace_back(compile_for(signal, level, source));
-    if (!group && (!level || contains(ottl::levels_of(signal), *level))) mistake = group.error();
+    if (!group && (!level || contains(ottl::levels_of(signal), *level))) error = group.error();
   }
   const auto is_valid = [](const Result<ottl::Group>& group) { return group.has_value(); };
-  if (mistake && std::ranges::none_of(compiled.groups_, is_valid))
-    return std::unexpected(*std::move(mistake));
+  if (error && std::ranges::none_of(compiled.groups_, is_valid))
+    return std::unexpected(*std::move(error));
   return compiled;
 }
 

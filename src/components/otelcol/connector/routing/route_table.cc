@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/branch_number.h"
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/queue_hint.h"
 
 namespace alloy::otelcol::connector_routing {
@@ -115,7 +115,7 @@ Result<> RouteTable::offer(Route& route, const otlp::Batch& part) {
     options_.metrics
         .counter(
             fmt::format("otelcol_connector_routing_unrouted_{}_total", items_name_of(part.signal)),
-            "Items that no route took.", flow::left_out(books_of(part.signal), "no_route"))
+            "Items that no route took.", flow::left_out(flow_signal_of(part.signal), "no_route"))
         .add(static_cast<double>(part.items));
     return {};
   }

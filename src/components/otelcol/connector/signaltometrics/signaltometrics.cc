@@ -11,9 +11,9 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/recorded_histogram.h"
 #include "components/otelcol/shared/processing/regroup.h"
+#include "ottl/functions/uuid.h"
 #include "ottl/program.h"
 #include "ottl/text/syntax.h"
-#include "ottl/uuid.h"
 
 namespace alloy::otelcol::signaltometrics {
 namespace {
@@ -244,7 +244,7 @@ struct Arguments {
       return fail("no configuration provided, at least one should be specified");
     }
     Program compiled;
-    std::string mistakes;
+    std::string errors;
     const auto add = [&](Signal signal, Level level, const std::vector<MetricArguments>& metrics,
                          std::string_view what) {
       for (const MetricArguments& each : metrics) {
@@ -253,15 +253,15 @@ struct Arguments {
           compiled.push_back(*std::move(metric));
           continue;
         }
-        if (!mistakes.empty()) mistakes += '\n';
-        mistakes +=
+        if (!errors.empty()) errors += '\n';
+        errors +=
             fmt::format("failed to validate {} configuration: {}", what, metric.error().message());
       }
     };
     add(Signal::traces, Level::span, spans, "spans");
     add(Signal::metrics, Level::datapoint, datapoints, "datapoints");
     add(Signal::logs, Level::log, logs, "logs");
-    if (!mistakes.empty()) return fail(mistakes);
+    if (!errors.empty()) return fail(errors);
     program = std::make_shared<const Program>(std::move(compiled));
     return {};
   }

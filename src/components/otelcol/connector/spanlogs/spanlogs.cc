@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/processor.h"

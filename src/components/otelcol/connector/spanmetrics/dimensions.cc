@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "signals/otlp/messages.h"
-#include "text/value_glob.h"
+#include "text/patterns/value_glob.h"
 
 namespace alloy::otelcol::spanmetrics {
 

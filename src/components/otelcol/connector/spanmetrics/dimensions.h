@@ -9,7 +9,7 @@
 #include "schema/fields.h"
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/used_fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::spanmetrics {
 
@@ -32,7 +32,7 @@ struct DimensionArguments {
 
 class Dimensions {
  public:
-  // Names that are reserved or occur twice are mistakes.
+  // Names that are reserved or occur twice are errors.
   static Result<Dimensions> create(const std::vector<DimensionArguments>& arguments,
                                    std::vector<std::string> reserved);
 

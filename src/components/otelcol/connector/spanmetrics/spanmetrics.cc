@@ -9,7 +9,7 @@
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
-#include "ottl/uuid.h"
+#include "ottl/functions/uuid.h"
 
 namespace alloy::otelcol::spanmetrics {
 namespace {

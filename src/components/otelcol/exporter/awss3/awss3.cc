@@ -17,7 +17,7 @@
 #include "text/base64.h"
 #include "text/digest.h"
 #include "text/hex.h"
-#include "text/path_part.h"
+#include "text/patterns/path_part.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 namespace {
@@ -180,9 +180,9 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
              .endpoint = uploader.endpoint,
              .region = uploader.region,
              .credentials = {.role_arn = uploader.role_arn},
-             .patience = {.attempts_max =
-                              tries_once ? 1 : static_cast<int>(uploader.retry_max_attempts),
-                          .pause_max = uploader.retry_max_backoff}},
+             .retry_policy = {.attempts_max =
+                                  tries_once ? 1 : static_cast<int>(uploader.retry_max_attempts),
+                              .pause_max = uploader.retry_max_backoff}},
             options().executor, clock()));
     return std::make_shared<BucketSender>(std::move(client), std::move(upload), arguments, clock());
   }

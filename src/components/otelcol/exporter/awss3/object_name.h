@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 
 namespace alloy::otelcol::exporter_awss3 {
 

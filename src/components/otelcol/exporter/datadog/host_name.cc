@@ -32,8 +32,8 @@ Task<std::string> HostName::find(StopToken stop) const {
     TaskGroup timer(component_.executor.any());
     timer.spawn(stop_after(&component_.clock, timeout_, source));
     std::string id;
-    if (auto surroundings = clouds::make_surroundings(component_.executor, component_.clock)) {
-      aws::MachineMetadata machine(*std::move(surroundings));
+    if (auto cloud_context = clouds::make_context(component_.executor, component_.clock)) {
+      aws::MachineMetadata machine(*std::move(cloud_context));
       const auto answer = co_await machine.get("/latest/meta-data/instance-id", source.get_token());
       if (answer) id = *answer;
     }

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/exporter/datadog/tags.h"
 #include "signals/otlp/any_value_json.h"
 #include "signals/otlp/messages.h"

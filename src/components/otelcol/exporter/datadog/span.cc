@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/exporter/datadog/span_names.h"
 #include "signals/otlp/any_value_json.h"
 #include "text/hex.h"

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "components/otelcol/exporter/debug/telemetry_text.h"
 #include "signals/otlp/points.h"
 #include "text/hex.h"

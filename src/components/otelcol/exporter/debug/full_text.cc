@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/exporter/debug/telemetry_text.h"
 #include "signals/otlp/points.h"
 #include "text/hex.h"

@@ -10,7 +10,7 @@
 
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/exporter/faro/json_object.h"
 #include "signals/otlp/messages.h"
 #include "text/logfmt.h"

@@ -9,7 +9,7 @@
 #include "base/protobuf.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
-#include "text/path_part.h"
+#include "text/patterns/path_part.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::exporter_file {

@@ -34,7 +34,7 @@ class GoogleSender final : public RequestSender {
     GoogleClients clients;
     ResourceLabels metric_labels;
     ResourceLabels log_labels;
-    std::shared_ptr<clouds::Surroundings> surroundings;
+    std::shared_ptr<clouds::CloudContext> cloud_context;
     std::shared_ptr<StartTimes> start_times;
   };
   GoogleSender(Parts parts, const Arguments& arguments, const Options& component)
@@ -93,7 +93,8 @@ class GoogleSender final : public RequestSender {
       const std::lock_guard lock(mutex_);
       if (!project_.empty()) co_return project_;
     }
-    CO_TRY(std::string project, co_await find_google_project(parts_.surroundings, std::move(stop)));
+    CO_TRY(std::string project,
+           co_await find_google_project(parts_.cloud_context, std::move(stop)));
     const std::lock_guard lock(mutex_);
     project_ = std::move(project);
     co_return project_;
@@ -177,7 +178,7 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
         ResourceLabels::create(metric.resource_filters, metric.service_resource_labels));
     TRY(parts.log_labels,
         ResourceLabels::create(log.resource_filters, log.service_resource_labels));
-    TRY(parts.surroundings, clouds::make_surroundings(options().executor, clock()));
+    TRY(parts.cloud_context, clouds::make_context(options().executor, clock()));
     return std::make_shared<PiecewiseSender>(
         std::make_shared<GoogleSender>(std::move(parts), arguments, options()));
   }

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/exporter/googlecloud/requests.h"
 #include "components/otelcol/exporter/googlecloud/time_message.h"
 #include "net/url.h"

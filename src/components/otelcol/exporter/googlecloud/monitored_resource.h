@@ -8,7 +8,7 @@
 #include "base/protobuf.h"
 #include "components/otelcol/exporter/googlecloud/arguments.h"
 #include "signals/otlp/messages.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 

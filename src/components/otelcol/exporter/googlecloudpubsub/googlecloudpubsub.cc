@@ -6,7 +6,7 @@
 
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "component/start_rules.h"
 #include "components/otelcol/exporter/googlecloudpubsub/watermark.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"

@@ -7,7 +7,7 @@
 
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "signals/otlp/messages.h"
 #include "text/base64.h"
 #include "text/number_text.h"

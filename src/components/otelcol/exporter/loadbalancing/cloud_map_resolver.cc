@@ -39,7 +39,7 @@ class CloudMapResolver final : public Resolver {
   }
 
  private:
-  std::string question() const {
+  std::string cloud_request() const {
     std::string body = R"({"NamespaceName":)";
     append_json_string(body, arguments_.name_space);
     body += R"(,"ServiceName":)";
@@ -54,7 +54,7 @@ class CloudMapResolver final : public Resolver {
   }
 
   Task<Result<std::vector<std::string>>> ask(StopToken stop) {
-    const std::string body = question();
+    const std::string body = cloud_request();
     CO_TRY(const std::string url, co_await client_->url(stop));
     net::Request request{.method = "POST", .url = url + "/", .body = body};
     request.timeout = arguments_.timeout;

@@ -69,7 +69,7 @@ TEST_CASE("what a backend that leaves has not taken goes to the others") {
   CHECK(spans_in({&stays}, 40) < 40);
   REQUIRE(exporter.harness().update(balanced_over({stays.address()})));
   CHECK(exporter.wait_until([&] { return spans_in({&stays}, 40) == 40; }));
-  // Each span is in the books once, although some have waited for two backends.
+  // Each span is in the flow counters once, although some have waited for two backends.
   const ComponentHarness& harness = exporter.harness();
   CHECK(
       exporter.wait_until([&] { return harness.metric("alloy_balancer_sent_spans_total") == 40; }));

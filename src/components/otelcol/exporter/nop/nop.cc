@@ -1,7 +1,7 @@
 // otelcol.exporter.nop discards telemetry.
 #include "components/otelcol/shared/consumer.h"
-#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/converter_component.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 
 namespace alloy::otelcol::exporter_nop {
 namespace {
@@ -27,7 +27,8 @@ class Discarder final : public ExportedReceiver<otlp::Batch> {
     const std::string name =
         "otelcol_exporter_nop_discarded_" + std::string(items_name_of(batch.signal)) + "_total";
     metrics_
-        .counter(name, "Items that were discarded.", flow::left_out(books_of(batch.signal), "nop"))
+        .counter(name, "Items that were discarded.",
+                 flow::left_out(flow_signal_of(batch.signal), "nop"))
         .add(static_cast<double>(batch.items));
     return {};
   }

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/number_order.h"
+#include "base/formats/number_order.h"
 #include "text/hex.h"
 #include "text/number_text.h"
 

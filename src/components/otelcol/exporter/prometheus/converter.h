@@ -10,7 +10,7 @@
 #include "components/otelcol/exporter/prometheus/arguments.h"
 #include "components/otelcol/exporter/prometheus/names.h"
 #include "components/otelcol/exporter/prometheus/ordered_samples.h"
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/shared/unit_words.h"
 
 namespace alloy::otelcol::exporter_prometheus {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "components/otelcol/exporter/prometheus/series_times.h"
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::otelcol::exporter_prometheus {
 

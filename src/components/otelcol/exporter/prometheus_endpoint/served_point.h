@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
-#include "signals/native_histogram.h"
+#include "signals/metrics/native_histogram.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 

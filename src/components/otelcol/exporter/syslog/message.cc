@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 
 namespace alloy::otelcol::exporter_syslog {
 namespace {

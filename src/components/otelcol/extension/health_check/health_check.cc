@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/shared/serving/page_server.h"
 #include "components/otelcol/shared/serving/program_status.h"
 

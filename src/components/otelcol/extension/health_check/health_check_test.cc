@@ -1,4 +1,4 @@
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/testing/test_page.h"
 

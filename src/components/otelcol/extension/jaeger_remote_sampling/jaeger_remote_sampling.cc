@@ -63,7 +63,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
  public:
   explicit JaegerRemoteSampling(Options options)
       : AwaitingComponentWith(std::move(options)),
-        entrance_(this->options()),
+        servers_(this->options()),
         grpc_(executor()),
         http_(executor()) {}
 
@@ -133,20 +133,20 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
     }
     std::optional<Listening<GrpcArguments>> grpc;
     if (arguments.grpc) grpc = {arguments.grpc->server.endpoint, *arguments.grpc, source_};
-    entrance_.check_handlers({arguments.grpc ? arguments.grpc->server.auth : std::nullopt,
-                              arguments.http ? arguments.http->server.auth : std::nullopt});
+    servers_.check_handlers({arguments.grpc ? arguments.grpc->server.auth : std::nullopt,
+                             arguments.http ? arguments.http->server.auth : std::nullopt});
     CO_TRY(co_await grpc_.update(std::move(grpc), [this](const Listening<GrpcArguments>& given) {
       const auto answer = [source = given.source](net::grpc::Call call, std::string message) {
         return answer_sampling(source, std::move(call), std::move(message));
       };
-      return entrance_.open_grpc(given.arguments.server,
-                                 {{std::string(sampling_method), net::grpc::unary(answer)}});
+      return servers_.open_grpc(given.arguments.server,
+                                {{std::string(sampling_method), net::grpc::unary(answer)}});
     }));
     std::optional<Listening<HttpArguments>> http;
     if (arguments.http) http = {arguments.http->server.endpoint, *arguments.http, source_};
     co_return co_await http_.update(std::move(http), [this](const Listening<HttpArguments>& given) {
       const HttpServerArguments& server = given.arguments.server;
-      return entrance_.open_http(
+      return servers_.open_http(
           server, HttpService::handler(std::make_shared<SamplingService>(given.source, server)));
     });
   }
@@ -154,7 +154,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
   std::shared_ptr<Source> source_;
   SourceArguments source_arguments_;
   Event changed_;  // There is another source.
-  Entrance entrance_;
+  ReceiverServers servers_;
   Listener<net::grpc::Server, Listening<GrpcArguments>> grpc_;
   Listener<net::HttpServer, Listening<HttpArguments>> http_;
   std::string problem_;

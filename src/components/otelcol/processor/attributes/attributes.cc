@@ -64,20 +64,20 @@ struct Arguments {
                   block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
   Result<> validate() const {
-    std::string mistakes;
+    std::string errors;
     for (size_t i = 0; i < actions.size(); ++i) {
       const std::string name = to_lower(actions[i].action);
       const bool takes_pattern = name == "delete" || name == "hash";
       if (!actions[i].key.empty() || (takes_pattern && !actions[i].pattern.empty())) continue;
-      if (!mistakes.empty()) mistakes += '\n';
-      fmt::format_to(std::back_inserter(mistakes),
+      if (!errors.empty()) errors += '\n';
+      fmt::format_to(std::back_inserter(errors),
                      "validation failed for action block number {}: the action {} requires {}",
                      i + 1, actions[i].action,
                      takes_pattern ? "at least the key argument or the pattern argument to be set"
                                    : "the key argument to be set");
     }
-    if (mistakes.empty()) return {};
-    return fail(mistakes);
+    if (errors.empty()) return {};
+    return fail(errors);
   }
 };
 
@@ -152,7 +152,7 @@ class Action {
     if (!arguments.pattern.empty()) {
       auto pattern = SearchExpression::create(arguments.pattern);
       if (!pattern) {
-        return mistake(
+        return error(
             fmt::format(". Field \"pattern\" has invalid pattern: \"{}\"", arguments.pattern));
       }
       action.pattern_ = *std::move(pattern);
@@ -196,12 +196,12 @@ class Action {
  private:
   explicit Action(const ActionArguments& arguments) : arguments_(arguments) {}
 
-  static std::unexpected<Error> mistake(std::string_view what) {
+  static std::unexpected<Error> error(std::string_view what) {
     return fail(fmt::format("error creating AttrProc{}", what));
   }
   std::unexpected<Error> unused(std::string_view fields) const {
-    return mistake(fmt::format(". Action \"{}\" does not use {} must not be specified",
-                               arguments_.action, fields));
+    return error(fmt::format(". Action \"{}\" does not use {} must not be specified",
+                             arguments_.action, fields));
   }
 
   // Checks that the action has the fields that it needs, and no others.
@@ -212,12 +212,12 @@ class Action {
                         (has.from_context.empty() ? 0 : 1);
     if (name == "insert" || name == "update" || name == "upsert") {
       if (sources == 0) {
-        return mistake(
+        return error(
             ". Either field \"value\", \"from_attribute\", \"from_context\", or \"default_value\" "
             "must "
             "be specified");
       }
-      if (sources > 1) return mistake(" due to multiple value sources being set");
+      if (sources > 1) return error(" due to multiple value sources being set");
       if (!has.pattern.empty()) return unused("the \"pattern\" field. This");
     } else if (name == "delete" || name == "hash") {
       if (!has.value.is_null() || !has.from_attribute.empty()) {
@@ -226,12 +226,12 @@ class Action {
     } else if (name == "extract") {
       if (sources > 0) return unused("a value source field. These");
       if (has.pattern.empty()) {
-        return mistake(" due to missing required field \"pattern\" for action \"extract\"");
+        return error(" due to missing required field \"pattern\" for action \"extract\"");
       }
     } else if (name == "convert") {
       return check_conversion(sources > 0);
     } else {
-      return mistake(fmt::format(" due to unsupported action \"{}\"", name));
+      return error(fmt::format(" due to unsupported action \"{}\"", name));
     }
     if (!has.converted_type.empty()) return unused("the \"converted_type\" field. This");
     return {};
@@ -244,17 +244,17 @@ class Action {
     const std::string& type = arguments_.converted_type;
     if (type == "int" || type == "double" || type == "string") return {};
     if (type.empty()) {
-      return mistake(" due to missing required field \"converted_type\" for action \"convert\"");
+      return error(" due to missing required field \"converted_type\" for action \"convert\"");
     }
-    return mistake(fmt::format(
+    return error(fmt::format(
         " due to invalid value \"{}\" in field \"converted_type\" for action \"convert\"", type));
   }
 
   Result<> check_groups() const {
     const auto& names = pattern_->group_names();
-    if (names.size() < 2) return mistake(". Field \"pattern\" contains no named matcher groups");
+    if (names.size() < 2) return error(". Field \"pattern\" contains no named matcher groups");
     if (std::find(names.begin() + 1, names.end(), "") != names.end()) {
-      return mistake(". Field \"pattern\" contains at least one unnamed matcher group");
+      return error(". Field \"pattern\" contains at least one unnamed matcher group");
     }
     return {};
   }
@@ -334,7 +334,7 @@ class AttributesProcessor final : public Processor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     auto program = std::make_shared<Program>();
     const std::vector<otlp::Signal> signals = signals_of(arguments.output);
-    // Without an output, nothing is done, and no mistake matters.
+    // Without an output, nothing is done, and no error matters.
     if (signals.empty()) return {};
     for (const ActionArguments& each : arguments.actions) {
       auto action = Action::create(each);

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/exporting/signal_queue.h"
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/receiving/joining_consumer.h"
 #include "components/shared/outgoing/grace_period.h"
@@ -140,7 +140,7 @@ class BatchMetrics final : public SendingObserver {
     registry_
         .counter(fmt::format("alloy_batch_passed_{}_total", otlp::items_name_of(signal)),
                  "Items that the next components took, once for each of them.",
-                 flow::out(books_of(signal)), labels_)
+                 flow::out(flow_signal_of(signal)), labels_)
         .add(static_cast<double>(items));
   }
   void failed(otlp::Signal signal, size_t items, const Refusal&) override {
@@ -153,20 +153,20 @@ class BatchMetrics final : public SendingObserver {
         .counter(
             fmt::format("otelcol_processor_batch_dropped_{}_total", otlp::items_name_of(signal)),
             "Items that a next component refused for good or never got.",
-            flow::lost(books_of(signal)), std::move(labels))
+            flow::lost(flow_signal_of(signal)), std::move(labels))
         .add(static_cast<double>(items));
   }
   void not_queued(otlp::Signal signal, size_t items) override {
     registry_
         .counter(fmt::format("alloy_batch_refused_{}_total", otlp::items_name_of(signal)),
                  "Items that were refused because the queue was full.",
-                 flow::refused(books_of(signal), "queue_is_full"), labels_)
+                 flow::refused(flow_signal_of(signal), "queue_is_full"), labels_)
         .add(static_cast<double>(items));
   }
   void watch_queue(otlp::Signal signal, QueueReadings readings) override {
     registry_.function(fmt::format("alloy_batch_pending_{}", otlp::items_name_of(signal)),
                        "Items that wait, once for each next component that they wait for.",
-                       MetricType::gauge, flow::waiting(books_of(signal)),
+                       MetricType::gauge, flow::waiting(flow_signal_of(signal)),
                        std::move(readings.items), labels_);
   }
 

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
-#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
+#include "components/otelcol/shared/processing/statement_errors.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
 
 namespace alloy::otelcol::filter {
@@ -24,8 +24,8 @@ struct TraceConditions {
         optional<&TraceConditions::span>("span", "Conditions for spans to drop."),
         optional<&TraceConditions::spanevent>("spanevent", "Conditions for span events to drop."));
   }
-  std::vector<FieldMistake> check_strictly() const {
-    return joined(find_mistakes(Level::span, span), find_mistakes(Level::spanevent, spanevent));
+  std::vector<FieldError> check_strictly() const {
+    return joined(find_errors(Level::span, span), find_errors(Level::spanevent, spanevent));
   }
   bool operator==(const TraceConditions&) const = default;
 };
@@ -41,8 +41,8 @@ struct MetricConditions {
             "datapoint",
             "Conditions for data points to drop. A metric without points is dropped as well."));
   }
-  std::vector<FieldMistake> check_strictly() const {
-    return joined(find_mistakes(Level::metric, metric), find_mistakes(Level::datapoint, datapoint));
+  std::vector<FieldError> check_strictly() const {
+    return joined(find_errors(Level::metric, metric), find_errors(Level::datapoint, datapoint));
   }
   bool operator==(const MetricConditions&) const = default;
 };
@@ -54,7 +54,7 @@ struct LogConditions {
     return fields(
         optional<&LogConditions::log_record>("log_record", "Conditions for log records to drop."));
   }
-  std::vector<FieldMistake> check_strictly() const { return find_mistakes(Level::log, log_record); }
+  std::vector<FieldError> check_strictly() const { return find_errors(Level::log, log_record); }
   bool operator==(const LogConditions&) const = default;
 };
 
@@ -78,10 +78,10 @@ struct ConditionGroup {
     return fail(fmt::format("unknown context {}", quote(context)), ErrorKind::invalid);
   }
   // Without a context the signal is not known here; the whole component is asked then.
-  std::vector<FieldMistake> check_strictly() const {
+  std::vector<FieldError> check_strictly() const {
     const auto named = level();
     if (!named) return {{.field = "context", .message = named.error().message()}};
-    return *named ? find_mistakes(**named, conditions) : std::vector<FieldMistake>();
+    return *named ? find_errors(**named, conditions) : std::vector<FieldError>();
   }
   bool operator==(const ConditionGroup&) const = default;
 };
@@ -213,7 +213,8 @@ class Filter final : public StatementProcessor<Arguments> {
         .metrics
         .counter(fmt::format("otelcol_processor_filter_{}_filtered_total", names[index]),
                  fmt::format("Number of {} dropped by the filter processor", items[index]),
-                 flow::left_out(books_of(signal), "filter"), {{"filter", "filter/" + options().id}})
+                 flow::left_out(flow_signal_of(signal), "filter"),
+                 {{"filter", "filter/" + options().id}})
         .add(static_cast<double>(dropped));
   }
 };

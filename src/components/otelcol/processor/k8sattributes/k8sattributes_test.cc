@@ -165,15 +165,15 @@ TEST_CASE("otelcol.processor.k8sattributes passes the address on that a resource
 
 TEST_CASE("otelcol.processor.k8sattributes says which rule is wrong") {
   TestProcessor pods(otelcol_processor_k8sattributes, "passthrough = true");
-  const auto mistake = [&](std::string_view arguments) {
+  const auto error = [&](std::string_view arguments) {
     const auto updated = pods.update(arguments);
     return updated ? std::string() : std::string(updated.error().message());
   };
-  CHECK(mistake("extract {\n label {\n key = \"a\"\n key_regex = \"b\"\n }\n}")
+  CHECK(error("extract {\n label {\n key = \"a\"\n key_regex = \"b\"\n }\n}")
             .contains("currently Key:a and KeyRegex:b"));
-  CHECK(mistake("extract {\n label {\n key = \"a\"\n from = \"moon\"\n }\n}")
+  CHECK(error("extract {\n label {\n key = \"a\"\n from = \"moon\"\n }\n}")
             .contains("moon is not a valid choice for From"));
-  CHECK(mistake("filter {\n field {\n key = \"a\"\n value = \"b\"\n op = \"exists\"\n }\n}")
+  CHECK(error("filter {\n field {\n key = \"a\"\n value = \"b\"\n op = \"exists\"\n }\n}")
             .contains("'exists' is not a valid label filter operation for key=a, value=b"));
 }
 

@@ -69,7 +69,7 @@ class PodDirectory {
 
   const std::shared_ptr<const Arguments> arguments_;
   const Extraction extraction_;
-  Surroundings around_;
+  ClusterContext around_;
   std::map<std::string, KnownPod> pods_;                   // By uid and name.
   std::map<std::string, std::set<KnownPod*>> dependents_;  // By the uid of an owner.
   std::deque<std::pair<SteadyTime, std::string>> deleted_;

@@ -34,7 +34,7 @@ std::string cron_job_of(std::string_view job, const PodObject& pod) {
 }
 
 // Each owner names the service, and the owner of an owner takes precedence.
-void add_owner(const OwnerWithId& owner, const PodObject& pod, const Surroundings& around,
+void add_owner(const OwnerWithId& owner, const PodObject& pod, const ClusterContext& around,
                PodFacts& result) {
   const auto add = [&](std::string_view kind, const OwnerWithId& one) {
     if (one.name.empty()) return;
@@ -129,7 +129,7 @@ Facts Extraction::facts_of(const kubernetes::ObjectType& type, const Workload& o
   return facts;
 }
 
-PodFacts Extraction::facts_of(const PodObject& pod, const Surroundings& around,
+PodFacts Extraction::facts_of(const PodObject& pod, const ClusterContext& around,
                               Facts& identifying) const {
   PodFacts result{.name_space = pod.meta.name_space, .node = pod.node};
   Facts& facts = result.attributes;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "components/otelcol/processor/k8sattributes/cluster_objects.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::k8sattributes {
 
@@ -35,7 +35,7 @@ struct PodFacts {
 };
 
 // What is known of the cluster beside the pod.
-struct Surroundings {
+struct ClusterContext {
   // The deployment of each replica set and the cron job of each job, by the uid of the latter. The
   // owner is empty if it has none.
   std::map<std::string, OwnerWithId, std::less<>> controllers;
@@ -49,7 +49,7 @@ class Extraction {
 
   bool ignores(const PodObject& pod) const;
   // `identifying` receives all attributes of the pod, including those that aren't wanted.
-  PodFacts facts_of(const PodObject& pod, const Surroundings& around, Facts& identifying) const;
+  PodFacts facts_of(const PodObject& pod, const ClusterContext& around, Facts& identifying) const;
   // Returns the wanted labels and annotations of an object that isn't a pod.
   Facts facts_of(const kubernetes::ObjectType& type, const Workload& object) const;
 

@@ -5,7 +5,7 @@
 namespace alloy::otelcol::k8sattributes {
 namespace {
 
-PodFacts all_facts_of(const PodObject& pod, const Surroundings& around = {}) {
+PodFacts all_facts_of(const PodObject& pod, const ClusterContext& around = {}) {
   Arguments arguments;
   arguments.extract.metadata.emplace(std::begin(metadata_names), std::end(metadata_names));
   arguments.extract.otel_annotations = true;
@@ -35,7 +35,7 @@ TEST_CASE("a service is named by annotations, then by labels, then by what its p
 TEST_CASE("only the hash of a deployment is cut off the name of a replica set") {
   PodObject pod;
   pod.owners = {{.kind = "ReplicaSet", .name = "my-web", .uid = "u"}};
-  Surroundings around;
+  ClusterContext around;
   const auto deployment = [&] {
     return all_facts_of(pod, around).attributes["k8s.deployment.name"];
   };

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/memory_budget.h"
-#include "base/memory_limit.h"
+#include "base/memory/memory_budget.h"
+#include "base/memory/memory_limit.h"
 #include "components/otelcol/shared/processing/processor.h"
 
 namespace alloy::otelcol::processor_memory_limiter {

@@ -8,7 +8,7 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/series_table.h"
 #include "signals/otlp/merge_points.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::metric_start_time {
 namespace {

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/current.h"
-#include "components/otelcol/shared/processing/books.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/processing/policy_totals.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "components/otelcol/shared/processing/trace_state.h"
@@ -329,11 +329,12 @@ class ProbabilisticSampler final : public Processor<Arguments> {
       const auto& [policy, is_kept] = decision;
       options()
           .metrics
-          .counter(fmt::format("otelcol_processor_probabilistic_sampler_count_{}_sampled_total",
-                               is_traces ? "traces" : "logs"),
-                   "Count of items that were sampled or not",
-                   is_kept ? FlowMeaning() : flow::left_out(books_of(batch.signal), "sampling"),
-                   {{"policy", std::string(policy)}, {"sampled", is_kept ? "true" : "false"}})
+          .counter(
+              fmt::format("otelcol_processor_probabilistic_sampler_count_{}_sampled_total",
+                          is_traces ? "traces" : "logs"),
+              "Count of items that were sampled or not",
+              is_kept ? FlowMeaning() : flow::left_out(flow_signal_of(batch.signal), "sampling"),
+              {{"policy", std::string(policy)}, {"sampled", is_kept ? "true" : "false"}})
           .add(static_cast<double>(items));
     }
     return {};

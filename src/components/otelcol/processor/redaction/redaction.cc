@@ -12,7 +12,7 @@
 #include "components/otelcol/shared/processing/processor.h"
 #include "text/digest.h"
 #include "text/json_document.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::redaction {
 namespace {

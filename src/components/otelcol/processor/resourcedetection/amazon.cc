@@ -6,7 +6,7 @@
 #include "components/shared/aws/credential_chain.h"
 #include "components/shared/aws/endpoints.h"
 #include "components/shared/aws/signed_client.h"
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "net/url.h"
 #include "text/json_document.h"
 #include "text/xml.h"
@@ -39,27 +39,27 @@ Task<Result<Identity>> identity_of(aws::MachineMetadata* machine, StopToken stop
 // Asks the API of EC2, with the credentials that this program finds around itself.
 Task<Result<std::string>> ask_ec2(Search search, std::string region,
                                   std::multimap<std::string, std::string> parameters) {
-  const auto around = search.surroundings;
+  const auto around = search.cloud_context;
   aws::CredentialChain chain({.region = region}, around);
   CO_TRY(const auto found, co_await chain.find(search.stop));
   parameters.emplace("Version", "2016-11-15");
-  clouds::Question question{
+  clouds::CloudRequest request{
       .method = "POST",
       .url = aws::service_url("ec2", region,
                               [&](const char* name) { return around->variable(name); }) +
              "/",
       .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
       .body = net::encode_query(parameters)};
-  CO_TRY(const auto url, net::parse_url(question.url));
-  const net::Headers proof = aws::sign({.method = question.method,
+  CO_TRY(const auto url, net::parse_url(request.url));
+  const net::Headers proof = aws::sign({.method = request.method,
                                         .url = url,
-                                        .headers = question.headers,
-                                        .body = question.body,
+                                        .headers = request.headers,
+                                        .body = request.body,
                                         .region = region,
                                         .service = "ec2"},
                                        found.credentials, around->clock().wall());
-  for (const net::Header& header : proof) question.headers.set(header.name, header.value);
-  CO_TRY(auto answer, co_await around->ask(std::move(question), search.stop));
+  for (const net::Header& header : proof) request.headers.set(header.name, header.value);
+  CO_TRY(auto answer, co_await around->ask(std::move(request), search.stop));
   CO_TRY(aws::check_answer(answer));
   co_return std::move(answer.body);
 }
@@ -120,7 +120,7 @@ void add_logs(const JsonNode& task, std::string_view own_id, std::string_view ac
 }
 
 Task<Result<std::string>> ask_task(Search search, std::string url) {
-  CO_TRY(auto answer, co_await search.surroundings->ask(
+  CO_TRY(auto answer, co_await search.cloud_context->ask(
                           {.url = std::move(url), .whom = clouds::Whom::machine}, search.stop));
   if (!answer.is_success()) co_return fail("asking for the task's metadata: " + answer.status_line);
   co_return std::move(answer.body);
@@ -129,7 +129,7 @@ Task<Result<std::string>> ask_task(Search search, std::string url) {
 // The machine of this pod, as the API server knows it: "aws:///eu-west-1a/i-123".
 Task<Result<Identity>> identity_of_node(Search search, kubernetes::ApiClient* cluster) {
   const std::string& variable = search.arguments->eks.node_from_env_var;
-  const std::string name = search.surroundings->variable(variable);
+  const std::string name = search.cloud_context->variable(variable);
   if (name.empty()) co_return fail(variable + " doesn't name the node");
   CO_TRY(const std::string body,
          co_await cluster->get("/api/v1/nodes/" + name, search.arguments->timeout, search.stop));
@@ -168,7 +168,7 @@ std::string cluster_in(const XmlElement& instance) {
 
 Task<Result<Facts>> detect_ec2(Search search) {
   const Ec2Arguments& arguments = search.arguments->ec2;
-  aws::MachineMetadata machine(search.surroundings, {},
+  aws::MachineMetadata machine(search.cloud_context, {},
                                {.attempts_max = static_cast<int>(arguments.max_attempts),
                                 .pause_max = arguments.max_backoff});
   if (!co_await machine.is_there())
@@ -204,7 +204,7 @@ Task<Result<Facts>> detect_ec2(Search search) {
 
 // https://docs.aws.amazon.com/AmazonECS/latest/developerguide/task-metadata-endpoint-v4.html
 Task<Result<Facts>> detect_ecs(Search search) {
-  const clouds::Surroundings& around = *search.surroundings;
+  const clouds::CloudContext& around = *search.cloud_context;
   std::string url(trim(around.variable("ECS_CONTAINER_METADATA_URI_V4")));
   if (url.empty()) url = trim(around.variable("ECS_CONTAINER_METADATA_URI"));
   if (url.empty()) co_return fail("this is no task of Amazon ECS", ErrorKind::not_found);
@@ -244,7 +244,7 @@ Task<Result<Facts>> detect_ecs(Search search) {
 }
 
 Task<Result<Facts>> detect_eks(Search search) {
-  if (search.surroundings->variable("KUBERNETES_SERVICE_HOST").empty())
+  if (search.cloud_context->variable("KUBERNETES_SERVICE_HOST").empty())
     co_return fail("this is no pod of Kubernetes", ErrorKind::not_found);
   CO_TRY(auto cluster, kubernetes::ApiClient::create_from_environment(*search.options));
   CO_TRY(const std::string body,
@@ -258,7 +258,7 @@ Task<Result<Facts>> detect_eks(Search search) {
   const bool wants_name = findings.wants("k8s.cluster.name");
   if (!wants_name && !findings.wants("cloud.account.id")) co_return findings.facts();
   // Pods mostly can't ask the machine; the API server knows which one it is.
-  aws::MachineMetadata machine(search.surroundings, {}, {.attempts_max = 1});
+  aws::MachineMetadata machine(search.cloud_context, {}, {.attempts_max = 1});
   Result<Identity> identity = fail("");
   if (co_await machine.is_there()) identity = co_await identity_of(&machine, search.stop);
   if (!identity) {

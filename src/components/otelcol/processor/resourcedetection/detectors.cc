@@ -7,7 +7,7 @@
 #include "base/backoff.h"
 #include "components/otelcol/processor/resourcedetection/platforms.h"
 #include "components/shared/exporter/side_by_side.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::resourcedetection {
 namespace {
@@ -56,7 +56,7 @@ bool is_needed(std::string_view name, const Arguments& arguments) {
 }
 
 // A needed answer is asked for until there is one, or time is up.
-Task<> ask_patiently(std::string_view name, const Search* search, Result<Facts>* out) {
+Task<> ask_with_retries(std::string_view name, const Search* search, Result<Facts>* out) {
   Backoff backoff(1s, 30s);
   const bool is_repeated =
       is_needed(name, *search->arguments) && search->arguments->timeout > Duration::zero();
@@ -80,10 +80,10 @@ Task<> stop_after(Clock* clock, Duration timeout, StopSource source) {
 }
 
 // Returns this program's environment, unless a test provides another.
-Result<std::shared_ptr<clouds::Surroundings>> surroundings_of(const Options& options) {
-  if (auto* made_up = options.services.find<clouds::Surroundings>())
-    return std::shared_ptr<clouds::Surroundings>(std::shared_ptr<void>(), made_up);
-  return clouds::make_surroundings(options.executor, options.clock);
+Result<std::shared_ptr<clouds::CloudContext>> context_of(const Options& options) {
+  if (auto* made_up = options.services.find<clouds::CloudContext>())
+    return std::shared_ptr<clouds::CloudContext>(std::shared_ptr<void>(), made_up);
+  return clouds::make_context(options.executor, options.clock);
 }
 
 }  // namespace
@@ -111,23 +111,23 @@ Result<> add_labels(Findings& findings, std::string_view prefix,
 Task<Detected> detect(std::shared_ptr<const Arguments> arguments, const Options& options,
                       StopToken stop) {
   Detected all;
-  auto surroundings = surroundings_of(options);
-  if (!surroundings) {
-    all.problem = surroundings.error().message();
+  auto cloud_context = context_of(options);
+  if (!cloud_context) {
+    all.problem = cloud_context.error().message();
     co_return all;
   }
   StopSource time_is_up;
   const std::stop_callback relay(stop, [time_is_up]() mutable { time_is_up.request_stop(); });
   const Search search{.arguments = arguments,
                       .options = &options,
-                      .surroundings = *std::move(surroundings),
+                      .cloud_context = *std::move(cloud_context),
                       .stop = time_is_up.get_token()};
   const std::vector<std::string>& names = arguments->detectors;
   std::vector<Result<Facts>> answers(names.size(), fail("it has not answered in time"));
   TaskGroup timer(options.strand, TaskGroup::Strands::shared);
   timer.spawn(stop_after(&options.clock, arguments->timeout, time_is_up));
   co_await run_side_by_side(names.size(), names.size(), [&](size_t i) {
-    return ask_patiently(names[i], &search, &answers[i]);
+    return ask_with_retries(names[i], &search, &answers[i]);
   });
   time_is_up.request_stop();
   co_await timer.join();

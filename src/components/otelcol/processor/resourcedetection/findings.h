@@ -11,7 +11,7 @@
 
 #include "component/component.h"
 #include "components/otelcol/processor/resourcedetection/arguments.h"
-#include "components/shared/clouds/surroundings.h"
+#include "components/shared/clouds/cloud_context.h"
 
 namespace alloy::otelcol::resourcedetection {
 
@@ -58,7 +58,7 @@ class Findings {
 struct Search {
   std::shared_ptr<const Arguments> arguments;
   const Options* options = nullptr;
-  std::shared_ptr<clouds::Surroundings> surroundings;
+  std::shared_ptr<clouds::CloudContext> cloud_context;
   StopToken stop;
 };
 

@@ -37,9 +37,9 @@ class GoogleMachine {
 
   // Returns whether the metadata service exists. The request is only sent once.
   Task<Result<std::string>> project() {
-    auto question = cloud_tokens::ask_google_machine(*search_.surroundings, "/project/project-id");
-    question.timeout = metadata_timeout_max;
-    const auto answer = co_await search_.surroundings->ask_once(std::move(question), search_.stop);
+    auto request = cloud_tokens::ask_google_machine(*search_.cloud_context, "/project/project-id");
+    request.timeout = metadata_timeout_max;
+    const auto answer = co_await search_.cloud_context->ask_once(std::move(request), search_.stop);
     if (answer && answer->is_success()) co_return answer->body;
     co_return fail(fmt::format("this is no place of Google Cloud: {}",
                                answer ? answer->status_line : answer.error().message()),
@@ -47,15 +47,16 @@ class GoogleMachine {
   }
   // Empty where it says nothing.
   Task<std::string> get(std::string path) {
-    const auto answer = co_await search_.surroundings->ask(
-        cloud_tokens::ask_google_machine(*search_.surroundings, "/instance/" + path), search_.stop);
+    const auto answer = co_await search_.cloud_context->ask(
+        cloud_tokens::ask_google_machine(*search_.cloud_context, "/instance/" + path),
+        search_.stop);
     co_return answer && answer->is_success() ? answer->body : "";
   }
   Task<> add(std::string attribute, std::string path, Findings* findings) {
     if (findings->wants(attribute)) findings->add(attribute, co_await get(std::move(path)));
   }
   std::string variable(const std::string& name) const {
-    return search_.surroundings->variable(name);
+    return search_.cloud_context->variable(name);
   }
   bool has(const std::string& name) const { return !variable(name).empty(); }
 

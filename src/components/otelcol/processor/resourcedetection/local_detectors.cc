@@ -101,8 +101,8 @@ Result<Facts> parse_attributes(std::string_view text) {
 }
 
 Task<Result<Facts>> detect_environment(Search search) {
-  std::string text = search.surroundings->variable("OTEL_RESOURCE_ATTRIBUTES");
-  if (text.empty()) text = search.surroundings->variable("OTEL_RESOURCE");
+  std::string text = search.cloud_context->variable("OTEL_RESOURCE_ATTRIBUTES");
+  if (text.empty()) text = search.cloud_context->variable("OTEL_RESOURCE");
   co_return parse_attributes(text);
 }
 
@@ -152,7 +152,7 @@ Task<Result<Facts>> detect_system(Search search) {
 }
 
 Task<Result<Facts>> detect_heroku(Search search) {
-  const clouds::Surroundings& around = *search.surroundings;
+  const clouds::CloudContext& around = *search.cloud_context;
   Findings findings(search.arguments->heroku.resource_attributes);
   const std::string dyno = around.variable("HEROKU_DYNO_ID");
   if (dyno.empty()) co_return fail("HEROKU_DYNO_ID is not set", ErrorKind::not_found);
@@ -167,7 +167,7 @@ Task<Result<Facts>> detect_heroku(Search search) {
 }
 
 Task<Result<Facts>> detect_lambda(Search search) {
-  const clouds::Surroundings& around = *search.surroundings;
+  const clouds::CloudContext& around = *search.cloud_context;
   Findings findings(search.arguments->lambda.resource_attributes);
   const std::string name = around.variable("AWS_LAMBDA_FUNCTION_NAME");
   if (name.empty()) co_return fail("AWS_LAMBDA_FUNCTION_NAME is not set", ErrorKind::not_found);
@@ -188,7 +188,7 @@ Task<Result<Facts>> detect_lambda(Search search) {
 Task<Result<Facts>> detect_beanstalk(Search search) {
   Findings findings(search.arguments->elasticbeanstalk.resource_attributes);
   CO_TRY(const std::string text,
-         co_await search.surroundings->read("/var/elasticbeanstalk/xray/environment.conf"));
+         co_await search.cloud_context->read("/var/elasticbeanstalk/xray/environment.conf"));
   CO_TRY(const auto document, JsonDocument::parse(text));
   findings.add("cloud.provider", "aws");
   findings.add("cloud.platform", "aws_elastic_beanstalk");
@@ -201,7 +201,7 @@ Task<Result<Facts>> detect_beanstalk(Search search) {
 
 // Reads the files that Dynatrace's agent provides on each host.
 Task<Result<Facts>> detect_dynatrace(Search search) {
-  CO_TRY(const std::string text, co_await search.surroundings->read(
+  CO_TRY(const std::string text, co_await search.cloud_context->read(
                                      "/var/lib/dynatrace/enrichment/dt_host_metadata.properties"));
   Facts facts;
   for (const char* name : {"dt.entity.host", "dt.smartscape.host", "host.name"}) {

@@ -232,20 +232,20 @@ class Asker {
   Asker(const Platform& platform, const Search& search) : platform_(platform), search_(search) {}
 
   Task<Result<std::string>> ask(std::string_view path, std::string_view method = "GET") {
-    clouds::Question question{.method = std::string(method),
-                              .url = fmt::format("{}{}", platform_.address, path),
-                              .whom = clouds::Whom::machine,
-                              .timeout = metadata_timeout_max};
+    clouds::CloudRequest request{.method = std::string(method),
+                                 .url = fmt::format("{}{}", platform_.address, path),
+                                 .whom = clouds::Whom::machine,
+                                 .timeout = metadata_timeout_max};
     const auto add = [&](std::string_view name, std::string_view value) {
-      if (!name.empty()) question.headers.add(std::string(name), std::string(value));
+      if (!name.empty()) request.headers.add(std::string(name), std::string(value));
     };
     add(platform_.header.first, platform_.header.second);
     if (method == "PUT") add(platform_.token.lifetime.first, platform_.token.lifetime.second);
     if (!token_.empty()) add(platform_.token.header, token_);
-    clouds::Surroundings& surroundings = *search_.surroundings;
-    const std::string url = question.url;
-    auto reply = has_answered_ ? co_await surroundings.ask(std::move(question), search_.stop)
-                               : co_await surroundings.ask_once(std::move(question), search_.stop);
+    clouds::CloudContext& cloud_context = *search_.cloud_context;
+    const std::string url = request.url;
+    auto reply = has_answered_ ? co_await cloud_context.ask(std::move(request), search_.stop)
+                               : co_await cloud_context.ask_once(std::move(request), search_.stop);
     if (reply && reply->is_success()) {
       has_answered_ = true;
       co_return std::move(reply->body);
@@ -275,7 +275,7 @@ const Platform* find_platform(std::string_view detector) {
 }
 
 Task<Result<Facts>> ask_platform(const Platform* platform, Search search) {
-  if (platform->is_cluster && search.surroundings->variable("KUBERNETES_SERVICE_HOST").empty())
+  if (platform->is_cluster && search.cloud_context->variable("KUBERNETES_SERVICE_HOST").empty())
     co_return fail("this is no pod of Kubernetes", ErrorKind::not_found);
   Findings findings = platform->findings(*search.arguments);
   Asker asker(*platform, search);

@@ -7,7 +7,7 @@
 #include "base/testing/test_variable.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "components/otelcol/shared/testing/test_vendor.h"
-#include "components/shared/testing/test_surroundings.h"
+#include "components/shared/testing/test_cloud_context.h"
 #include "text/json_document.h"
 
 namespace alloy {
@@ -17,7 +17,7 @@ extern const ComponentType otelcol_processor_resourcedetection;
 namespace otelcol {
 namespace {
 
-using clouds::TestSurroundings;
+using clouds::TestCloudContext;
 
 // "name=value" of each attribute of the resource, without the test's own.
 std::string attributes_in(const std::string& json) {
@@ -40,11 +40,11 @@ struct Detection {
   Health health;
 };
 
-Detection detect_in(TestSurroundings& around, std::string_view detector,
+Detection detect_in(TestCloudContext& around, std::string_view detector,
                     std::string_view arguments = {}) {
   TestProcessor detection(otelcol_processor_resourcedetection,
                           fmt::format("detectors = [\"{}\"]\n{}", detector, arguments));
-  detection.harness().services().add<clouds::Surroundings>(around);
+  detection.harness().services().add<clouds::CloudContext>(around);
   detection.harness().start();
   REQUIRE(detection.send(otlp::Signal::logs, logs_json("{}")));
   std::string passed;
@@ -80,9 +80,9 @@ constexpr std::string_view azure_answer =
 void check(const std::vector<Case>& cases) {
   for (const Case& of : cases) {
     CAPTURE(of.detector);
-    TestSurroundings around;
+    TestCloudContext around;
     around.variables = of.variables;
-    for (const auto& [question, body] : of.answers) around.answers[question] = {{.body = body}};
+    for (const auto& [request, body] : of.answers) around.answers[request] = {{.body = body}};
     CHECK(detect_in(around, of.detector, of.arguments).attributes == of.expected);
   }
 }
@@ -260,7 +260,7 @@ TEST_CASE("otelcol.processor.resourcedetection asks Google's cloud") {
 }
 
 TEST_CASE("otelcol.processor.resourcedetection shows a platform the token that it gave out") {
-  TestSurroundings around;
+  TestCloudContext around;
   around.answers["PUT http://169.254.169.254/v1/token"] = {{.body = "secret\n"}};
   around.answers[usual + "/v1/instance"] = {{.status = 404}};
   detect_in(around, "akamai");
@@ -271,22 +271,22 @@ TEST_CASE("otelcol.processor.resourcedetection shows a platform the token that i
 }
 
 TEST_CASE("otelcol.processor.resourcedetection gives up at once elsewhere, unless told to insist") {
-  TestSurroundings around;
+  TestCloudContext around;
   const Detection brief = detect_in(around, "vultr");
   CHECK(brief.attributes.empty());
   CHECK(brief.health.state == HealthState::healthy);
   CHECK(around.asked.size() == 1);
 
-  const Detection patient =
+  const Detection waiting =
       detect_in(around, "vultr", "vultr {\n fail_on_missing_metadata = true\n }");
-  CHECK(patient.attributes.empty());
-  CHECK(patient.health.state == HealthState::unhealthy);
-  CHECK(patient.health.message.contains("vultr has found nothing"));
+  CHECK(waiting.attributes.empty());
+  CHECK(waiting.health.state == HealthState::unhealthy);
+  CHECK(waiting.health.message.contains("vultr has found nothing"));
   CHECK(around.asked.size() > 2);
 }
 
 TEST_CASE("otelcol.processor.resourcedetection reads what Dynatrace left on the host") {
-  TestSurroundings around;
+  TestCloudContext around;
   around.files["/var/lib/dynatrace/enrichment/dt_host_metadata.properties"] =
       "dt.entity.host=HOST-1\nhost.name=h=1\nother=x\n";
   CHECK(detect_in(around, "dynatrace").attributes == "dt.entity.host=HOST-1 host.name=h=1");
@@ -296,7 +296,7 @@ TEST_CASE("otelcol.processor.resourcedetection asks the Docker engine for the ho
   Executor executor(1);
   TestVendor engine(executor);
   engine.answer("/info", R"({"Name":"big-host","OSType":"linux"})");
-  TestSurroundings around;
+  TestCloudContext around;
   around.variables["DOCKER_HOST"] = "tcp" + engine.url().substr(4);
   CHECK(detect_in(around, "docker").attributes == "host.name=big-host os.type=linux");
 }
@@ -311,7 +311,7 @@ TEST_CASE("otelcol.processor.resourcedetection finds the cluster of EKS by its m
                       << cluster.url() << "\nusers:\n- name: u\n  user: {}\ncontexts:\n- name: c\n"
                       << "  context:\n    cluster: k\n    user: u\n";
   const TestVariable variable("KUBECONFIG", path);
-  TestSurroundings around;
+  TestCloudContext around;
   around.variables = {{"KUBERNETES_SERVICE_HOST", "10.0.0.1"},
                       {"K8S_NODE_NAME", "n1"},
                       {"AWS_ACCESS_KEY_ID", "AK"},

@@ -8,7 +8,7 @@
 #include "components/otelcol/shared/processing/held_batches.h"
 #include "components/otelcol/shared/processing/processor.h"
 #include "text/number_text.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::resourcedetection {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "components/otelcol/processor/resourcedetection/findings.h"
 #include "components/shared/docker_engine.h"
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
 #include "text/json_document.h"
@@ -40,7 +40,7 @@ Task<Result<Facts>> detect_consul(Search search) {
   const Arguments& arguments = *search.arguments;
   const ConsulArguments& consul = arguments.consul;
   std::string address =
-      consul.address.empty() ? search.surroundings->variable("CONSUL_HTTP_ADDR") : consul.address;
+      consul.address.empty() ? search.cloud_context->variable("CONSUL_HTTP_ADDR") : consul.address;
   if (address.empty()) address = "127.0.0.1:8500";
   if (!address.contains("://")) address = "http://" + address;
   net::Request request{.url = address + "/v1/agent/self", .timeout = arguments.timeout};
@@ -74,8 +74,9 @@ Task<Result<Facts>> detect_openshift(Search search) {
   std::string address = openshift.address;
   std::string token = openshift.token;
   if (address.empty()) {
-    address = fmt::format("https://{}:{}", search.surroundings->variable("KUBERNETES_SERVICE_HOST"),
-                          search.surroundings->variable("KUBERNETES_SERVICE_PORT"));
+    address =
+        fmt::format("https://{}:{}", search.cloud_context->variable("KUBERNETES_SERVICE_HOST"),
+                    search.cloud_context->variable("KUBERNETES_SERVICE_PORT"));
   }
   if (token.empty()) {
     CO_TRY(token, read_file("/var/run/secrets/kubernetes.io/serviceaccount/token"));
@@ -117,7 +118,7 @@ Task<Result<Facts>> detect_openshift(Search search) {
 Task<Result<Facts>> detect_node(Search search) {
   const Arguments& arguments = *search.arguments;
   const KubernetesNodeArguments& node = arguments.kubernetes_node;
-  const std::string name = search.surroundings->variable(node.node_from_env_var);
+  const std::string name = search.cloud_context->variable(node.node_from_env_var);
   if (name.empty()) co_return fail(node.node_from_env_var + " doesn't name the node");
   CO_TRY(auto cluster, connect(search, node.auth_type, node.context));
   CO_TRY(const std::string body,
@@ -156,7 +157,7 @@ Task<Result<Facts>> detect_kubeadm(Search search) {
 }
 
 Task<Result<Facts>> detect_docker(Search search) {
-  std::string host = search.surroundings->variable("DOCKER_HOST");
+  std::string host = search.cloud_context->variable("DOCKER_HOST");
   if (host.empty()) host = "unix:///var/run/docker.sock";
   CO_TRY(auto engine, DockerEngine::create(host, {}, search.arguments->timeout, "alloy",
                                            search.options->executor.any()));

@@ -157,7 +157,7 @@ class SpanProcessor final : public Processor<Arguments> {
     return signal == otlp::Signal::traces && Processor::accepts(signal);
   }
   Result<> configure(const Arguments& arguments) override {
-    // Without an output for traces, nothing is done, and no mistake matters.
+    // Without an output for traces, nothing is done, and no error matters.
     if (arguments.output.traces.empty()) return {};
     auto program = std::make_shared<Program>();
     program->name = arguments.name.value_or(NameArguments());

@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {
@@ -233,7 +233,7 @@ Matches span_count(const SpanCountArguments& arguments) {
 }
 
 // A policy without its block has the settings of an empty one.
-Result<Matches> simple(const SimplePolicy& policy, const Surroundings& around) {
+Result<Matches> simple(const SimplePolicy& policy, const PolicyContext& around) {
   const auto limited = [&](int64_t per_second, int64_t burst, Measure size) {
     return limiting(per_second, burst > 0 ? burst : 2 * per_second, size, around.clock);
   };
@@ -274,7 +274,7 @@ Result<Matches> simple(const SimplePolicy& policy, const Surroundings& around) {
   return fail(fmt::format("unknown sampling policy type {}", type));
 }
 
-Result<Matches> all_of(const std::vector<SimplePolicy>& policies, const Surroundings& around) {
+Result<Matches> all_of(const std::vector<SimplePolicy>& policies, const PolicyContext& around) {
   std::vector<Matches> parts;
   for (const SimplePolicy& policy : policies) {
     TRY(Matches part, simple(policy, around));
@@ -296,7 +296,7 @@ struct CompositeShare {
   int64_t spans = 0;  // Spans that passed in the current second.
 };
 
-Result<Matches> composite(const CompositeArguments& arguments, const Surroundings& around) {
+Result<Matches> composite(const CompositeArguments& arguments, const PolicyContext& around) {
   struct State {
     std::vector<CompositeShare> shares;
     int64_t second = 0;
@@ -340,7 +340,7 @@ Result<Matches> composite(const CompositeArguments& arguments, const Surrounding
   });
 }
 
-Result<Matches> any_type(const PolicyArguments& arguments, const Surroundings& around) {
+Result<Matches> any_type(const PolicyArguments& arguments, const PolicyContext& around) {
   const std::string& type = arguments.policy.type;
   if (type == "composite") {
     return composite(arguments.composite.value_or(CompositeArguments()), around);
@@ -359,7 +359,7 @@ Result<Matches> any_type(const PolicyArguments& arguments, const Surroundings& a
 
 }  // namespace
 
-Result<Policy> Policy::create(const PolicyArguments& arguments, const Surroundings& around) {
+Result<Policy> Policy::create(const PolicyArguments& arguments, const PolicyContext& around) {
   const std::string& name = arguments.policy.name;
   auto matches = any_type(arguments, around);
   if (!matches) {

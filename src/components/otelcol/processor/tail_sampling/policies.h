@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "components/otelcol/processor/tail_sampling/trace.h"
-#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "components/otelcol/shared/processing/statement_errors.h"
 #include "ottl/program.h"
 #include "schema/fields.h"
 
@@ -165,9 +165,9 @@ struct ConditionArguments {
         optional<&T::spanevent>("spanevent",
                                 "OTTL conditions for span events, one of which must match."));
   }
-  std::vector<FieldMistake> check_strictly() const {
-    return joined(find_mistakes(ottl::Level::span, span),
-                  find_mistakes(ottl::Level::spanevent, spanevent));
+  std::vector<FieldError> check_strictly() const {
+    return joined(find_errors(ottl::Level::span, span),
+                  find_errors(ottl::Level::spanevent, spanevent));
   }
   bool operator==(const ConditionArguments&) const = default;
 };
@@ -316,7 +316,7 @@ struct PolicyArguments {
 };
 
 // Outlives the policies.
-struct Surroundings {
+struct PolicyContext {
   Clock& clock;
   const Logger& logger;
 };
@@ -326,7 +326,7 @@ struct Policy {
   bool is_drop = false;
   std::function<Result<bool>(Trace&)> matches;  // Not from several threads at once.
 
-  static Result<Policy> create(const PolicyArguments& arguments, const Surroundings& around);
+  static Result<Policy> create(const PolicyArguments& arguments, const PolicyContext& around);
 };
 
 }  // namespace alloy::otelcol::tail_sampling

@@ -3,7 +3,7 @@
 #include <mutex>
 
 #include "base/current.h"
-#include "base/memory_budget.h"
+#include "base/memory/memory_budget.h"
 #include "components/otelcol/processor/tail_sampling/arguments.h"
 #include "components/otelcol/processor/tail_sampling/decided_traces.h"
 #include "components/otelcol/processor/tail_sampling/judge.h"

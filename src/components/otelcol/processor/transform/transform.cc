@@ -1,6 +1,6 @@
 // otelcol.processor.transform changes telemetry with statements of OTTL.
 #include "components/otelcol/shared/processing/edited_batch.h"
-#include "components/otelcol/shared/processing/statement_mistakes.h"
+#include "components/otelcol/shared/processing/statement_errors.h"
 #include "components/otelcol/shared/processing/statement_processor.h"
 
 namespace alloy::otelcol::transform {
@@ -27,9 +27,9 @@ struct StatementGroup {
         required<&T::statements>("statements", "Statements to run, in order."),
         optional<&T::error_mode>("error_mode", "Overrides the component's setting."));
   }
-  std::vector<FieldMistake> check_strictly() const {
-    return find_mistakes({.signal = signal_with(context), .context = context}, statements,
-                         conditions);
+  std::vector<FieldError> check_strictly() const {
+    return find_errors({.signal = signal_with(context), .context = context}, statements,
+                       conditions);
   }
   bool operator==(const StatementGroup&) const = default;
 };
@@ -45,10 +45,10 @@ struct InferredStatements {
                   optional<&T::metric>("metric", "Statements for metrics."),
                   optional<&T::log>("log", "Statements for logs."));
   }
-  std::vector<FieldMistake> check_strictly() const {
-    return joined(find_mistakes({.signal = Signal::traces}, trace, {}),
-                  joined(find_mistakes({.signal = Signal::metrics}, metric, {}),
-                         find_mistakes({.signal = Signal::logs}, log, {})));
+  std::vector<FieldError> check_strictly() const {
+    return joined(find_errors({.signal = Signal::traces}, trace, {}),
+                  joined(find_errors({.signal = Signal::metrics}, metric, {}),
+                         find_errors({.signal = Signal::logs}, log, {})));
   }
   bool operator==(const InferredStatements&) const = default;
 };

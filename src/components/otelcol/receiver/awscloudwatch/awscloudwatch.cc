@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/receiver/awscloudwatch/log_service.h"
 #include "components/otelcol/receiver/awscloudwatch/progress.h"
 #include "components/otelcol/receiver/awscloudwatch/recent_events.h"
@@ -57,7 +57,7 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::logs)) co_return;
+    if (!forwarder().has(otlp::Signal::logs)) co_return;
     const auto service = LogService::create(*arguments, options());
     if (!service) {
       logger().error("failed to start receiver", {{"err", service.error().message()}});

@@ -1,7 +1,7 @@
 #include "components/otelcol/receiver/awscloudwatch/progress.h"
 
 #include "base/file.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "text/json_document.h"
 

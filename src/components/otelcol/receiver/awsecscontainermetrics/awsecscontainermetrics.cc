@@ -1,6 +1,6 @@
 // otelcol.receiver.awsecscontainermetrics reads what AWS ECS tells about the task that Alloy runs
 // in.
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "components/otelcol/receiver/awsecscontainermetrics/task_stats.h"
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "net/http/client/http_client.h"
@@ -33,7 +33,7 @@ class EcsReceiver final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::metrics)) co_return;
+    if (!forwarder().has(otlp::Signal::metrics)) co_return;
     const std::string address = environment(address_variable);
     const auto client = net::HttpClient::create(options().executor.any(), {});
     if (address.empty() || !client) {
@@ -61,8 +61,8 @@ class EcsReceiver final : public FetchingReceiver<Arguments> {
     CO_TRY(const std::string stats, co_await get(client, address + "/task/stats", stop));
     CO_TRY(const std::string task, co_await get(client, address + "/task", stop));
     CO_TRY(const otlp::Part part, task_metrics(task, stats, clock().wall()));
-    const auto refusal = co_await intake().take(otlp::Signal::metrics, part.encoded, part.items,
-                                                nullptr, "http", std::move(stop));
+    const auto refusal = co_await forwarder().take(otlp::Signal::metrics, part.encoded, part.items,
+                                                   nullptr, "http", std::move(stop));
     if (refusal) co_return fail(refusal->message);
     co_return Result<>();
   }

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/json_document.h"
 

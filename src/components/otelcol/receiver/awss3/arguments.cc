@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 
 namespace alloy::otelcol::receiver_awss3 {
 

@@ -10,7 +10,7 @@
 #include "components/otelcol/receiver/awss3/bucket.h"
 #include "components/otelcol/receiver/awss3/notices.h"
 #include "components/otelcol/shared/exporting/partition_name.h"
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "net/http/body_codec.h"
 #include "wire/otlp_json.h"
@@ -96,7 +96,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       read_lately.push_back(std::move(folder));
       if (read_lately.size() > remembered_max) read_lately.pop_front();
       for (const auto signal : all_signals) {
-        if (!intake().has(signal)) continue;
+        if (!forwarder().has(signal)) continue;
         co_await read_all(bucket, prefix, signal, stop);
         if (stop.stop_requested()) co_return;
       }
@@ -144,7 +144,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     options()
         .metrics
         .counter("otelcol_receiver_awss3_dropped_objects_total", "Objects that were not passed on.",
-                 flow::lost(books_of(signal)), {{"reason", std::string(reason)}})
+                 flow::lost(flow_signal_of(signal)), {{"reason", std::string(reason)}})
         .add();
   }
 
@@ -252,7 +252,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       const DownloaderArguments& place = arguments->s3downloader;
       if (object.bucket != place.s3_bucket || !object.name.starts_with(place.s3_prefix)) continue;
       for (const auto signal : all_signals) {
-        if (!intake().has(signal) || !may_hold(object.name, signal)) continue;
+        if (!forwarder().has(signal) || !may_hold(object.name, signal)) continue;
         if (!co_await read(bucket, object.name, signal, Refused::kept, stop)) co_return;
       }
     }

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/shared/json_value.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
 #include "components/otelcol/shared/telemetry_builder.h"
@@ -218,9 +218,10 @@ class LogpushService final : public HttpService {
   using Arguments = receiver_cloudflare::Arguments;
   static constexpr std::string_view type = "cloudflare";
 
-  LogpushService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
+  LogpushService(const Options& options, std::shared_ptr<Forwarder> forwarder,
+                 const Arguments& arguments)
       : HttpService(arguments.server.http(), /*copies=*/7),
-        intake_(std::move(intake)),
+        forwarder_(std::move(forwarder)),
         arguments_(arguments),
         format_(time_format(arguments.timestamp_format).value_or(TimeFormat::rfc3339)),
         clock_(options.clock),
@@ -247,14 +248,14 @@ class LogpushService final : public HttpService {
       logger_.error("a request is too much", {{"err", logs.error()}});
       co_return net::ServerResponse{.status = 422};
     }
-    const auto refusal = co_await intake_->take(otlp::Signal::logs, logs->encoded, logs->items,
-                                                admitted->client, "http", request.stop);
+    const auto refusal = co_await forwarder_->take(otlp::Signal::logs, logs->encoded, logs->items,
+                                                   admitted->client, "http", request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 200};
     co_return net::text_response(refusal->is_permanent ? 400 : 503, refusal->message);
   }
 
  private:
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   const Arguments arguments_;
   const TimeFormat format_;
   Clock& clock_;

@@ -80,9 +80,10 @@ class DatadogService final : public HttpService {
     return {};
   }
 
-  DatadogService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
+  DatadogService(const Options& options, std::shared_ptr<Forwarder> intake,
+                 const Arguments& arguments)
       : HttpService(arguments.server, /*copies=*/10),
-        intake_(std::move(intake)),
+        forwarder_(std::move(intake)),
         arguments_(arguments),
         clock_(options.clock),
         logger_(options.logger),
@@ -102,7 +103,7 @@ class DatadogService final : public HttpService {
       return known.path.ends_with('/') ? request.path.starts_with(known.path)
                                        : request.path == known.path;
     });
-    if (endpoint == endpoints.end() || !intake_->has(endpoint->signal))
+    if (endpoint == endpoints.end() || !forwarder_->has(endpoint->signal))
       co_return net::ServerResponse{.status = 200};
     if (endpoint->work == Work::intake && !is_proxy())
       co_return net::text_response(405, "intake endpoint not enabled");
@@ -125,8 +126,8 @@ class DatadogService final : public HttpService {
     const auto telemetry = read(endpoint->work, request, admitted->body);
     if (!telemetry) co_return refuse_body(endpoint->work, telemetry.error());
     const auto refusal =
-        co_await intake_->take(endpoint->signal, telemetry->encoded, telemetry->items,
-                               admitted->client, "http", request.stop);
+        co_await forwarder_->take(endpoint->signal, telemetry->encoded, telemetry->items,
+                                  admitted->client, "http", request.stop);
     if (refusal) {
       co_return net::text_response(refusal->is_permanent ? 400 : 503, refusal->message);
     }
@@ -140,7 +141,7 @@ class DatadogService final : public HttpService {
   std::string info() const {
     std::string paths = R"("/")";
     for (const Endpoint& endpoint : endpoints)
-      if (intake_->has(endpoint.signal)) paths += fmt::format(R"(,"{}")", endpoint.path);
+      if (forwarder_->has(endpoint.signal)) paths += fmt::format(R"(,"{}")", endpoint.path);
     return fmt::format(
         R"({{"version":"datadogreceiver-alloy-{}","endpoints":[{}],"client_drop_p0s":false,)"
         R"("span_meta_structs":false,"long_running_spans":false,"config":null}})",
@@ -242,7 +243,7 @@ class DatadogService final : public HttpService {
     co_return net::ServerResponse{.status = 502};
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   const Arguments arguments_;
   Clock& clock_;
   const Logger logger_;

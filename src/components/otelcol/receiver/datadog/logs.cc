@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/receiver/datadog/tags.h"
 #include "components/otelcol/shared/json_value.h"
 #include "components/otelcol/shared/receiving/span_ids.h"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "base/message_pack.h"
+#include "base/formats/message_pack.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 #include "signals/otlp/any_value.h"
 
 namespace alloy::otelcol::receiver_datadog {

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "text/json_document.h"
 
 namespace alloy::otelcol::receiver_docker_stats {
@@ -22,6 +22,6 @@ struct ContainerAnswers {
 };
 
 void add_container(const ContainerAnswers& answers, const CopiedNames& copied, WallTime now,
-                   SwitchedSheet& sheet);
+                   SwitchedMetricsBuilder& builder);
 
 }  // namespace alloy::otelcol::receiver_docker_stats

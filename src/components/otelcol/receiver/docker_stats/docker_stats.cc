@@ -136,11 +136,11 @@ class DockerScraper {
     // For a container that has just ended, the engine answers with zeros.
     if (stats.root()["read"].text().starts_with("0001-")) co_return otlp::Part();
     const WallTime now = options_.clock.wall();
-    SwitchedSheet sheet(catalog, arguments_.switches, {identity_.version, now, now});
-    add_container({description.root(), stats.root()}, copied_, now, sheet);
+    SwitchedMetricsBuilder builder(catalog, arguments_.switches, {identity_.version, now, now});
+    add_container({description.root(), stats.root()}, copied_, now, builder);
     CO_TRY(description.check());
     CO_TRY(stats.check());
-    co_return sheet.build();
+    co_return builder.build();
   }
 
   const Options& options_;

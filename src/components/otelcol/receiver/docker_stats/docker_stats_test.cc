@@ -14,13 +14,13 @@ TestPoints points_of_container(std::string_view description, std::string_view st
   const auto described = JsonDocument::parse(description);
   const auto measured = JsonDocument::parse(stats);
   REQUIRE((described && measured));
-  SwitchedSheet sheet(catalog, all, {});
+  SwitchedMetricsBuilder builder(catalog, all, {});
   add_container({described->root(), measured->root()},
                 {.labels = {{"team", "owner"}}, .variables = {{"STAGE", "stage"}, {"NO", "no"}}},
-                WallTime(1min), sheet);
+                WallTime(1min), builder);
   CHECK(described->check());
   CHECK(measured->check());
-  return TestPoints(sheet.build());
+  return TestPoints(builder.build());
 }
 
 TEST_CASE("otelcol.receiver.docker_stats describes a container") {

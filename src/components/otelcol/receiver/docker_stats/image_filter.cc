@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "text/value_glob.h"
+#include "text/patterns/value_glob.h"
 
 namespace alloy::otelcol::receiver_docker_stats {
 

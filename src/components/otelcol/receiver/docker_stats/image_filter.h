@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_docker_stats {
 

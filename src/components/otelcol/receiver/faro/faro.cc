@@ -110,9 +110,10 @@ class PageService final : public HttpService {
   using Arguments = receiver_faro::Arguments;
   static constexpr std::string_view type = "faro";
 
-  PageService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
+  PageService(const Options& options, std::shared_ptr<Forwarder> forwarder,
+              const Arguments& arguments)
       : HttpService(arguments.server, /*copies=*/10),
-        intake_(std::move(intake)),
+        forwarder_(std::move(forwarder)),
         clock_(options.clock) {
     const auto counter = [&](std::string_view kind) {
       return &options.metrics.counter(fmt::format("otelcol_faro_{}_ingested_total", kind),
@@ -147,12 +148,12 @@ class PageService final : public HttpService {
     counters_.events->add(static_cast<double>(payload->events.size()));
     std::optional<net::ServerResponse> refused;
     for (const auto signal : {otlp::Signal::traces, otlp::Signal::logs}) {
-      if (!intake_->has(signal)) continue;
+      if (!forwarder_->has(signal)) continue;
       const otlp::Part part = signal == otlp::Signal::traces
                                   ? read_spans(*payload)
                                   : RecordWriter(*payload, clock_.wall()).build();
-      const auto refusal = co_await intake_->take(signal, part.encoded, part.items,
-                                                  admitted->client, "http", request.stop);
+      const auto refusal = co_await forwarder_->take(signal, part.encoded, part.items,
+                                                     admitted->client, "http", request.stop);
       if (!refusal) continue;
       refused =
           refuse(refusal->is_permanent ? 400 : 500,
@@ -173,7 +174,7 @@ class PageService final : public HttpService {
   };
 
   Counters counters_;
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   Clock& clock_;
 };
 

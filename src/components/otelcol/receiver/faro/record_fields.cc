@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_faro {
 namespace {

@@ -6,11 +6,11 @@
 #include <fmt/format.h>
 
 #include "component/start_rules.h"
-#include "components/otelcol/shared/receiving/metric_sheet.h"
+#include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "services/identity.h"
-#include "text/glob.h"
-#include "text/search_expression.h"
+#include "text/patterns/glob.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_file_stats {
 namespace {
@@ -185,11 +185,11 @@ class FileStats {
 
  private:
   Scraped look(const StopToken& stop, WallTime now) const {
-    MetricSheet sheet({.scope = "github.com/open-telemetry/opentelemetry-collector-contrib/"
-                                "receiver/filestatsreceiver",
-                       .version = version_,
-                       .start = start_},
-                      now);
+    MetricsBuilder builder({.scope = "github.com/open-telemetry/opentelemetry-collector-contrib/"
+                                     "receiver/filestatsreceiver",
+                            .version = version_,
+                            .start = start_},
+                           now);
     const auto paths = Glob::parse(arguments_.include)->find();
     if (!paths) return {.problem = std::string(paths.error().message()), .failures = 1};
     Scraped scraped;
@@ -203,29 +203,29 @@ class FileStats {
         scraped.problem = fmt::format("stat {}: {}", path, std::strerror(errno));
         ++scraped.failures;
       } else {
-        tell(path, status, sheet);
+        tell(path, status, builder);
       }
     }
     if (arguments_.metrics.count.enabled) {
-      sheet.begin_resource({});
-      sheet.add(file_count, static_cast<int64_t>(paths->size()));
+      builder.begin_resource({});
+      builder.add(file_count, static_cast<int64_t>(paths->size()));
     }
-    scraped.metrics = sheet.build();
+    scraped.metrics = builder.build();
     return scraped;
   }
 
-  void tell(const std::string& path, const struct stat& status, MetricSheet& sheet) const {
+  void tell(const std::string& path, const struct stat& status, MetricsBuilder& builder) const {
     const ResourceAttributes& attributes = arguments_.resource_attributes;
     const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
     if (!attributes.name.admits(name).value_or(true) ||
         !attributes.path.admits(path).value_or(true))
       return;
-    sheet.begin_resource({});
-    if (attributes.name.enabled) sheet.add_to_resource("file.name", name);
-    if (attributes.path.enabled) sheet.add_to_resource("file.path", path);
+    builder.begin_resource({});
+    if (attributes.name.enabled) builder.add_to_resource("file.name", name);
+    if (attributes.path.enabled) builder.add_to_resource("file.path", path);
     const MetricSwitches& metrics = arguments_.metrics;
     const auto add = [&](bool is_enabled, const MetricKind& kind, int64_t value) {
-      if (is_enabled) sheet.add(kind, value);
+      if (is_enabled) builder.add(kind, value);
     };
     add(metrics.size.enabled, file_size, status.st_size);
     add(metrics.mtime.enabled, file_mtime, status.st_mtim.tv_sec);

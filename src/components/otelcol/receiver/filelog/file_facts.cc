@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/shared/file_tail/file_identity.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::otelcol::receiver_filelog {
 namespace {
@@ -36,7 +36,7 @@ std::string group_name(gid_t id) {
 }  // namespace
 
 Result<std::unique_ptr<FileInspector>> FileInspector::create(
-    const Arguments& arguments, const operators::Surroundings& around) {
+    const Arguments& arguments, const operators::OperatorContext& around) {
   auto inspector = std::unique_ptr<FileInspector>(new FileInspector(arguments));
   if (!arguments.header) return inspector;
   TRY(inspector->header_, SearchExpression::create(arguments.header->pattern));

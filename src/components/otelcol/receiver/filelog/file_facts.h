@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/shared/operators/operator.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_filelog {
 
@@ -25,7 +25,7 @@ struct FileFacts {
 class FileInspector {
  public:
   static Result<std::unique_ptr<FileInspector>> create(const Arguments& arguments,
-                                                       const operators::Surroundings& around);
+                                                       const operators::OperatorContext& around);
   // Tells whether a line belongs to the header.
   bool is_header(std::string_view line) const { return header_ && header_->matches(trim(line)); }
   // Blocks.

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "components/shared/file_tail/file_identity.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
 
 namespace alloy::otelcol::receiver_filelog {
 namespace {

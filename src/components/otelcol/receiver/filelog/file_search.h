@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/shared/file_tail/mount_watch.h"
 #include "ottl/text/time_format.h"
-#include "text/glob.h"
-#include "text/search_expression.h"
+#include "text/patterns/glob.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_filelog {
 

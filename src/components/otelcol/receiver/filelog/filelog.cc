@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "component/start_rules.h"
 #include "component/tentative_host.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
@@ -61,8 +61,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
  public:
   explicit Filelog(Options options)
       : AwaitingComponentWith(std::move(options)),
-        intake_(std::make_shared<Intake>(this->options(), "file_log")),
-        records_(std::make_shared<RecordMaker>(this->options(), intake_)) {
+        forwarder_(std::make_shared<Forwarder>(this->options(), "file_log")),
+        records_(std::make_shared<RecordMaker>(this->options(), forwarder_)) {
     fanout_.set_receivers({records_});
   }
 
@@ -78,7 +78,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (!events_) CO_TRY(co_await start(arguments.storage));
     // A file that isn't included any more loses its position.
     if (given_ != nullptr && postpones_loss(options().host)) co_return Result<>();
-    intake_->set_output(arguments.output);
+    forwarder_->set_output(arguments.output);
     arguments.encoding = std::move(encoding);
     given_ = std::make_shared<const Given>(std::move(arguments), std::move(search), piece_bytes);
     pause_.request_stop();
@@ -223,7 +223,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                               .piece_bytes = given.piece_bytes},
                      .poll_min = arguments.poll_interval,
                      .poll_max = arguments.poll_interval,
-                     .partial_line_patience = arguments.force_flush_period,
+                     .partial_line_timeout = arguments.force_flush_period,
                      .tail_from_end = is_first_look_ && arguments.start_at == "end"}};
     following.paths = std::move(paths);
     following.is_complete = following.targets->reconcile(following.search);
@@ -297,7 +297,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                       .flow = flow::lost(flow::logs, "unread_bytes")};
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<RecordMaker> records_;
   LogsFanout fanout_;
   std::unique_ptr<FileEvents> events_;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::receiver_filelog {
@@ -28,11 +28,13 @@ Result<std::vector<std::pair<std::string, operators::Interpolation>>> compile_al
 
 }  // namespace
 
-RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Intake> intake)
-    : options_(options), store_(options.services.get<SeriesStore>()), intake_(std::move(intake)) {}
+RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Forwarder> forwarder)
+    : options_(options),
+      store_(options.services.get<SeriesStore>()),
+      forwarder_(std::move(forwarder)) {}
 
 Result<> RecordMaker::update(const Arguments& arguments) {
-  const operators::Surroundings around{options_.clock, options_.logger};
+  const operators::OperatorContext around{options_.clock, options_.logger};
   auto rules = std::make_shared<Rules>();
   rules->arguments = arguments;
   rules->arguments.output = {};
@@ -228,7 +230,7 @@ Result<> RecordMaker::receive(const LogBatch& lines) {
 
 // Components that keep nothing can get the same lines again. Otherwise, the records wait here.
 Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
-  if (batch.dropped > 0) intake_->count_dropped_records("unreadable", batch.dropped);
+  if (batch.dropped > 0) forwarder_->count_dropped_records("unreadable", batch.dropped);
   if (batch.entries.empty()) return {};
   Refused made{.part = operators::encode(batch), .delivery = batch.delivery};
   if (!batch.released.empty()) {
@@ -244,14 +246,14 @@ Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
 
 // Records that are refused for good are dropped, or they would hold up their file for ever.
 Result<> RecordMaker::offer(const Refused& records) {
-  auto taken = intake_->pass({.signal = otlp::Signal::logs,
-                              .encoded = records.part.encoded,
-                              .items = records.part.items,
-                              .delivery = records.delivery,
-                              .client = nullptr},
-                             "");
+  auto taken = forwarder_->pass({.signal = otlp::Signal::logs,
+                                 .encoded = records.part.encoded,
+                                 .items = records.part.items,
+                                 .delivery = records.delivery,
+                                 .client = nullptr},
+                                "");
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
-  intake_->count_dropped_records("refused", records.part.items);
+  forwarder_->count_dropped_records("refused", records.part.items);
   options_.logger.error("Dropping records that the next component refuses for good",
                         {{"err", taken.error()}, {"records", records.part.items}});
   return {};
@@ -272,10 +274,10 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources& sourc
   batch.kept.push_back(rules);
   if (rules->pattern) {
     const std::lock_guard lock(sources_mutex_);
-    const Duration patience = rules->arguments.force_flush_period;
+    const Duration timeout = rules->arguments.force_flush_period;
     for (const auto& [path, source] : sources) {
       const bool is_due =
-          now == SteadyTime::max() || (patience > 0s && now - source->grown_at >= patience);
+          now == SteadyTime::max() || (timeout > 0s && now - source->grown_at >= timeout);
       if (source->text.empty() || !is_due) continue;
       batch.kept.push_back(source->facts);
       add_record(source->text, *source, *rules, batch, entries);

@@ -14,14 +14,14 @@
 
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/otelcol/receiver/filelog/file_facts.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::otelcol::receiver_filelog {
 
 class RecordMaker final : public LogsReceiver {
  public:
-  RecordMaker(const Options& options, std::shared_ptr<Intake> intake);
+  RecordMaker(const Options& options, std::shared_ptr<Forwarder> forwarder);
 
   // Fails for arguments that can't be; the old ones hold then.
   Result<> update(const Arguments& arguments);
@@ -91,7 +91,7 @@ class RecordMaker final : public LogsReceiver {
 
   const Options& options_;
   SeriesStore& store_;
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
 
   // Shared by those that make records: the rules and sources stay the same until they are done.
   std::shared_mutex making_;

@@ -1,7 +1,7 @@
 // otelcol.receiver.fluentforward takes logs of Fluentd and Fluent Bit.
 #include <set>
 
-#include "base/message_pack.h"
+#include "base/formats/message_pack.h"
 #include "components/otelcol/receiver/fluentforward/events.h"
 #include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/incoming/line_server.h"
@@ -57,7 +57,7 @@ struct Meters {
 };
 
 struct Shared {
-  std::shared_ptr<Intake> intake;
+  std::shared_ptr<Forwarder> forwarder;
   Logger logger;
   Meters meters;
 };
@@ -119,13 +119,13 @@ class EventSink final : public incoming::LineSink {
     shared_->meters.events.add(1);
     shared_->meters.records.add(static_cast<double>(event->logs.items));
     const auto refusal =
-        co_await shared_->intake->take(otlp::Signal::logs, event->logs.encoded, event->logs.items,
-                                       nullptr, "http", std::move(stop));
+        co_await shared_->forwarder->take(otlp::Signal::logs, event->logs.encoded,
+                                          event->logs.items, nullptr, "http", std::move(stop));
     if (refusal && !refusal->is_permanent) co_return fail(refusal->message);
     if (refusal) {
       shared_->logger.error("the next component refuses records for good",
                             {{"records", event->logs.items}, {"err", refusal->message}});
-      shared_->intake->count_dropped_records("refused", event->logs.items);
+      shared_->forwarder->count_dropped_records("refused", event->logs.items);
     }
     if (event->chunk.empty()) co_return Result<>();
     // A map of one pair: {"ack": chunk}.
@@ -191,7 +191,7 @@ class FluentForward final : public ListeningReceiver<Arguments> {
  public:
   explicit FluentForward(Options options)
       : ListeningReceiver(std::move(options), "fluent_forward"),
-        shared_(std::make_shared<Shared>(intake(), logger(), Meters(this->options().metrics))),
+        shared_(std::make_shared<Shared>(forwarder(), logger(), Meters(this->options().metrics))),
         server_(this->options().executor.any()) {}
 
  private:
@@ -209,7 +209,7 @@ class FluentForward final : public ListeningReceiver<Arguments> {
 
   Result<std::unique_ptr<ForwardServer>> open(std::string_view endpoint) {
     const auto create = [this](incoming::LineServerOptions given) {
-      return incoming::LineServer::create(std::move(given), entrance().admission(),
+      return incoming::LineServer::create(std::move(given), servers().admission(),
                                           options().executor, logger());
     };
     constexpr std::string_view unix_scheme = "unix://";

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "base/message_pack.h"
+#include "base/formats/message_pack.h"
 #include "components/otelcol/receiver/fluentforward/events.h"
 #include "components/otelcol/receiver/fluentforward/testing/test_payloads.h"
 #include "components/otelcol/shared/testing/test_receiver.h"

@@ -273,7 +273,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
     if (!signal) {
       co_return note_unreadable(message, "", "unknown encoding", *arguments, *done);
     }
-    if (!intake().has(*signal)) {
+    if (!forwarder().has(*signal)) {
       done->push_back(message.ack_id);
       co_return;
     }
@@ -294,7 +294,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
                                 *arguments, *done);
     }
     const auto refusal =
-        co_await intake().take(*signal, message.data, *items, nullptr, transport, stop);
+        co_await forwarder().take(*signal, message.data, *items, nullptr, transport, stop);
     if (!refusal || refusal->is_permanent) done->push_back(message.ack_id);
   }
 

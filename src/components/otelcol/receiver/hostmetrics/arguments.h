@@ -7,7 +7,7 @@
 
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "components/otelcol/shared/receiving/switches.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_hostmetrics {
 

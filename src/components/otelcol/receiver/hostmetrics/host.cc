@@ -21,13 +21,13 @@ using kernel::words;
 constexpr std::array<std::string_view, 8> cpu_states = {"user", "nice",      "system",  "idle",
                                                         "wait", "interrupt", "softirq", "steal"};
 
-void add_by_state(std::string_view name, const CpuTimes& values, SwitchedSheet& sheet) {
+void add_by_state(std::string_view name, const CpuTimes& values, SwitchedMetricsBuilder& builder) {
   for (const auto& [cpu, states] : values)
     for (size_t i = 0; i < cpu_states.size(); ++i)
-      sheet.add(name, states[i], {{"cpu", cpu}, {"state", cpu_states[i]}});
+      builder.add(name, states[i], {{"cpu", cpu}, {"state", cpu_states[i]}});
 }
 
-Result<> scrape_cpu_info(const Host& host, SwitchedSheet& sheet) {
+Result<> scrape_cpu_info(const Host& host, SwitchedMetricsBuilder& builder) {
   TRY(const std::string text, read_text(host.paths.in_proc("cpuinfo")));
   std::string cpu;
   std::string_view package;
@@ -41,27 +41,27 @@ Result<> scrape_cpu_info(const Host& host, SwitchedSheet& sheet) {
     if (key == "physical id") package = value;
     if (key == "core id") cores.emplace(package, value);
     if (key == "cpu MHz")
-      sheet.add("system.cpu.frequency", to_double_or_zero(value) * 1e6, {{"cpu", cpu}});
+      builder.add("system.cpu.frequency", to_double_or_zero(value) * 1e6, {{"cpu", cpu}});
   });
   // ARM names no cores there, and has one thread in each.
-  sheet.add("system.cpu.physical.count",
-            cores.empty() ? host.cpu_count() : static_cast<double>(cores.size()));
+  builder.add("system.cpu.physical.count",
+              cores.empty() ? host.cpu_count() : static_cast<double>(cores.size()));
   return {};
 }
 
-void add_huge_pages(const NamedNumbers& memory, SwitchedSheet& sheet) {
+void add_huge_pages(const NamedNumbers& memory, SwitchedMetricsBuilder& builder) {
   const double total = memory.at("HugePages_Total");
   const double unused = memory.at("HugePages_Free");
-  sheet.add("system.memory.linux.hugepages.limit", total);
-  sheet.add("system.memory.linux.hugepages.page_size", memory.at("Hugepagesize"));
-  sheet.add("system.memory.linux.hugepages.reserved", memory.at("HugePages_Rsvd"));
-  sheet.add("system.memory.linux.hugepages.surplus", memory.at("HugePages_Surp"));
+  builder.add("system.memory.linux.hugepages.limit", total);
+  builder.add("system.memory.linux.hugepages.page_size", memory.at("Hugepagesize"));
+  builder.add("system.memory.linux.hugepages.reserved", memory.at("HugePages_Rsvd"));
+  builder.add("system.memory.linux.hugepages.surplus", memory.at("HugePages_Surp"));
   constexpr std::string_view key = "system.memory.linux.hugepages.state";
   for (const auto& [state, pages] :
        {std::pair{"free", unused}, std::pair{"used", total - unused}}) {
-    sheet.add("system.memory.linux.hugepages.usage", pages, {{key, state}});
+    builder.add("system.memory.linux.hugepages.usage", pages, {{key, state}});
     if (total > 0)
-      sheet.add("system.memory.linux.hugepages.utilization", pages / total, {{key, state}});
+      builder.add("system.memory.linux.hugepages.utilization", pages / total, {{key, state}});
   }
 }
 
@@ -75,13 +75,14 @@ Result<std::set<std::string>> read_device_types(const Host& host) {
   return types;
 }
 
-void add_filesystem(const kernel::Mount& mount, const kernel::Usage& usage, SwitchedSheet& sheet) {
-  const MetricSheet::Pair device("device", mount.device);
-  const MetricSheet::Pair mode("mode", mount.is_read_only ? "ro" : "rw");
-  const MetricSheet::Pair place("mountpoint", mount.mount_point);
-  const MetricSheet::Pair type("type", mount.type);
+void add_filesystem(const kernel::Mount& mount, const kernel::Usage& usage,
+                    SwitchedMetricsBuilder& builder) {
+  const MetricsBuilder::Pair device("device", mount.device);
+  const MetricsBuilder::Pair mode("mode", mount.is_read_only ? "ro" : "rw");
+  const MetricsBuilder::Pair place("mountpoint", mount.mount_point);
+  const MetricsBuilder::Pair type("type", mount.type);
   const auto add = [&](std::string_view name, std::string_view state, double value) {
-    sheet.add(name, value, {device, mode, place, type, {"state", state}});
+    builder.add(name, value, {device, mode, place, type, {"state", state}});
   };
   const double used = usage.size_bytes - usage.free_bytes;
   add("system.filesystem.usage", "used", used);
@@ -90,11 +91,11 @@ void add_filesystem(const kernel::Mount& mount, const kernel::Usage& usage, Swit
   add("system.filesystem.inodes.usage", "used", usage.files - usage.files_free);
   add("system.filesystem.inodes.usage", "free", usage.files_free);
   const double usable = used + usage.available_bytes;
-  sheet.add("system.filesystem.utilization", usable > 0 ? used / usable : 0,
-            {device, mode, place, type});
+  builder.add("system.filesystem.utilization", usable > 0 ? used / usable : 0,
+              {device, mode, place, type});
 }
 
-void add_connections(const Host& host, SwitchedSheet& sheet) {
+void add_connections(const Host& host, SwitchedMetricsBuilder& builder) {
   // The index is the kernel's number of the state. It has no state DELETE, which is always 0.
   constexpr std::array<std::string_view, 12> states = {
       "DELETE",    "ESTABLISHED", "SYN_SENT",   "SYN_RECV", "FIN_WAIT_1", "FIN_WAIT_2",
@@ -108,7 +109,8 @@ void add_connections(const Host& host, SwitchedSheet& sheet) {
     });
   }
   for (size_t i = 0; i < states.size(); ++i)
-    sheet.add("system.network.connections", counts[i], {{"protocol", "tcp"}, {"state", states[i]}});
+    builder.add("system.network.connections", counts[i],
+                {{"protocol", "tcp"}, {"state", states[i]}});
 }
 
 }  // namespace
@@ -139,7 +141,7 @@ std::vector<std::string> NamedNumbers::numbered(std::string_view prefix) const {
   return names;
 }
 
-Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedSheet& sheet) {
+Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedMetricsBuilder& builder) {
   CpuTimes times;
   CpuTimes shares;
   for (const std::string& cpu : host.stat.numbered("cpu")) {
@@ -154,26 +156,28 @@ Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedSheet& sheet) {
     for (double& each : share) each /= elapsed;
     shares[cpu] = share;
   }
-  add_by_state("system.cpu.time", times, sheet);
-  add_by_state("system.cpu.utilization", shares, sheet);
+  add_by_state("system.cpu.time", times, builder);
+  add_by_state("system.cpu.utilization", shares, builder);
   last = std::move(times);
-  sheet.add("system.cpu.logical.count", host.cpu_count());
-  if (!sheet.wants("system.cpu.frequency") && !sheet.wants("system.cpu.physical.count")) return {};
-  return scrape_cpu_info(host, sheet);
+  builder.add("system.cpu.logical.count", host.cpu_count());
+  if (!builder.wants("system.cpu.frequency") && !builder.wants("system.cpu.physical.count"))
+    return {};
+  return scrape_cpu_info(host, builder);
 }
 
-Result<> scrape_load(const Host& host, const LoadArguments& arguments, SwitchedSheet& sheet) {
+Result<> scrape_load(const Host& host, const LoadArguments& arguments,
+                     SwitchedMetricsBuilder& builder) {
   TRY(const std::string text, read_text(host.paths.in_proc("loadavg")));
   const auto columns = words(text);
   if (columns.size() < 3) return fail("loadavg has fewer than three numbers");
   const double cpus = arguments.cpu_average ? std::max(host.cpu_count(), 1.0) : 1;
-  sheet.add("system.cpu.load_average.1m", to_double_or_zero(columns[0]) / cpus);
-  sheet.add("system.cpu.load_average.5m", to_double_or_zero(columns[1]) / cpus);
-  sheet.add("system.cpu.load_average.15m", to_double_or_zero(columns[2]) / cpus);
+  builder.add("system.cpu.load_average.1m", to_double_or_zero(columns[0]) / cpus);
+  builder.add("system.cpu.load_average.5m", to_double_or_zero(columns[1]) / cpus);
+  builder.add("system.cpu.load_average.15m", to_double_or_zero(columns[2]) / cpus);
   return {};
 }
 
-Result<> scrape_memory(const Host& host, SwitchedSheet& sheet) {
+Result<> scrape_memory(const Host& host, SwitchedMetricsBuilder& builder) {
   TRY(const auto memory, NamedNumbers::read(host.paths.in_proc("meminfo")));
   const double total = memory.at("MemTotal");
   if (total <= 0) return fail("meminfo has no MemTotal");
@@ -189,19 +193,19 @@ Result<> scrape_memory(const Host& host, SwitchedSheet& sheet) {
       {"slab_reclaimable", memory.at("SReclaimable")},
       {"slab_unreclaimable", memory.at("SUnreclaim")}};
   for (const auto& [state, bytes] : states) {
-    sheet.add("system.memory.usage", bytes, {{"state", state}});
-    sheet.add("system.memory.utilization", bytes / total, {{"state", state}});
+    builder.add("system.memory.usage", bytes, {{"state", state}});
+    builder.add("system.memory.utilization", bytes / total, {{"state", state}});
   }
-  sheet.add("system.memory.limit", total);
-  sheet.add("system.memory.page_size", ::getpagesize());
-  sheet.add("system.linux.memory.available", available);
-  sheet.add("system.linux.memory.dirty", memory.at("Dirty"));
-  sheet.add("system.memory.linux.shared", memory.at("Shmem"));
-  add_huge_pages(memory, sheet);
+  builder.add("system.memory.limit", total);
+  builder.add("system.memory.page_size", ::getpagesize());
+  builder.add("system.linux.memory.available", available);
+  builder.add("system.linux.memory.dirty", memory.at("Dirty"));
+  builder.add("system.memory.linux.shared", memory.at("Shmem"));
+  add_huge_pages(memory, builder);
   return {};
 }
 
-Result<> scrape_paging(const Host& host, SwitchedSheet& sheet) {
+Result<> scrape_paging(const Host& host, SwitchedMetricsBuilder& builder) {
   // A kernel without support for swapping has no such file.
   for_each_line(read_text(host.paths.in_proc("swaps")).value_or(""), [&](std::string_view line) {
     const auto columns = words(line);
@@ -209,47 +213,48 @@ Result<> scrape_paging(const Host& host, SwitchedSheet& sheet) {
     if (size <= 0) return;
     const double used = to_double_or_zero(columns[3]) * 1024;
     for (const auto& [state, bytes] : {std::pair{"used", used}, std::pair{"free", size - used}}) {
-      sheet.add("system.paging.usage", bytes, {{"device", columns[0]}, {"state", state}});
-      sheet.add("system.paging.utilization", bytes / size,
-                {{"device", columns[0]}, {"state", state}});
+      builder.add("system.paging.usage", bytes, {{"device", columns[0]}, {"state", state}});
+      builder.add("system.paging.utilization", bytes / size,
+                  {{"device", columns[0]}, {"state", state}});
     }
   });
   TRY(const auto counts, NamedNumbers::read(host.paths.in_proc("vmstat")));
   constexpr std::string_view operations = "system.paging.operations";
-  sheet.add(operations, counts.at("pswpin"), {{"direction", "page_in"}, {"type", "major"}});
-  sheet.add(operations, counts.at("pswpout"), {{"direction", "page_out"}, {"type", "major"}});
-  sheet.add(operations, counts.at("pgpgin"), {{"direction", "page_in"}, {"type", "minor"}});
-  sheet.add(operations, counts.at("pgpgout"), {{"direction", "page_out"}, {"type", "minor"}});
-  sheet.add("system.paging.faults", counts.at("pgmajfault"), {{"type", "major"}});
-  sheet.add("system.paging.faults", counts.at("pgfault") - counts.at("pgmajfault"),
-            {{"type", "minor"}});
+  builder.add(operations, counts.at("pswpin"), {{"direction", "page_in"}, {"type", "major"}});
+  builder.add(operations, counts.at("pswpout"), {{"direction", "page_out"}, {"type", "major"}});
+  builder.add(operations, counts.at("pgpgin"), {{"direction", "page_in"}, {"type", "minor"}});
+  builder.add(operations, counts.at("pgpgout"), {{"direction", "page_out"}, {"type", "minor"}});
+  builder.add("system.paging.faults", counts.at("pgmajfault"), {{"type", "major"}});
+  builder.add("system.paging.faults", counts.at("pgfault") - counts.at("pgmajfault"),
+              {{"type", "minor"}});
   return {};
 }
 
-Result<> scrape_disks(const Host& host, const DiskArguments& arguments, SwitchedSheet& sheet) {
+Result<> scrape_disks(const Host& host, const DiskArguments& arguments,
+                      SwitchedMetricsBuilder& builder) {
   TRY(const std::string text, read_text(host.paths.in_proc("diskstats")));
   for_each_line(text, [&](std::string_view line) {
     constexpr double sector_bytes = 512;
     const auto columns = words(line);
     if (columns.size() < 14 || !arguments.chooses(columns[2])) return;
     const auto number = [&](size_t column) { return to_double_or_zero(columns[column]); };
-    const MetricSheet::Pair device("device", columns[2]);
+    const MetricsBuilder::Pair device("device", columns[2]);
     for (const auto& [direction, first] : {std::pair{"read", 3U}, std::pair{"write", 7U}}) {
-      const SwitchedSheet::Attributes attributes = {device, {"direction", direction}};
-      sheet.add("system.disk.operations", number(first), attributes);
-      sheet.add("system.disk.merged", number(first + 1), attributes);
-      sheet.add("system.disk.io", number(first + 2) * sector_bytes, attributes);
-      sheet.add("system.disk.operation_time", number(first + 3) / 1000, attributes);
+      const SwitchedMetricsBuilder::Attributes attributes = {device, {"direction", direction}};
+      builder.add("system.disk.operations", number(first), attributes);
+      builder.add("system.disk.merged", number(first + 1), attributes);
+      builder.add("system.disk.io", number(first + 2) * sector_bytes, attributes);
+      builder.add("system.disk.operation_time", number(first + 3) / 1000, attributes);
     }
-    sheet.add("system.disk.pending_operations", number(11), {device});
-    sheet.add("system.disk.io_time", number(12) / 1000, {device});
-    sheet.add("system.disk.weighted_io_time", number(13) / 1000, {device});
+    builder.add("system.disk.pending_operations", number(11), {device});
+    builder.add("system.disk.io_time", number(12) / 1000, {device});
+    builder.add("system.disk.weighted_io_time", number(13) / 1000, {device});
   });
   return {};
 }
 
 Result<> scrape_filesystems(const Host& host, const FilesystemArguments& arguments,
-                            kernel::UsageReader& reader, SwitchedSheet& sheet) {
+                            kernel::UsageReader& reader, SwitchedMetricsBuilder& builder) {
   TRY(const auto device_types, read_device_types(host));
   TRY(auto mounts, kernel::read_mounts(host.paths));
   std::set<std::pair<std::string, std::string>> seen;
@@ -268,7 +273,7 @@ Result<> scrape_filesystems(const Host& host, const FilesystemArguments& argumen
   Result<> result;
   for (size_t i = 0; i < mounts.size(); ++i) {
     if (usages[i].is_known) {
-      add_filesystem(mounts[i], usages[i], sheet);
+      add_filesystem(mounts[i], usages[i], builder);
     } else {
       result = fail(fmt::format("failed to read usage at {}", paths[i]));
     }
@@ -276,7 +281,8 @@ Result<> scrape_filesystems(const Host& host, const FilesystemArguments& argumen
   return result;
 }
 
-Result<> scrape_network(const Host& host, const NetworkArguments& arguments, SwitchedSheet& sheet) {
+Result<> scrape_network(const Host& host, const NetworkArguments& arguments,
+                        SwitchedMetricsBuilder& builder) {
   TRY(const std::string text, read_text(host.paths.in_proc("net/dev")));
   for_each_line(text, [&](std::string_view line) {
     const size_t colon = line.rfind(':');
@@ -289,16 +295,16 @@ Result<> scrape_network(const Host& host, const NetworkArguments& arguments, Swi
         "system.network.dropped"};
     for (const auto& [direction, first] : {std::pair{"receive", 0U}, std::pair{"transmit", 8U}})
       for (size_t i = 0; i < names.size(); ++i)
-        sheet.add(names[i], to_double_or_zero(columns[first + i]),
-                  {{"device", device}, {"direction", direction}});
+        builder.add(names[i], to_double_or_zero(columns[first + i]),
+                    {{"device", device}, {"direction", direction}});
   });
-  if (sheet.wants("system.network.connections")) add_connections(host, sheet);
+  if (builder.wants("system.network.connections")) add_connections(host, builder);
   for (const std::string_view what : {"count", "max"}) {
     const std::string name = fmt::format("system.network.conntrack.{}", what);
-    if (!sheet.wants(name)) continue;
+    if (!builder.wants(name)) continue;
     TRY(const uint64_t count, kernel::require_count(host.paths.in_proc(
                                   fmt::format("sys/net/netfilter/nf_conntrack_{}", what))));
-    sheet.add(name, static_cast<double>(count));
+    builder.add(name, static_cast<double>(count));
   }
   return {};
 }

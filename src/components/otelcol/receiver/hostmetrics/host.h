@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/hostmetrics/arguments.h"
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "components/shared/kernel/mounts.h"
 
 namespace alloy::otelcol::receiver_hostmetrics {
@@ -36,7 +36,7 @@ struct Host {
   const kernel::Paths& paths;
   const NamedNumbers& stat;  // It has the content of /proc/stat.
   // Sums start at the boot as it was first seen, since `btime` moves whenever the clock is set.
-  SwitchedSheet::Origin origin;
+  SwitchedMetricsBuilder::Origin origin;
   Duration uptime;
 
   double cpu_count() const { return static_cast<double>(stat.numbered("cpu").size()); }
@@ -49,18 +49,21 @@ struct ProcessTimes {
   std::map<std::pair<std::string, Duration>, std::array<double, 3>> by_id_and_start;
 };
 
-Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedSheet& sheet);
-Result<> scrape_load(const Host& host, const LoadArguments& arguments, SwitchedSheet& sheet);
-Result<> scrape_memory(const Host& host, SwitchedSheet& sheet);
-Result<> scrape_paging(const Host& host, SwitchedSheet& sheet);
-Result<> scrape_disks(const Host& host, const DiskArguments& arguments, SwitchedSheet& sheet);
+Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedMetricsBuilder& builder);
+Result<> scrape_load(const Host& host, const LoadArguments& arguments,
+                     SwitchedMetricsBuilder& builder);
+Result<> scrape_memory(const Host& host, SwitchedMetricsBuilder& builder);
+Result<> scrape_paging(const Host& host, SwitchedMetricsBuilder& builder);
+Result<> scrape_disks(const Host& host, const DiskArguments& arguments,
+                      SwitchedMetricsBuilder& builder);
 Result<> scrape_filesystems(const Host& host, const FilesystemArguments& arguments,
-                            kernel::UsageReader& reader, SwitchedSheet& sheet);
-Result<> scrape_network(const Host& host, const NetworkArguments& arguments, SwitchedSheet& sheet);
+                            kernel::UsageReader& reader, SwitchedMetricsBuilder& builder);
+Result<> scrape_network(const Host& host, const NetworkArguments& arguments,
+                        SwitchedMetricsBuilder& builder);
 
-Result<> scrape_process_counts(const Host& host, SwitchedSheet& sheet);
+Result<> scrape_process_counts(const Host& host, SwitchedMetricsBuilder& builder);
 // Adds a resource for each process.
 Result<> scrape_each_process(const Host& host, const ProcessArguments& arguments,
-                             ProcessTimes& last, SwitchedSheet& sheet);
+                             ProcessTimes& last, SwitchedMetricsBuilder& builder);
 
 }  // namespace alloy::otelcol::receiver_hostmetrics

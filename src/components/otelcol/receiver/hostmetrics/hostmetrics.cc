@@ -49,19 +49,19 @@ class HostScraper {
     if (!first_boot_) first_boot_ = boot;
     const Host host{paths_, *stat, {identity_.version, *first_boot_, now}, now - boot};
     Scraped scraped;
-    using Sheet = SwitchedSheet;
+    using Builder = SwitchedMetricsBuilder;
     const auto run = [&](const MetricCatalog& catalog, const Switches& switches,
-                         const std::function<Result<>(Sheet&)>& scraper) {
-      Sheet sheet(catalog, switches, host.origin);
+                         const std::function<Result<>(Builder&)>& scraper) {
+      Builder builder(catalog, switches, host.origin);
       scraped.note(catalog.owner(),
-                   stop.stop_requested() ? fail("context deadline exceeded") : scraper(sheet));
-      const otlp::Part part = sheet.build();
+                   stop.stop_requested() ? fail("context deadline exceeded") : scraper(builder));
+      const otlp::Part part = builder.build();
       scraped.metrics.encoded += part.encoded;
       scraped.metrics.items += part.items;
     };
     const Scrapers& s = scrapers_;
     if (s.cpu)
-      run(cpu_catalog, *s.cpu, [&](Sheet& out) { return scrape_cpu(host, cpu_times_, out); });
+      run(cpu_catalog, *s.cpu, [&](Builder& out) { return scrape_cpu(host, cpu_times_, out); });
     if (s.load) run(load_catalog, s.load->switches, std::bind_front(scrape_load, host, *s.load));
     if (s.memory) run(memory_catalog, *s.memory, std::bind_front(scrape_memory, host));
     if (s.paging) run(paging_catalog, *s.paging, std::bind_front(scrape_paging, host));
@@ -71,18 +71,19 @@ class HostScraper {
     if (s.processes)
       run(processes_catalog, *s.processes, std::bind_front(scrape_process_counts, host));
     if (s.system) {
-      run(system_catalog, *s.system, [&](Sheet& out) -> Result<> {
+      run(system_catalog, *s.system, [&](Builder& out) -> Result<> {
         out.add("system.uptime", std::chrono::duration<double>(host.uptime).count());
         return {};
       });
     }
     if (s.filesystem) {
-      run(filesystem_catalog, s.filesystem->switches,
-          [&](Sheet& out) { return scrape_filesystems(host, *s.filesystem, usage_reader_, out); });
+      run(filesystem_catalog, s.filesystem->switches, [&](Builder& out) {
+        return scrape_filesystems(host, *s.filesystem, usage_reader_, out);
+      });
     }
     if (s.process) {
       run(process_catalog, s.process->choice.switches,
-          [&](Sheet& out) { return scrape_each_process(host, *s.process, process_times_, out); });
+          [&](Builder& out) { return scrape_each_process(host, *s.process, process_times_, out); });
     }
     return scraped;
   }

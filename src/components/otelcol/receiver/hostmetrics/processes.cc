@@ -77,10 +77,10 @@ class ProcessReader {
         status_(NamedNumbers::read(folder_ + "status").value_or(NamedNumbers())) {}
 
   void describe(std::string_view name, const std::map<double, std::string>& users,
-                SwitchedSheet& sheet) const {
+                SwitchedMetricsBuilder& builder) const {
     std::error_code unreadable;
     std::string line = kernel::read_text(folder_ + "cmdline").value_or("");
-    sheet.begin_resource(
+    builder.begin_resource(
         {{"process.pid", kernel::to_integer(stat_.id).value_or(0)},
          {"process.parent_pid", static_cast<int64_t>(std::clamp(stat_.at(4), 0.0, 1e9))},
          {"process.executable.name", name},
@@ -88,36 +88,37 @@ class ProcessReader {
           std::filesystem::read_symlink(folder_ + "exe", unreadable).string()},
          {"process.command", line.substr(0, line.find('\0'))}});
     std::ranges::replace(line, '\0', ' ');
-    sheet.add_to_resource("process.command_line", trim(line));
+    builder.add_to_resource("process.command_line", trim(line));
     if (const auto user = users.find(status_.at("Uid")); user != users.end() && status_.has("Uid"))
-      sheet.add_to_resource("process.owner", user->second);
-    if (sheet.wants_resource_attribute("process.cgroup"))
-      sheet.add_to_resource("process.cgroup", kernel::read_attribute_or_empty(folder_ + "cgroup"));
+      builder.add_to_resource("process.owner", user->second);
+    if (builder.wants_resource_attribute("process.cgroup"))
+      builder.add_to_resource("process.cgroup",
+                              kernel::read_attribute_or_empty(folder_ + "cgroup"));
   }
 
-  void add_counts(double memory_bytes, SwitchedSheet& sheet) const {
-    sheet.add("process.memory.usage", status_.at("VmRSS"));
-    sheet.add("process.memory.virtual", stat_.at(23));
+  void add_counts(double memory_bytes, SwitchedMetricsBuilder& builder) const {
+    builder.add("process.memory.usage", status_.at("VmRSS"));
+    builder.add("process.memory.virtual", stat_.at(23));
     // Unlike the other utilizations, the Collector has this one in percent.
     if (memory_bytes > 0)
-      sheet.add("process.memory.utilization", status_.at("VmRSS") / memory_bytes * 100);
-    sheet.add("process.threads", stat_.at(20));
-    sheet.add("process.paging.faults", stat_.at(10), {{"type", "minor"}});
-    sheet.add("process.paging.faults", stat_.at(12), {{"type", "major"}});
-    sheet.add("process.signals_pending", status_.at("SigQ"));
-    sheet.add("process.context_switches", status_.at("voluntary_ctxt_switches"),
-              {{"type", "voluntary"}});
-    sheet.add("process.context_switches", status_.at("nonvoluntary_ctxt_switches"),
-              {{"type", "involuntary"}});
-    if (sheet.wants("process.open_file_descriptors")) {
+      builder.add("process.memory.utilization", status_.at("VmRSS") / memory_bytes * 100);
+    builder.add("process.threads", stat_.at(20));
+    builder.add("process.paging.faults", stat_.at(10), {{"type", "minor"}});
+    builder.add("process.paging.faults", stat_.at(12), {{"type", "major"}});
+    builder.add("process.signals_pending", status_.at("SigQ"));
+    builder.add("process.context_switches", status_.at("voluntary_ctxt_switches"),
+                {{"type", "voluntary"}});
+    builder.add("process.context_switches", status_.at("nonvoluntary_ctxt_switches"),
+                {{"type", "involuntary"}});
+    if (builder.wants("process.open_file_descriptors")) {
       const size_t open = kernel::entries(folder_ + "fd").size();
-      if (open > 0) sheet.add("process.open_file_descriptors", static_cast<double>(open));
+      if (open > 0) builder.add("process.open_file_descriptors", static_cast<double>(open));
     }
     if (const auto io = NamedNumbers::read(folder_ + "io")) {
-      sheet.add("process.disk.io", io->at("read_bytes"), {{"direction", "read"}});
-      sheet.add("process.disk.io", io->at("write_bytes"), {{"direction", "write"}});
-      sheet.add("process.disk.operations", io->at("syscr"), {{"direction", "read"}});
-      sheet.add("process.disk.operations", io->at("syscw"), {{"direction", "write"}});
+      builder.add("process.disk.io", io->at("read_bytes"), {{"direction", "read"}});
+      builder.add("process.disk.io", io->at("write_bytes"), {{"direction", "write"}});
+      builder.add("process.disk.operations", io->at("syscr"), {{"direction", "read"}});
+      builder.add("process.disk.operations", io->at("syscw"), {{"direction", "write"}});
     }
   }
 
@@ -133,20 +134,20 @@ double seconds_between(WallTime earlier, WallTime later) {
 
 }  // namespace
 
-Result<> scrape_process_counts(const Host& host, SwitchedSheet& sheet) {
+Result<> scrape_process_counts(const Host& host, SwitchedMetricsBuilder& builder) {
   std::map<std::string_view, double> counts;
   for (const ProcessStat& process : read_processes(host.paths)) ++counts[status_of(process.state)];
   // As in the Collector, these two are the kernel's own counts, which include threads.
   counts["running"] = host.stat.at("procs_running");
   counts["blocked"] = host.stat.at("procs_blocked");
   for (const auto& [status, count] : counts)
-    sheet.add("system.processes.count", count, {{"status", status}});
-  sheet.add("system.processes.created", host.stat.at("processes"));
+    builder.add("system.processes.count", count, {{"status", status}});
+  builder.add("system.processes.created", host.stat.at("processes"));
   return {};
 }
 
 Result<> scrape_each_process(const Host& host, const ProcessArguments& arguments,
-                             ProcessTimes& last, SwitchedSheet& sheet) {
+                             ProcessTimes& last, SwitchedMetricsBuilder& builder) {
   constexpr std::array<std::pair<std::string_view, size_t>, 3> time_fields = {
       {{"user", 14}, {"system", 15}, {"wait", 42}}};
   const auto users = read_user_names(host.paths);
@@ -160,19 +161,19 @@ Result<> scrape_each_process(const Host& host, const ProcessArguments& arguments
     const std::string name = whole_name_of(stat, host.paths);
     if (age < arguments.scrape_process_delay || !arguments.choice.chooses(name)) continue;
     const ProcessReader process(host, stat);
-    process.describe(name, users, sheet);
-    sheet.set_start(host.origin.start + start);
-    process.add_counts(memory.at("MemTotal"), sheet);
-    sheet.add("process.uptime", std::chrono::duration<double>(age).count());
+    process.describe(name, users, builder);
+    builder.set_start(host.origin.start + start);
+    process.add_counts(memory.at("MemTotal"), builder);
+    builder.add("process.uptime", std::chrono::duration<double>(age).count());
     const auto before = last.by_id_and_start.find({stat.id, start});
     auto& spent = times.by_id_and_start[{stat.id, start}];
     for (size_t i = 0; i < spent.size(); ++i) {
       const auto& [state, field] = time_fields[i];
       spent[i] = stat.at(field) / ticks_per_second;
-      sheet.add("process.cpu.time", spent[i], {{"state", state}});
+      builder.add("process.cpu.time", spent[i], {{"state", state}});
       if (before == last.by_id_and_start.end() || cpu_seconds <= 0) continue;
-      sheet.add("process.cpu.utilization", (spent[i] - before->second[i]) / cpu_seconds,
-                {{"state", state}});
+      builder.add("process.cpu.utilization", (spent[i] - before->second[i]) / cpu_seconds,
+                  {{"state", state}});
     }
   }
   last = std::move(times);

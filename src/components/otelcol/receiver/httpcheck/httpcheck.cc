@@ -6,7 +6,7 @@
 #include "components/otelcol/receiver/httpcheck/validation.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "components/shared/shown_url.h"
 #include "net/http/client/exchange_trace.h"
@@ -110,60 +110,61 @@ struct Outcome {
   net::ExchangeTrace trace;
 };
 
-void add_phases(const net::ExchangeTrace& trace, const MetricSheet::Pair& url,
-                SwitchedSheet& sheet) {
+void add_phases(const net::ExchangeTrace& trace, const MetricsBuilder::Pair& url,
+                SwitchedMetricsBuilder& builder) {
   // A phase that wasn't reached has no end.
   const auto between = [](Duration start, Duration end) {
     return std::chrono::nanoseconds(std::max(end - start, Duration::zero())).count();
   };
-  sheet.add("httpcheck.dns.lookup.duration", between({}, trace.name_resolved), {url});
-  sheet.add("httpcheck.client.connection.duration", between(trace.name_resolved, trace.connected),
-            {url, {"network.transport", "tcp"}});
-  sheet.add("httpcheck.tls.handshake.duration", between(trace.connected, trace.tls_done), {url});
-  sheet.add("httpcheck.client.request.duration", between({}, trace.sending), {url});
-  sheet.add("httpcheck.response.duration",
-            trace.answered > 0s ? between(trace.answered, trace.ended) : 0, {url});
+  builder.add("httpcheck.dns.lookup.duration", between({}, trace.name_resolved), {url});
+  builder.add("httpcheck.client.connection.duration", between(trace.name_resolved, trace.connected),
+              {url, {"network.transport", "tcp"}});
+  builder.add("httpcheck.tls.handshake.duration", between(trace.connected, trace.tls_done), {url});
+  builder.add("httpcheck.client.request.duration", between({}, trace.sending), {url});
+  builder.add("httpcheck.response.duration",
+              trace.answered > 0s ? between(trace.answered, trace.ended) : 0, {url});
 }
 
-void add_certificate(const net::ExchangeTrace& trace, const MetricSheet::Pair& url, WallTime now,
-                     SwitchedSheet& sheet) {
+void add_certificate(const net::ExchangeTrace& trace, const MetricsBuilder::Pair& url, WallTime now,
+                     SwitchedMetricsBuilder& builder) {
   if (!trace.tls || !trace.certificate) return;
   Scratch scratch;
   const otlp::AnyValue names = otlp::AnyValue::array(scratch);
   for (const std::string& name : trace.certificate->alternative_names)
     names.as_array().push_back(scratch, otlp::AnyValue::text(name));
   const auto since_epoch = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
-  sheet.add("httpcheck.tls.cert_remaining", trace.certificate->expiry - since_epoch.count(),
-            {url,
-             {"http.tls.issuer", trace.tls->issuer},
-             {"http.tls.cn", trace.certificate->common_name},
-             {"http.tls.san", names}});
+  builder.add("httpcheck.tls.cert_remaining", trace.certificate->expiry - since_epoch.count(),
+              {url,
+               {"http.tls.issuer", trace.tls->issuer},
+               {"http.tls.cn", trace.certificate->common_name},
+               {"http.tls.san", names}});
 }
 
-void add_outcome(const Check& check, const Outcome& outcome, WallTime now, SwitchedSheet& sheet) {
+void add_outcome(const Check& check, const Outcome& outcome, WallTime now,
+                 SwitchedMetricsBuilder& builder) {
   const std::string shown = shown_url(check.url);
   const std::string verb = check.target->verb();
-  const MetricSheet::Pair url("http.url", shown);
-  const MetricSheet::Pair method("http.method", verb);
-  sheet.add("httpcheck.duration", outcome.duration / 1ms, {url});
+  const MetricsBuilder::Pair url("http.url", shown);
+  const MetricsBuilder::Pair method("http.method", verb);
+  builder.add("httpcheck.duration", outcome.duration / 1ms, {url});
   if (!outcome.status)
-    sheet.add("httpcheck.error", 1, {url, {"error.message", outcome.status.error().message()}});
+    builder.add("httpcheck.error", 1, {url, {"error.message", outcome.status.error().message()}});
   const int64_t status = outcome.status.value_or(0);
   for (const std::string_view name : {"1xx", "2xx", "3xx", "4xx", "5xx"}) {
-    const MetricSheet::Pair status_class("http.status_class", name);
+    const MetricsBuilder::Pair status_class("http.status_class", name);
     if (status / 100 == name[0] - '0') {
-      sheet.add("httpcheck.status", 1, {url, {"http.status_code", status}, method, status_class});
+      builder.add("httpcheck.status", 1, {url, {"http.status_code", status}, method, status_class});
     } else {
-      sheet.add("httpcheck.status", 0, {url, method, status_class});
+      builder.add("httpcheck.status", 0, {url, method, status_class});
     }
   }
-  if (outcome.status) sheet.add("httpcheck.response.size", outcome.body_bytes, {url});
+  if (outcome.status) builder.add("httpcheck.response.size", outcome.body_bytes, {url});
   for (const auto& [type, count] : outcome.verdicts.passed)
-    sheet.add("httpcheck.validation.passed", count, {url, {"validation.type", type}});
+    builder.add("httpcheck.validation.passed", count, {url, {"validation.type", type}});
   for (const auto& [type, count] : outcome.verdicts.failed)
-    sheet.add("httpcheck.validation.failed", count, {url, {"validation.type", type}});
-  add_phases(outcome.trace, url, sheet);
-  add_certificate(outcome.trace, url, now, sheet);
+    builder.add("httpcheck.validation.failed", count, {url, {"validation.type", type}});
+  add_phases(outcome.trace, url, builder);
+  add_certificate(outcome.trace, url, now, builder);
 }
 
 class HttpChecker {
@@ -196,14 +197,14 @@ class HttpChecker {
     std::vector<Outcome> outcomes(checks_.size());
     co_await run_side_by_side(checks_.size(), parallel_checks_max,
                               [&](size_t i) { return perform(&checks_[i], &outcomes[i], stop); });
-    SwitchedSheet sheet(catalog, arguments_.switches, {identity_.version, start_, now});
+    SwitchedMetricsBuilder builder(catalog, arguments_.switches, {identity_.version, start_, now});
     Scraped scraped;
     for (size_t i = 0; i < checks_.size(); ++i) {
-      add_outcome(checks_[i], outcomes[i], now, sheet);
+      add_outcome(checks_[i], outcomes[i], now, builder);
       // No metric is missing because of it, so it doesn't count as a failure.
       if (!outcomes[i].status) scraped.problem = outcomes[i].status.error().message();
     }
-    scraped.metrics = sheet.build();
+    scraped.metrics = builder.build();
     co_return scraped;
   }
 

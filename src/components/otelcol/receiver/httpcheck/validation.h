@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "schema/fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::receiver_httpcheck {
 

@@ -49,9 +49,10 @@ class WriteService final : public HttpService {
   using Arguments = receiver_influxdb::Arguments;
   static constexpr std::string_view type = "influxdb";
 
-  WriteService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
+  WriteService(const Options& options, std::shared_ptr<Forwarder> forwarder,
+               const Arguments& arguments)
       : HttpService(arguments.server, /*copies=*/10),
-        intake_(std::move(intake)),
+        forwarder_(std::move(forwarder)),
         clock_(options.clock),
         left_out_(options.metrics.counter("otelcol_receiver_influxdb_dropped_fields_total",
                                           "Fields that have no place in metrics.",
@@ -75,8 +76,8 @@ class WriteService final : public HttpService {
     const auto metrics = read(admitted->body, precision->nanoseconds);
     if (!metrics) co_return net::ServerResponse{.status = 400, .body = metrics.error().message()};
     const auto refusal =
-        co_await intake_->take(otlp::Signal::metrics, metrics->encoded, metrics->items,
-                               admitted->client, "http", request.stop);
+        co_await forwarder_->take(otlp::Signal::metrics, metrics->encoded, metrics->items,
+                                  admitted->client, "http", request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 204};
     co_return net::ServerResponse{.status = refusal->is_permanent ? 400 : 500};
   }
@@ -98,7 +99,7 @@ class WriteService final : public HttpService {
     return writer.build();
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   Clock& clock_;
   Counter& left_out_;
 };

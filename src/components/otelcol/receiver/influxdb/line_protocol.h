@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 
 namespace alloy::otelcol::receiver_influxdb {
 

@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "base/number_order.h"
-#include "base/time_text.h"
+#include "base/formats/number_order.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/shared/receiving/resource_names.h"
 
 namespace alloy::otelcol::receiver_influxdb {

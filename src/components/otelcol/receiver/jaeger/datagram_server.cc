@@ -20,10 +20,10 @@ struct DatagramServer::State {
     size_t datagrams = 0;
   };
 
-  State(AnyExecutor executor, DatagramServerOptions given, std::shared_ptr<Intake> to, Logger log,
-        MetricRegistry& registry)
+  State(AnyExecutor executor, DatagramServerOptions given, std::shared_ptr<Forwarder> to,
+        Logger log, MetricRegistry& registry)
       : options(std::move(given)),
-        intake(std::move(to)),
+        forwarder(std::move(to)),
         logger(std::move(log)),
         metrics(registry),
         tasks(std::move(executor)) {}
@@ -60,7 +60,7 @@ struct DatagramServer::State {
       waiting.push_back(std::move(batch));
     } else {
       count_dropped("queue_full", batch.datagrams);
-      intake->count_refused(otlp::Signal::traces, batch.spans.items, options.transport);
+      forwarder->count_refused(otlp::Signal::traces, batch.spans.items, options.transport);
     }
   }
 
@@ -78,9 +78,9 @@ struct DatagramServer::State {
 
   static Task<> work(State* self, Batch first, StopToken stop) {
     for (std::optional<Batch> batch = std::move(first); batch; batch = self->next()) {
-      const auto refusal =
-          co_await self->intake->take(otlp::Signal::traces, batch->spans.encoded,
-                                      batch->spans.items, nullptr, self->options.transport, stop);
+      const auto refusal = co_await self->forwarder->take(otlp::Signal::traces,
+                                                          batch->spans.encoded, batch->spans.items,
+                                                          nullptr, self->options.transport, stop);
       if (refusal)
         self->count_dropped(refusal->is_permanent ? "refused" : "full", batch->datagrams);
     }
@@ -108,7 +108,7 @@ struct DatagramServer::State {
   };
 
   const DatagramServerOptions options;
-  const std::shared_ptr<Intake> intake;
+  const std::shared_ptr<Forwarder> forwarder;
   const Logger logger;
   MetricRegistry& metrics;
   std::unique_ptr<incoming::LineServer> server;
@@ -123,10 +123,10 @@ DatagramServer::DatagramServer(std::unique_ptr<State> state) : state_(std::move(
 DatagramServer::~DatagramServer() = default;
 
 Result<std::unique_ptr<DatagramServer>> DatagramServer::create(DatagramServerOptions options,
-                                                               std::shared_ptr<Intake> intake,
+                                                               std::shared_ptr<Forwarder> forwarder,
                                                                incoming::Admission& admission,
                                                                const Options& component) {
-  auto state = std::make_unique<State>(component.executor.any(), options, std::move(intake),
+  auto state = std::make_unique<State>(component.executor.any(), options, std::move(forwarder),
                                        component.logger, component.metrics);
   TRY(state->server,
       incoming::LineServer::create(

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/shared/incoming/admission.h"
 #include "wire/thrift.h"
 
@@ -26,7 +26,7 @@ struct DatagramServerOptions {
 class DatagramServer {
  public:
   static Result<std::unique_ptr<DatagramServer>> create(DatagramServerOptions options,
-                                                        std::shared_ptr<Intake> intake,
+                                                        std::shared_ptr<Forwarder> forwarder,
                                                         incoming::Admission& admission,
                                                         const Options& component);
   ~DatagramServer();

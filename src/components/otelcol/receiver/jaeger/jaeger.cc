@@ -16,14 +16,14 @@ namespace {
 
 constexpr std::string_view post_spans = "/jaeger.api_v2.CollectorService/PostSpans";
 
-Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Intake> intake, net::grpc::Call call,
+Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Forwarder> forwarder, net::grpc::Call call,
                                          std::string message) {
   if (const auto weight = incoming::weigh_protobuf(message); !weight)
     co_return net::grpc::Status{net::grpc::Code::resource_exhausted, weight.error().message()};
   const auto spans = read_post_spans(message);
   if (!spans) co_return unreadable(spans.error());
-  const auto refusal = co_await intake->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                             client_of(call), "grpc", call.stop);
+  const auto refusal = co_await forwarder->take(otlp::Signal::traces, spans->encoded, spans->items,
+                                                client_of(call), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string());
 }
@@ -31,8 +31,8 @@ Task<net::grpc::Reply> answer_post_spans(std::shared_ptr<Intake> intake, net::gr
 // Responds like Jaeger's collector at /api/traces.
 class BatchService final : public HttpService {
  public:
-  BatchService(std::shared_ptr<Intake> intake, const HttpServerArguments& arguments)
-      : HttpService(arguments), intake_(std::move(intake)) {}
+  BatchService(std::shared_ptr<Forwarder> forwarder, const HttpServerArguments& arguments)
+      : HttpService(arguments), forwarder_(std::move(forwarder)) {}
 
   Task<net::ServerResponse> answer(const net::ServerRequest& request) override {
     auto admitted = co_await gate().admit(request, HttpGate::Form::other);
@@ -48,8 +48,9 @@ class BatchService final : public HttpService {
       co_return net::text_response(
           400, fmt::format("Unable to process request body: {}", spans.error().message()));
     }
-    const auto refusal = co_await intake_->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                                admitted->client, "collector_http", request.stop);
+    const auto refusal =
+        co_await forwarder_->take(otlp::Signal::traces, spans->encoded, spans->items,
+                                  admitted->client, "collector_http", request.stop);
     if (refusal) {
       co_return net::text_response(refusal->is_permanent ? 400 : 500,
                                    fmt::format("Cannot submit Jaeger batch: {}", refusal->message));
@@ -58,7 +59,7 @@ class BatchService final : public HttpService {
   }
 
  private:
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
 };
 
 // The arguments of a server together with where it listens, which Listener compares.
@@ -100,9 +101,8 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   Task<Result<>> listen(Arguments arguments) override {
     if (!has_output()) arguments.protocols = {};
     const ProtocolArguments& wanted = arguments.protocols;
-    entrance().check_handlers(
-        {wanted.grpc ? wanted.grpc->server.auth : std::nullopt,
-         wanted.thrift_http ? wanted.thrift_http->server.auth : std::nullopt});
+    servers().check_handlers({wanted.grpc ? wanted.grpc->server.auth : std::nullopt,
+                              wanted.thrift_http ? wanted.thrift_http->server.auth : std::nullopt});
     CO_TRY(co_await grpc_.update(
         listening_of(arguments.protocols.grpc),
         [this](const Listening<GrpcArguments>& given) { return make_grpc(given.arguments); }));
@@ -133,16 +133,16 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   }
 
   Result<std::unique_ptr<net::grpc::Server>> make_grpc(const GrpcArguments& given) {
-    const auto answer = [intake = intake()](net::grpc::Call call, std::string message) {
-      return answer_post_spans(intake, std::move(call), std::move(message));
+    const auto answer = [forwarder = forwarder()](net::grpc::Call call, std::string message) {
+      return answer_post_spans(forwarder, std::move(call), std::move(message));
     };
-    return entrance().open_grpc(given.server,
-                                {{std::string(post_spans), measured(options().metrics, answer)}});
+    return servers().open_grpc(given.server,
+                               {{std::string(post_spans), measured(options().metrics, answer)}});
   }
 
   Result<std::unique_ptr<net::HttpServer>> make_http(const HttpServerArguments& given) {
-    return entrance().open_http(
-        given, HttpService::handler(std::make_shared<BatchService>(intake(), given)));
+    return servers().open_http(
+        given, HttpService::handler(std::make_shared<BatchService>(forwarder(), given)));
   }
 
   template <class Given>
@@ -157,7 +157,7 @@ class Jaeger final : public ListeningReceiver<Arguments> {
          .packet_bytes_max = static_cast<size_t>(given.max_packet_size.bytes),
          .workers = static_cast<size_t>(given.workers),
          .socket_buffer_bytes = static_cast<size_t>(given.socket_buffer_size.bytes)},
-        intake(), entrance().admission(), options());
+        forwarder(), servers().admission(), options());
   }
 
   Listener<net::grpc::Server, Listening<GrpcArguments>> grpc_;

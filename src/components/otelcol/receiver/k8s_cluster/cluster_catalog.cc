@@ -185,10 +185,10 @@ ClusterCatalog::ClusterCatalog(std::span<const std::string> node_conditions,
 }
 
 bool ClusterCatalog::has_any_on(std::string_view prefixes, const Switches& switches) const {
-  const SwitchedSheet sheet(catalog_, switches, {});
+  const SwitchedMetricsBuilder builder(catalog_, switches, {});
   return std::ranges::any_of(split(prefixes, ' '), [&](std::string_view prefix) {
     return std::ranges::any_of(metrics_, [&](const MetricKind& metric) {
-      return metric.name.starts_with(prefix) && sheet.wants(metric.name);
+      return metric.name.starts_with(prefix) && builder.wants(metric.name);
     });
   });
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 
 namespace alloy::otelcol::k8s_cluster {
 

@@ -10,7 +10,7 @@
 #include "components/otelcol/receiver/k8s_cluster/kinds.h"
 #include "components/otelcol/receiver/k8s_cluster/services.h"
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
-#include "components/shared/kubernetes/api_resources.h"
+#include "components/shared/kubernetes/api/api_resources.h"
 #include "services/identity.h"
 
 namespace alloy::otelcol::k8s_cluster {
@@ -117,14 +117,14 @@ bool ClusterReceiver::needs(const Kind& kind, const Arguments& arguments,
                             const ClusterCatalog& catalog) {
   if (!kind.names.is_namespaced && !arguments.chosen_namespaces().empty()) return false;
   if (&kind == &openshift_quotas && arguments.distribution != Distribution::openshift) return false;
-  if (kind.is_entity && intake().has(otlp::Signal::logs)) return true;
-  return intake().has(otlp::Signal::metrics) &&
+  if (kind.is_entity && forwarder().has(otlp::Signal::logs)) return true;
+  return forwarder().has(otlp::Signal::metrics) &&
          catalog.has_any_on(kind.names.metric_prefixes, arguments.switches);
 }
 
 Task<Result<Plan>> ClusterReceiver::make_plan(const Arguments* arguments,
                                               const ClusterCatalog* catalog, StopToken stop) {
-  Plan plan{.has_entities = intake().has(otlp::Signal::logs)};
+  Plan plan{.has_entities = forwarder().has(otlp::Signal::logs)};
   CO_TRY(plan.client, arguments->api.connect(options()));
   std::map<std::string, std::vector<std::string>> served;
   for (const Kind* kind : all_kinds) {
@@ -164,7 +164,7 @@ Task<> ClusterReceiver::follow(const Arguments* arguments, const ClusterCatalog*
 
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(watch.run(stop));
-  if (intake().has(otlp::Signal::metrics)) tasks.spawn(report_metrics(&following, stop));
+  if (forwarder().has(otlp::Signal::metrics)) tasks.spawn(report_metrics(&following, stop));
   if (plan.has_entities) tasks.spawn(report_entities(&following, stop));
   if (plan.has_entities) tasks.spawn(repeat_entities(&following, stop));
   while (co_await watch.next(stop)) {
@@ -205,19 +205,20 @@ Task<std::optional<Refusal>> ClusterReceiver::collect(Following* following, Wall
                                                       StopToken stop) {
   const std::vector<ClusterState::Item> items = following->cluster.snapshot();
   const Collection collection{following->catalog, slices_by_service(following->cluster)};
-  const SwitchedSheet::Origin origin{.version = version_, .start = start, .now = clock().wall()};
+  const SwitchedMetricsBuilder::Origin origin{
+      .version = version_, .start = start, .now = clock().wall()};
   const auto measure = [&](std::span<const ClusterState::Item> some) {
-    SwitchedSheet sheet(following->catalog.all(), following->arguments.switches, origin);
-    for (const auto& [kind, object] : some) object->report(*kind, collection, sheet);
-    return sheet.build();
+    SwitchedMetricsBuilder builder(following->catalog.all(), following->arguments.switches, origin);
+    for (const auto& [kind, object] : some) object->report(*kind, collection, builder);
+    return builder.build();
   };
   std::optional<Refusal> last_refusal;
   for (std::span rest = items; !rest.empty() && !stop.stop_requested();) {
     const size_t count = std::min(rest.size(), objects_per_batch);
     otlp::Part part = measure(rest.first(count));
     rest = rest.subspan(count);
-    auto refusal = co_await intake().take_whole(otlp::Signal::metrics, std::move(part.encoded),
-                                                part.items, nullptr, "http", stop);
+    auto refusal = co_await forwarder().take_whole(otlp::Signal::metrics, std::move(part.encoded),
+                                                   part.items, nullptr, "http", stop);
     if (refusal) last_refusal = std::move(refusal);
   }
   co_return last_refusal;

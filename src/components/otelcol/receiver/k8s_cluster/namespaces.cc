@@ -10,8 +10,8 @@ struct ObservedNamespace final : ObservedObject {
   std::string phase;
   bool operator==(const ObservedNamespace&) const = default;
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override {
-    sheet.add("k8s.namespace.phase", phase.empty() ? -1 : static_cast<int>(phase == "Active"));
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override {
+    builder.add("k8s.namespace.phase", phase.empty() ? -1 : static_cast<int>(phase == "Active"));
   }
 
   // The Collector leaves out the labels of this kind.
@@ -53,12 +53,12 @@ struct ObservedQuota final : ObservedObject {
     }
   }
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override {
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override {
     for (const auto& [metric, resource, name_space, value] : amounts) {
       if (name_space.empty()) {
-        sheet.add(metric, value, {{"resource", resource}});
+        builder.add(metric, value, {{"resource", resource}});
       } else {
-        sheet.add(metric, value, {{"k8s.namespace.name", name_space}, {"resource", resource}});
+        builder.add(metric, value, {{"k8s.namespace.name", name_space}, {"resource", resource}});
       }
     }
   }

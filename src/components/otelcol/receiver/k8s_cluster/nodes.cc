@@ -25,21 +25,21 @@ struct ObservedNode final : ObservedObject {
   Texts attributes;
   bool operator==(const ObservedNode&) const = default;
 
-  void add_metrics(const Collection& collection, SwitchedSheet& sheet) const override {
-    for (const auto& [name, value] : attributes) sheet.add_to_resource(name, value);
+  void add_metrics(const Collection& collection, SwitchedMetricsBuilder& builder) const override {
+    for (const auto& [name, value] : attributes) builder.add_to_resource(name, value);
     for (const auto& [type, status] : conditions)
-      sheet.add("k8s.node.condition", number_of_status(status), {{"condition", type}});
+      builder.add("k8s.node.condition", number_of_status(status), {{"condition", type}});
     for (const auto& chosen : collection.catalog.node_conditions()) {
       const auto found = conditions.find(chosen.type);
-      sheet.add(chosen.metric, found == conditions.end() ? -1 : number_of_status(found->second));
+      builder.add(chosen.metric, found == conditions.end() ? -1 : number_of_status(found->second));
     }
     for (const auto& chosen : collection.catalog.allocatable_types()) {
       const auto found = allocatable.find(chosen.type);
       if (found == allocatable.end()) continue;
       if (chosen.type == "cpu") {
-        sheet.add(chosen.metric, found->second.number());
+        builder.add(chosen.metric, found->second.number());
       } else {
-        sheet.add(chosen.metric, found->second.whole);
+        builder.add(chosen.metric, found->second.whole);
       }
     }
   }

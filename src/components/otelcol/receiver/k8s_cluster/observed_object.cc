@@ -17,12 +17,12 @@ void OwnerReference::add_to(Entity& entity) const {
 }
 
 void ObservedObject::report(const Kind& kind, const Collection& collection,
-                            SwitchedSheet& sheet) const {
+                            SwitchedMetricsBuilder& builder) const {
   const std::string subject(kind.names.subject);
   if (subject.empty()) return;
-  sheet.begin_resource({{subject + ".uid", meta.uid}, {subject + ".name", meta.name}});
-  if (kind.names.is_namespaced) sheet.add_to_resource("k8s.namespace.name", meta.name_space);
-  add_metrics(collection, sheet);
+  builder.begin_resource({{subject + ".uid", meta.uid}, {subject + ".name", meta.name}});
+  if (kind.names.is_namespaced) builder.add_to_resource("k8s.namespace.name", meta.name_space);
+  add_metrics(collection, builder);
 }
 
 Entity ObservedObject::begin_entity(const Kind& kind) const {
@@ -64,10 +64,10 @@ void ObservedObject::read_metadata(JsonNode object, Detail detail) {
   }
 }
 
-void add_choice(SwitchedSheet& sheet, std::string_view metric,
+void add_choice(SwitchedMetricsBuilder& builder, std::string_view metric,
                 std::span<const std::string_view> texts, std::string_view chosen) {
-  if (!sheet.wants(metric)) return;
-  for (const std::string_view text : texts) sheet.add(metric, text == chosen, {{metric, text}});
+  if (!builder.wants(metric)) return;
+  for (const std::string_view text : texts) builder.add(metric, text == chosen, {{metric, text}});
 }
 
 Texts read_texts(JsonNode map, std::string_view key_prefix) {

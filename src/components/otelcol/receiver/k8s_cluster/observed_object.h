@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "components/shared/kubernetes/objects.h"
 
 namespace alloy::otelcol::k8s_cluster {
@@ -64,7 +64,8 @@ struct ObservedObject : kubernetes::ClusterObject {
   bool operator==(const ObservedObject&) const = default;
 
   // Begins a resource, and adds the metrics.
-  void report(const Kind& kind, const Collection& collection, SwitchedSheet& sheet) const;
+  void report(const Kind& kind, const Collection& collection,
+              SwitchedMetricsBuilder& builder) const;
   // Returns the entity of the object and those of its parts.
   virtual std::vector<Entity> entities(const Kind& kind, const ClusterState& cluster) const;
   const OwnerReference* find_owner(std::string_view kind) const;
@@ -75,7 +76,7 @@ struct ObservedObject : kubernetes::ClusterObject {
 
  protected:
   // The resource has the name, the uid and the namespace already.
-  virtual void add_metrics(const Collection& collection, SwitchedSheet& sheet) const = 0;
+  virtual void add_metrics(const Collection& collection, SwitchedMetricsBuilder& builder) const = 0;
   // Returns the entity with its id and the facts.
   Entity begin_entity(const Kind& kind) const;
 };
@@ -118,7 +119,7 @@ constexpr Kind make_kind(const KindNames& names) {
 }
 
 // Adds 1 for the chosen text and 0 for the others. The attribute has the name of the metric.
-void add_choice(SwitchedSheet& sheet, std::string_view metric,
+void add_choice(SwitchedMetricsBuilder& builder, std::string_view metric,
                 std::span<const std::string_view> texts, std::string_view chosen);
 // Returns the members of a JSON object of texts.
 Texts read_texts(JsonNode map, std::string_view key_prefix = {});

@@ -60,7 +60,7 @@ struct PodContainer {
   void read_resources(JsonNode spec);
   void read_status(JsonNode status);
   kubernetes::ImageName image_name() const;
-  void add_metrics(SwitchedSheet& sheet) const;
+  void add_metrics(SwitchedMetricsBuilder& builder) const;
 };
 
 void PodContainer::read_resources(JsonNode spec) {
@@ -103,13 +103,13 @@ kubernetes::ImageName PodContainer::image_name() const {
   return parts;
 }
 
-void PodContainer::add_metrics(SwitchedSheet& sheet) const {
-  for (const auto& [metric, value] : resources) sheet.add(metric, value);
+void PodContainer::add_metrics(SwitchedMetricsBuilder& builder) const {
+  for (const auto& [metric, value] : resources) builder.add(metric, value);
   if (!has_status) return;
-  sheet.add("k8s.container.restarts", restarts);
-  sheet.add("k8s.container.ready", is_ready);
-  if (!state.empty()) add_choice(sheet, "k8s.container.status.state", container_states, state);
-  add_choice(sheet, "k8s.container.status.reason", container_reasons, reason);
+  builder.add("k8s.container.restarts", restarts);
+  builder.add("k8s.container.ready", is_ready);
+  if (!state.empty()) add_choice(builder, "k8s.container.status.state", container_states, state);
+  add_choice(builder, "k8s.container.status.reason", container_reasons, reason);
 }
 
 struct ObservedPod final : ObservedObject {
@@ -120,30 +120,30 @@ struct ObservedPod final : ObservedObject {
   std::vector<PodContainer> containers;
   bool operator==(const ObservedPod&) const = default;
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override;
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override;
   std::vector<Entity> entities(const Kind& kind, const ClusterState& cluster) const override;
   const OwnerReference* find_workload(const OwnerReference& owner,
                                       const ClusterState& cluster) const;
   Entity entity_of(const PodContainer& container) const;
 };
 
-void ObservedPod::add_metrics(const Collection&, SwitchedSheet& sheet) const {
-  sheet.add_to_resource("k8s.node.name", node);
-  sheet.add_to_resource("k8s.pod.qos_class", quality_of_service);
-  sheet.add("k8s.pod.phase", number_among(pod_phases, phase));
-  sheet.add("k8s.pod.status_reason", number_among(pod_reasons, reason));
+void ObservedPod::add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const {
+  builder.add_to_resource("k8s.node.name", node);
+  builder.add_to_resource("k8s.pod.qos_class", quality_of_service);
+  builder.add("k8s.pod.phase", number_among(pod_phases, phase));
+  builder.add("k8s.pod.status_reason", number_among(pod_reasons, reason));
   for (const PodContainer& container : containers) {
     const kubernetes::ImageName image = container.image_name();
-    sheet.begin_resource({{"container.id", container.id},
-                          {"k8s.container.name", container.name},
-                          {"container.image.name", image.name},
-                          {"container.image.tag", image.tag},
-                          {"k8s.container.status.last_terminated_reason", container.last_reason},
-                          {"k8s.pod.uid", meta.uid},
-                          {"k8s.pod.name", meta.name},
-                          {"k8s.namespace.name", meta.name_space},
-                          {"k8s.node.name", node}});
-    container.add_metrics(sheet);
+    builder.begin_resource({{"container.id", container.id},
+                            {"k8s.container.name", container.name},
+                            {"container.image.name", image.name},
+                            {"container.image.tag", image.tag},
+                            {"k8s.container.status.last_terminated_reason", container.last_reason},
+                            {"k8s.pod.uid", meta.uid},
+                            {"k8s.pod.name", meta.name},
+                            {"k8s.namespace.name", meta.name_space},
+                            {"k8s.node.name", node}});
+    container.add_metrics(builder);
   }
 }
 

@@ -20,7 +20,7 @@ struct ObservedSlice final : ObservedObject {
   EndpointCounts counts;
   bool operator==(const ObservedSlice&) const = default;
 
-  void add_metrics(const Collection&, SwitchedSheet&) const override {}
+  void add_metrics(const Collection&, SwitchedMetricsBuilder&) const override {}
 };
 
 ObservedSlice read_slice(JsonNode object) {
@@ -49,14 +49,14 @@ struct ObservedService final : ObservedObject {
   Texts selector;
   bool operator==(const ObservedService&) const = default;
 
-  void add_metrics(const Collection& collection, SwitchedSheet& sheet) const override {
-    sheet.add_to_resource("k8s.service.type", type);
-    sheet.add_to_resource("k8s.service.publish_not_ready_addresses",
-                          otlp::AnyValue::boolean(publishes_unready));
+  void add_metrics(const Collection& collection, SwitchedMetricsBuilder& builder) const override {
+    builder.add_to_resource("k8s.service.type", type);
+    builder.add_to_resource("k8s.service.publish_not_ready_addresses",
+                            otlp::AnyValue::boolean(publishes_unready));
     if (!traffic_distribution.empty())
-      sheet.add_to_resource("k8s.service.traffic_distribution", traffic_distribution);
+      builder.add_to_resource("k8s.service.traffic_distribution", traffic_distribution);
     if (type == "LoadBalancer")
-      sheet.add("k8s.service.load_balancer.ingress.count", ingress_points);
+      builder.add("k8s.service.load_balancer.ingress.count", ingress_points);
     EndpointCounts total;
     for (auto [slice, end] = collection.slices.equal_range(key()); slice != end; ++slice) {
       for (const auto& [which, count] : static_cast<const ObservedSlice&>(*slice->second).counts)
@@ -64,10 +64,10 @@ struct ObservedService final : ObservedObject {
     }
     for (const auto& [which, count] : total) {
       const auto& [address_type, condition, zone] = which;
-      sheet.add("k8s.service.endpoint.count", count,
-                {{"k8s.service.endpoint.address_type", address_type},
-                 {"k8s.service.endpoint.condition", condition},
-                 {"k8s.service.endpoint.zone", zone}});
+      builder.add("k8s.service.endpoint.count", count,
+                  {{"k8s.service.endpoint.address_type", address_type},
+                   {"k8s.service.endpoint.condition", condition},
+                   {"k8s.service.endpoint.zone", zone}});
     }
   }
 

@@ -22,11 +22,11 @@ struct ObservedVolume final : ObservedObject {
   std::optional<int64_t> capacity;
   bool operator==(const ObservedVolume&) const = default;
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override {
-    sheet.add_to_resource("k8s.storageclass.name", storage_class);
-    sheet.add_to_resource("k8s.persistentvolume.reclaim_policy", reclaim_policy);
-    add_choice(sheet, "k8s.persistentvolume.status.phase", volume_phases, phase);
-    if (capacity) sheet.add("k8s.persistentvolume.storage.capacity", *capacity);
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override {
+    builder.add_to_resource("k8s.storageclass.name", storage_class);
+    builder.add_to_resource("k8s.persistentvolume.reclaim_policy", reclaim_policy);
+    add_choice(builder, "k8s.persistentvolume.status.phase", volume_phases, phase);
+    if (capacity) builder.add("k8s.persistentvolume.storage.capacity", *capacity);
   }
 };
 
@@ -48,11 +48,11 @@ struct ObservedClaim final : ObservedObject {
   std::optional<int64_t> capacity;
   bool operator==(const ObservedClaim&) const = default;
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override {
-    sheet.add_to_resource("k8s.storageclass.name", storage_class);
-    add_choice(sheet, "k8s.persistentvolumeclaim.status.phase", claim_phases, phase);
-    if (request) sheet.add("k8s.persistentvolumeclaim.storage.request", *request);
-    if (capacity) sheet.add("k8s.persistentvolumeclaim.storage.capacity", *capacity);
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override {
+    builder.add_to_resource("k8s.storageclass.name", storage_class);
+    add_choice(builder, "k8s.persistentvolumeclaim.status.phase", claim_phases, phase);
+    if (request) builder.add("k8s.persistentvolumeclaim.storage.request", *request);
+    if (capacity) builder.add("k8s.persistentvolumeclaim.storage.capacity", *capacity);
   }
 };
 

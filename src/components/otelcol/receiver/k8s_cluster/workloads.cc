@@ -18,9 +18,9 @@ struct Workload final : ObservedObject {
     if (number) count(metric, number);
   }
 
-  void add_metrics(const Collection&, SwitchedSheet& sheet) const override {
-    for (const auto& [name, value] : attributes) sheet.add_to_resource(name, value);
-    for (const auto& [metric, value] : counts) sheet.add(metric, value);
+  void add_metrics(const Collection&, SwitchedMetricsBuilder& builder) const override {
+    for (const auto& [name, value] : attributes) builder.add_to_resource(name, value);
+    for (const auto& [metric, value] : counts) builder.add(metric, value);
   }
 
   std::vector<Entity> entities(const Kind& kind, const ClusterState&) const override {

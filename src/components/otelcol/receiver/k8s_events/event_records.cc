@@ -1,7 +1,7 @@
 #include "components/otelcol/receiver/k8s_events/event_records.h"
 
 #include "base/ascii.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "text/json_document.h"
 
 namespace alloy::otelcol::receiver_k8s_events {

@@ -64,7 +64,7 @@ class K8sEvents final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::logs)) co_return;
+    if (!forwarder().has(otlp::Signal::logs)) co_return;
     Repetitions repetitions(arguments->dedup_interval);
     std::vector<WantedObjects> wanted;
     wanted.push_back(
@@ -90,7 +90,7 @@ class K8sEvents final : public FetchingReceiver<Arguments> {
           !repetitions.admit(event->meta.uid, clock().steady())) {
         filtered_.add();
       } else if (const auto added = add_event(event->json, version_, logs); !added) {
-        intake().count_dropped_records("malformed", 1);
+        forwarder().count_dropped_records("malformed", 1);
         logger().error("an event can't be read", {{"event", event->key()}, {"err", added.error()}});
       }
     }

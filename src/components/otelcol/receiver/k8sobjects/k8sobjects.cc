@@ -134,7 +134,7 @@ class K8sObjects final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::logs)) co_return;
+    if (!forwarder().has(otlp::Signal::logs)) co_return;
     std::vector<WantedObjects> wanted;
     for (const ObjectsArguments& each : arguments->objects) {
       wanted.push_back({.plural = each.name,
@@ -165,7 +165,7 @@ class K8sObjects final : public FetchingReceiver<Arguments> {
       const auto type = objects.type_of(kind);
       if (!type || objects.excludes(object->meta.name_space)) continue;
       if (const auto added = records.add(*object, *type); !added) {
-        intake().count_dropped_records("malformed", 1);
+        forwarder().count_dropped_records("malformed", 1);
         logger().error("an object can't be read",
                        {{"object", object->key()}, {"err", added.error()}});
       }

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/kafka/azure_records.h"
 #include "net/http/http_message.h"

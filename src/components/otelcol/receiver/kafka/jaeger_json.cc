@@ -8,7 +8,7 @@
 #include "base/duration.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "text/base64.h"
 #include "text/json_document.h"
 #include "text/number_text.h"

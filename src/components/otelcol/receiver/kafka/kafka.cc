@@ -34,7 +34,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
   }
 
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    const auto is_wanted = [&](otlp::Signal signal) { return intake().has(signal); };
+    const auto is_wanted = [&](otlp::Signal signal) { return forwarder().has(signal); };
     const bool are_several = std::ranges::count_if(all_signals, is_wanted) > 1;
     TaskGroup groups(options().strand, TaskGroup::Strands::shared);
     for (const otlp::Signal signal : all_signals) {
@@ -55,7 +55,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
     auto settings = *receiver_settings_of(arguments, signal, version);  // Was checked.
     settings.gatherer.may_join = [this, signal] { return joiners(signal).join_all(); };
     settings.group.gather = [this, gatherer = std::move(settings.gatherer)] {
-      return std::make_unique<TelemetryGatherer>(options(), intake(), gatherer);
+      return std::make_unique<TelemetryGatherer>(options(), forwarder(), gatherer);
     };
     if (!settings.token_region.empty()) {
       settings.group.get_token = [this, region = settings.token_region](StopToken token_stop) {

@@ -82,9 +82,9 @@ class LineGatherer {
   explicit LineGatherer(receiver_kafka::GathererSettings settings, const std::string& encoding) {
     settings.signal = Signal::logs;
     settings.read = receiver_kafka::message_reader_of(Signal::logs, encoding).value();
-    intake_.set_output({.logs = {consumer_}});
-    gatherer_ =
-        std::make_unique<receiver_kafka::TelemetryGatherer>(options_, intake_, std::move(settings));
+    forwarder_.set_output({.logs = {consumer_}});
+    gatherer_ = std::make_unique<receiver_kafka::TelemetryGatherer>(options_, forwarder_,
+                                                                    std::move(settings));
   }
 
   void add(std::string_view line, int32_t partition = 0) {
@@ -104,7 +104,7 @@ class LineGatherer {
   // Stops while the consumer has all lines, which then answers. Tells whether they are delivered.
   bool is_delivered_late(size_t lines) {
     const auto late = std::make_shared<LateConsumer>();
-    intake_.set_output({.logs = {late}});
+    forwarder_.set_output({.logs = {late}});
     return is_delivered_while([&](StopSource& stop, const std::atomic<bool>&) {
       wait_until([&] { return late->waiting() >= lines; });
       stop.request_stop();
@@ -116,7 +116,7 @@ class LineGatherer {
   bool is_delivered_to_both() {
     const auto full = std::make_shared<TestConsumer>();
     full->set_full(true);
-    intake_.set_output({.logs = {consumer_, full}});
+    forwarder_.set_output({.logs = {consumer_, full}});
     const bool is_done =
         is_delivered_while([&](StopSource&, const std::atomic<bool>& is_delivered) {
           wait_until([&] { return clock_.sleepers() > 0; });
@@ -151,8 +151,8 @@ class LineGatherer {
 
  private:
   static void wait_until(const std::function<bool()>& condition) {
-    const auto patience = std::chrono::steady_clock::now() + 20s;
-    while (!condition() && std::chrono::steady_clock::now() < patience) std::this_thread::yield();
+    const auto give_up_at = std::chrono::steady_clock::now() + 20s;
+    while (!condition() && std::chrono::steady_clock::now() < give_up_at) std::this_thread::yield();
   }
   // Delivers on another thread until `meanwhile` returns, and then asks it to stop.
   bool is_delivered_while(
@@ -189,7 +189,7 @@ class LineGatherer {
                          .stability_min = Stability::experimental,
                          .host = host_};
   std::shared_ptr<TestConsumer> consumer_ = std::make_shared<TestConsumer>();
-  Intake intake_{options_, "kafka"};
+  Forwarder forwarder_{options_, "kafka"};
   std::unique_ptr<receiver_kafka::TelemetryGatherer> gatherer_;
 };
 

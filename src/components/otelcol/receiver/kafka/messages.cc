@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/receiver/jaeger/protobuf_batch.h"
 #include "components/otelcol/receiver/kafka/azure_logs.h"
 #include "components/otelcol/receiver/kafka/jaeger_json.h"

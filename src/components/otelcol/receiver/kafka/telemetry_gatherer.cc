@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/unicode.h"
-#include "components/otelcol/shared/processing/books.h"
+#include "base/formats/unicode.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/shared/outgoing/retries.h"
 #include "text/go_strings.h"
 
@@ -25,11 +25,11 @@ constexpr size_t under_way_max = 10;
 constexpr size_t under_way_few = under_way_max / 2;
 // Components that gather telemetry answer late, and get the rest after this time. As the batch
 // waits for their answers anyway, it may be longer than busy backends take.
-constexpr Duration room_patience = 200ms;
+constexpr Duration room_timeout = 200ms;
 // This limits all waits for room in a batch: the next component may take many more side by side.
-constexpr Duration batch_room_patience = 1s;
+constexpr Duration batch_room_timeout = 1s;
 // When asked to stop, wait this long for answers: exporters store what takes a second.
-constexpr Duration answer_patience = 2s;
+constexpr Duration answer_timeout = 2s;
 constexpr std::string_view offset_metric = "otelcol_kafka_receiver_current_offset_ratio";
 constexpr std::string_view lag_metric = "otelcol_kafka_receiver_offset_lag_ratio";
 
@@ -120,7 +120,7 @@ void TelemetryGatherer::note_unreadable(const kafka::Message& message, std::stri
       .counter(fmt::format("otelcol_kafka_receiver_unmarshal_failed_{}_total",
                            otlp::items_name_of(settings_.signal)),
                "Number of messages, or records in them, that could not be read.",
-               flow::lost(books_of(settings_.signal), "malformed"),
+               flow::lost(flow_signal_of(settings_.signal), "malformed"),
                labels_of(partition_of(message)))
       .add(static_cast<double>(parts));
 }
@@ -250,7 +250,7 @@ Task<Result<>> TelemetryGatherer::deliver(StopToken stop) {
   StopSource abandon;
   TaskGroup passing(options_.strand, TaskGroup::Strands::shared);
   bool is_answer_soon = true;
-  const SteadyTime room_until = options_.clock.steady() + batch_room_patience;
+  const SteadyTime room_until = options_.clock.steady() + batch_room_timeout;
   for (const Item& item : items) {
     if (is_answer_soon && under_way_ >= under_way_max)
       is_answer_soon = options_.clock.steady() < room_until && co_await wait_for_room(stop);
@@ -268,7 +268,7 @@ Task<Result<>> TelemetryGatherer::deliver(StopToken stop) {
 // False if the next component takes long, or if there is no time to wait for it.
 Task<bool> TelemetryGatherer::wait_for_room(StopToken stop) {
   while (under_way_ > under_way_few) {
-    if (co_await answered_.wait(stop, room_patience) != Wake::notified) co_return false;
+    if (co_await answered_.wait(stop, room_timeout) != Wake::notified) co_return false;
   }
   co_return true;
 }
@@ -276,9 +276,9 @@ Task<bool> TelemetryGatherer::wait_for_room(StopToken stop) {
 // What the next component takes although the receiver stops needn't be read again after that.
 Task<> TelemetryGatherer::wait_for_answers(StopToken stop) {
   while (unsettled_ > 0 && !stop.stop_requested()) co_await answered_.wait(stop);
-  const SteadyTime deadline = options_.clock.steady() + answer_patience;
+  const SteadyTime deadline = options_.clock.steady() + answer_timeout;
   while (under_way_ > 0 && options_.clock.steady() < deadline) {
-    co_await answered_.wait({}, room_patience);
+    co_await answered_.wait({}, room_timeout);
   }
 }
 
@@ -286,7 +286,7 @@ Task<> TelemetryGatherer::wait_for_answers(StopToken stop) {
 Task<std::optional<Refusal>> TelemetryGatherer::offer(const Item* item, std::shared_ptr<void>* kept,
                                                       StopToken abandon) {
   if (item->items == 0) co_return std::nullopt;
-  auto refusal = co_await intake_.hand_on(
+  auto refusal = co_await forwarder_.hand_on(
       otlp::Batch{.signal = settings_.signal,
                   .encoded = *item->encoded,
                   .items = item->items,
@@ -296,9 +296,9 @@ Task<std::optional<Refusal>> TelemetryGatherer::offer(const Item* item, std::sha
                   .memory = item->encoded},
       std::move(abandon), kept);
   if (refusal) {
-    intake_.count_refused(settings_.signal, item->items, transport);
+    forwarder_.count_refused(settings_.signal, item->items, transport);
   } else {
-    intake_.count_accepted(settings_.signal, item->items, transport);
+    forwarder_.count_accepted(settings_.signal, item->items, transport);
   }
   co_return refusal;
 }

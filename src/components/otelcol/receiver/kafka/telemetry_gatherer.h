@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/kafka/messages.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/shared/kafka/group.h"
 #include "components/shared/outgoing/transport.h"
 
@@ -27,8 +27,8 @@ struct GathererSettings {
 
 class TelemetryGatherer final : public kafka::Gatherer {
  public:
-  TelemetryGatherer(const Options& options, Intake& intake, GathererSettings settings)
-      : options_(options), intake_(intake), settings_(std::move(settings)) {}
+  TelemetryGatherer(const Options& options, Forwarder& forwarder, GathererSettings settings)
+      : options_(options), forwarder_(forwarder), settings_(std::move(settings)) {}
 
   void begin(const kafka::Partition& partition, const std::string& member_id) override;
   void end(const kafka::Partition& partition) override;
@@ -82,7 +82,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
   Task<> hold(const Item* item, std::string why, StopToken stop);
 
   const Options& options_;
-  Intake& intake_;
+  Forwarder& forwarder_;
   const GathererSettings settings_;
   std::vector<Item> growing_;
   size_t messages_ = 0;      // In the growing batch.

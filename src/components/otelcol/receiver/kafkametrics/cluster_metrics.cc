@@ -21,48 +21,48 @@ std::optional<double> seconds_of(const kafka::NumericSettings& settings, const s
 
 }  // namespace
 
-void add_brokers(const kafka::ClusterState& state, SwitchedSheet& sheet) {
-  sheet.add("kafka.brokers", state.brokers.size());
+void add_brokers(const kafka::ClusterState& state, SwitchedMetricsBuilder& builder) {
+  builder.add("kafka.brokers", state.brokers.size());
   for (const auto& [id, settings] : state.broker_settings) {
     // The finest unit that is set is the one that the broker follows.
     auto seconds = seconds_of(settings, "log.retention.ms", 1ms);
     if (!seconds) seconds = seconds_of(settings, "log.retention.minutes", 1min);
     if (!seconds) seconds = seconds_of(settings, "log.retention.hours", 1h);
-    if (seconds) sheet.add("kafka.broker.log_retention_period", *seconds, {{"broker", id}});
+    if (seconds) builder.add("kafka.broker.log_retention_period", *seconds, {{"broker", id}});
   }
 }
 
-void add_topics(const kafka::ClusterState& state, SwitchedSheet& sheet) {
+void add_topics(const kafka::ClusterState& state, SwitchedMetricsBuilder& builder) {
   std::map<std::string_view, int64_t> partition_counts;
   for (const auto& [key, partition] : state.partitions) {
-    const MetricSheet::Pair topic("topic", key.first);
-    const MetricSheet::Pair number("partition", int64_t{key.second});
+    const MetricsBuilder::Pair topic("topic", key.first);
+    const MetricsBuilder::Pair number("partition", int64_t{key.second});
     if (++partition_counts[key.first] == 1)
-      sheet.add("kafka.topic.replication_factor", partition.replicas.size(), {topic});
-    sheet.add("kafka.partition.replicas", partition.replicas.size(), {topic, number});
-    sheet.add("kafka.partition.replicas_in_sync", partition.in_sync, {topic, number});
+      builder.add("kafka.topic.replication_factor", partition.replicas.size(), {topic});
+    builder.add("kafka.partition.replicas", partition.replicas.size(), {topic, number});
+    builder.add("kafka.partition.replicas_in_sync", partition.in_sync, {topic, number});
     if (partition.newest >= 0)
-      sheet.add("kafka.partition.current_offset", partition.newest, {topic, number});
+      builder.add("kafka.partition.current_offset", partition.newest, {topic, number});
     if (partition.oldest >= 0)
-      sheet.add("kafka.partition.oldest_offset", partition.oldest, {topic, number});
+      builder.add("kafka.partition.oldest_offset", partition.oldest, {topic, number});
   }
   for (const auto& [name, count] : partition_counts)
-    sheet.add("kafka.topic.partitions", count, {{"topic", name}});
+    builder.add("kafka.topic.partitions", count, {{"topic", name}});
   for (const auto& [name, settings] : state.topic_settings) {
-    const MetricSheet::Pair topic("topic", name);
+    const MetricsBuilder::Pair topic("topic", name);
     if (const auto seconds = seconds_of(settings, "retention.ms", 1ms))
-      sheet.add("kafka.topic.log_retention_period", *seconds, {topic});
+      builder.add("kafka.topic.log_retention_period", *seconds, {topic});
     if (const auto bytes = setting_of(settings, "retention.bytes"))
-      sheet.add("kafka.topic.log_retention_size", *bytes, {topic});
+      builder.add("kafka.topic.log_retention_size", *bytes, {topic});
     if (const auto replicas = setting_of(settings, "min.insync.replicas"))
-      sheet.add("kafka.topic.min_insync_replicas", *replicas, {topic});
+      builder.add("kafka.topic.min_insync_replicas", *replicas, {topic});
   }
 }
 
-void add_consumers(const kafka::ClusterState& state, SwitchedSheet& sheet) {
+void add_consumers(const kafka::ClusterState& state, SwitchedMetricsBuilder& builder) {
   for (const auto& [name, consumers] : state.groups) {
-    const MetricSheet::Pair group("group", name);
-    sheet.add("kafka.consumer_group.members", consumers.members, {group});
+    const MetricsBuilder::Pair group("group", name);
+    builder.add("kafka.consumer_group.members", consumers.members, {group});
     // Whoever commits can choose any offset, so the sums are unsigned and may wrap around.
     struct Sums {
       uint64_t offset = 0;
@@ -75,16 +75,16 @@ void add_consumers(const kafka::ClusterState& state, SwitchedSheet& sheet) {
       if (partition == state.partitions.end() || partition->second.newest < 0) continue;
       // The end was read before the commits, so the group may be beyond it.
       const int64_t lag = std::max<int64_t>(partition->second.newest - offset, 0);
-      const MetricSheet::Pair topic("topic", key.first);
-      const MetricSheet::Pair number("partition", int64_t{key.second});
-      sheet.add("kafka.consumer_group.offset", offset, {group, topic, number});
-      sheet.add("kafka.consumer_group.lag", lag, {group, topic, number});
+      const MetricsBuilder::Pair topic("topic", key.first);
+      const MetricsBuilder::Pair number("partition", int64_t{key.second});
+      builder.add("kafka.consumer_group.offset", offset, {group, topic, number});
+      builder.add("kafka.consumer_group.lag", lag, {group, topic, number});
       sums[key.first].offset += static_cast<uint64_t>(offset);
       sums[key.first].lag += static_cast<uint64_t>(lag);
     }
     for (const auto& [topic, sum] : sums) {
-      sheet.add("kafka.consumer_group.offset_sum", sum.offset, {group, {"topic", topic}});
-      sheet.add("kafka.consumer_group.lag_sum", sum.lag, {group, {"topic", topic}});
+      builder.add("kafka.consumer_group.offset_sum", sum.offset, {group, {"topic", topic}});
+      builder.add("kafka.consumer_group.lag_sum", sum.lag, {group, {"topic", topic}});
     }
   }
 }

@@ -82,24 +82,24 @@ class KafkaScraper {
         start_(options.clock.wall()) {}
 
   Task<Scraped> scrape(StopToken stop) {
-    SwitchedSheet sheet(catalog, arguments_.switches,
-                        {identity_.version, start_, options_.clock.wall()});
-    const auto state = co_await read(&sheet, std::move(stop));
+    SwitchedMetricsBuilder builder(catalog, arguments_.switches,
+                                   {identity_.version, start_, options_.clock.wall()});
+    const auto state = co_await read(&builder, std::move(stop));
     if (!state) co_return Scraped::of(std::unexpected(state.error()));
-    sheet.begin_resource({{"kafka.cluster.alias", arguments_.cluster_alias}});
-    if (!state->id.empty()) sheet.add_to_resource("kafka.cluster.id", state->id);
-    if (arguments_.has(Subject::brokers)) add_brokers(*state, sheet);
-    if (arguments_.has(Subject::topics)) add_topics(*state, sheet);
-    if (arguments_.has(Subject::consumers)) add_consumers(*state, sheet);
-    Scraped scraped = {.metrics = sheet.build()};
+    builder.begin_resource({{"kafka.cluster.alias", arguments_.cluster_alias}});
+    if (!state->id.empty()) builder.add_to_resource("kafka.cluster.id", state->id);
+    if (arguments_.has(Subject::brokers)) add_brokers(*state, builder);
+    if (arguments_.has(Subject::topics)) add_topics(*state, builder);
+    if (arguments_.has(Subject::consumers)) add_consumers(*state, builder);
+    Scraped scraped = {.metrics = builder.build()};
     scraped.note("settings", state->settings_read);
     scraped.note("consumers", state->groups_read);
     co_return scraped;
   }
 
  private:
-  // The sheet tells which requests are needed.
-  Task<Result<kafka::ClusterState>> read(const SwitchedSheet* sheet, StopToken stop) {
+  // The builder tells which requests are needed.
+  Task<Result<kafka::ClusterState>> read(const SwitchedMetricsBuilder* builder, StopToken stop) {
     // Once a broker answers, nothing interrupts the library, so this also limits a stop.
     const Duration timeout = arguments_.timing.timeout > 0s ? arguments_.timing.timeout : 10s;
     const SteadyTime deadline = real_clock().steady() + timeout;
@@ -115,11 +115,11 @@ class KafkaScraper {
         .is_wanted_topic =
             [&](std::string_view name) { return needs_topics && topics.matches(name); },
         .reads_broker_settings =
-            arguments_.has(Subject::brokers) && sheet->wants("kafka.broker.log_retention_period"),
-        .reads_topic_settings =
-            arguments_.has(Subject::topics) && (sheet->wants("kafka.topic.log_retention_period") ||
-                                                sheet->wants("kafka.topic.log_retention_size") ||
-                                                sheet->wants("kafka.topic.min_insync_replicas")),
+            arguments_.has(Subject::brokers) && builder->wants("kafka.broker.log_retention_period"),
+        .reads_topic_settings = arguments_.has(Subject::topics) &&
+                                (builder->wants("kafka.topic.log_retention_period") ||
+                                 builder->wants("kafka.topic.log_retention_size") ||
+                                 builder->wants("kafka.topic.min_insync_replicas")),
         .stop = stop};
     if (arguments_.has(Subject::consumers))
       reading.is_wanted_group = [&](std::string_view name) { return groups.matches(name); };

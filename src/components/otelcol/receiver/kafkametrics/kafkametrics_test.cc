@@ -8,11 +8,11 @@ namespace {
 TestPoints points_of_cluster(const kafka::ClusterState& state) {
   Switches all;
   for (const MetricKind& metric : catalog.metrics) all.metrics[std::string(metric.name)];
-  SwitchedSheet sheet(catalog, all, {});
-  add_brokers(state, sheet);
-  add_topics(state, sheet);
-  add_consumers(state, sheet);
-  return TestPoints(sheet.build());
+  SwitchedMetricsBuilder builder(catalog, all, {});
+  add_brokers(state, builder);
+  add_topics(state, builder);
+  add_consumers(state, builder);
+  return TestPoints(builder.build());
 }
 
 TEST_CASE("otelcol.receiver.kafkametrics reports lags where commit and end are known") {

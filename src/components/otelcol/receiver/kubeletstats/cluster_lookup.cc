@@ -1,6 +1,6 @@
 #include "components/otelcol/receiver/kubeletstats/cluster_lookup.h"
 
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "net/url.h"
 
 namespace alloy::otelcol::receiver_kubeletstats {

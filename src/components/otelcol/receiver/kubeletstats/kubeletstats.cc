@@ -7,8 +7,8 @@
 #include "components/otelcol/receiver/kubeletstats/summary.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "components/shared/exporter/exporter.h"
-#include "components/shared/kubernetes/connection.h"
-#include "components/shared/kubernetes/informer.h"
+#include "components/shared/kubernetes/api/connection.h"
+#include "components/shared/kubernetes/api/informer.h"
 #include "net/url.h"
 #include "services/identity.h"
 
@@ -93,7 +93,7 @@ Result<kubernetes::Connection> connection_to_kubelet(const Arguments& arguments)
                        .cert_file = arguments.cert_file,
                        .key_file = arguments.key_file,
                        .insecure_skip_verify = arguments.insecure_skip_verify,
-                       .includes_system_authorities = true};
+                       .includes_system_ca_certificates = true};
   if (arguments.auth_type != AuthType::service_account) return direct;
   const std::string folder(kubernetes::service_account_folder);
   direct.client.authorization = net::Authorization{.credentials_file = folder + "/token"};

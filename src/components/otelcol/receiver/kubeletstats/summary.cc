@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/contains.h"
-#include "base/time_text.h"
+#include "base/time/time_text.h"
 #include "components/otelcol/receiver/kubeletstats/catalog.h"
 #include "signals/otlp/request_budget.h"
 #include "text/json_document.h"
@@ -23,11 +23,11 @@ const Map::mapped_type* find_details(const Map& map, std::string_view key) {
 class SummaryReader {
  public:
   SummaryReader(const Selection& selection, const NodeDetails& details,
-                const SwitchedSheet::Origin& origin, size_t summary_bytes)
+                const SwitchedMetricsBuilder::Origin& origin, size_t summary_bytes)
       : selection_(selection),
         details_(details),
         origin_(origin),
-        sheet_(catalog, selection.switches, origin),
+        builder_(catalog, selection.switches, origin),
         budget_(summary_bytes) {}
 
   void add_node(JsonNode node) {
@@ -68,7 +68,7 @@ class SummaryReader {
 
   Result<Summary> finish() {
     TRY(budget_.check());
-    return Summary{.metrics = sheet_.build(), .unlabelled = std::move(unlabelled_)};
+    return Summary{.metrics = builder_.build(), .unlabelled = std::move(unlabelled_)};
   }
 
  private:
@@ -87,9 +87,9 @@ class SummaryReader {
            budget_.add_repeated(pod.uid.size() + pod.name.size() + pod.name_space.size());
   }
 
-  void begin(JsonNode stats, SwitchedSheet::Attributes attributes) {
-    sheet_.begin_resource(attributes);
-    sheet_.set_start(parse_rfc3339(stats["startTime"].text()).value_or(origin_.start));
+  void begin(JsonNode stats, SwitchedMetricsBuilder::Attributes attributes) {
+    builder_.begin_resource(attributes);
+    builder_.set_start(parse_rfc3339(stats["startTime"].text()).value_or(origin_.start));
   }
   void begin_in(const Pod& pod, JsonNode stats) {
     begin(stats, {{"k8s.pod.uid", pod.uid},
@@ -104,8 +104,8 @@ class SummaryReader {
     if (wants_id && (details == nullptr || details->id.empty()))
       return unlabelled_.push_back(fmt::format("{}/{}", pod.name, name));
     begin_in(pod, stats);
-    sheet_.add_to_resource("k8s.container.name", name);
-    if (wants_id) sheet_.add_to_resource("container.id", details->id);
+    builder_.add_to_resource("k8s.container.name", name);
+    if (wants_id) builder_.add_to_resource("container.id", details->id);
     add_usage("container.", stats, stats["rootfs"]);
     add_shares("k8s.container.", stats, details != nullptr ? details->allowance : Allowance());
     for (const std::string_view part : {"rootfs", "logs"})
@@ -120,9 +120,9 @@ class SummaryReader {
     if (wants_type && details == nullptr)
       return unlabelled_.push_back(fmt::format("{}/{}", pod.name, name));
     begin_in(pod, stats);
-    sheet_.add_to_resource("k8s.volume.name", name);
+    builder_.add_to_resource("k8s.volume.name", name);
     if (wants_type)
-      for (const auto& [key, value] : details->attributes) sheet_.add_to_resource(key, value);
+      for (const auto& [key, value] : details->attributes) builder_.add_to_resource(key, value);
     add_whole("k8s.volume.available", stats["availableBytes"]);
     add_whole("k8s.volume.capacity", stats["capacityBytes"]);
     add_whole("k8s.volume.inodes", stats["inodes"]);
@@ -133,15 +133,15 @@ class SummaryReader {
 
   void add_cpu(const std::string& prefix, JsonNode cpu) {
     if (const JsonNode time = cpu["usageCoreNanoSeconds"])
-      sheet_.add(prefix + "cpu.time", time.number() / billion);
+      builder_.add(prefix + "cpu.time", time.number() / billion);
     if (const JsonNode cores = cpu["usageNanoCores"])
-      sheet_.add(prefix + "cpu.usage", cores.number() / billion);
+      builder_.add(prefix + "cpu.usage", cores.number() / billion);
   }
 
   void add_usage(const std::string& prefix, JsonNode stats, JsonNode filesystem) {
     if (const auto start = parse_rfc3339(stats["startTime"].text()); start > WallTime()) {
       const auto age = std::chrono::floor<std::chrono::seconds>(origin_.now - *start);
-      sheet_.add(prefix + "uptime", std::max<int64_t>(age.count(), 0));
+      builder_.add(prefix + "uptime", std::max<int64_t>(age.count(), 0));
     }
     add_cpu(prefix, stats["cpu"]);
     const JsonNode memory = stats["memory"];
@@ -161,7 +161,7 @@ class SummaryReader {
       for (const auto& [suffix, whole] : {std::pair{".node.utilization", details_.capacity},
                                           std::pair{"_limit_utilization", allowance.limits},
                                           std::pair{"_request_utilization", allowance.requests}})
-        if (whole.*amount > 0) sheet_.add(name + suffix, used / whole.*amount);
+        if (whole.*amount > 0) builder_.add(name + suffix, used / whole.*amount);
     };
     if (const JsonNode cores = stats["cpu"]["usageNanoCores"])
       add(prefix + "cpu", cores.number() / billion, &Amounts::cores);
@@ -186,16 +186,16 @@ class SummaryReader {
 
   // The kubelet's numbers are unsigned, and the largest one stands for "no limit".
   void add_whole(std::string_view metric, JsonNode number,
-                 SwitchedSheet::Attributes attributes = {}) {
+                 SwitchedMetricsBuilder::Attributes attributes = {}) {
     if (!number) return;
-    sheet_.add(metric, static_cast<int64_t>(std::clamp(number.number(), 0.0, 9e18)), attributes);
+    builder_.add(metric, static_cast<int64_t>(std::clamp(number.number(), 0.0, 9e18)), attributes);
   }
 
   const Selection& selection_;
   const NodeDetails& details_;
   const PodDetails unknown_pod_;
-  const SwitchedSheet::Origin origin_;
-  SwitchedSheet sheet_;
+  const SwitchedMetricsBuilder::Origin origin_;
+  SwitchedMetricsBuilder builder_;
   otlp::RequestBudget budget_;
   std::vector<std::string> unlabelled_;
 };
@@ -214,7 +214,8 @@ bool Selection::needs_pods() const {
 }
 
 Result<Summary> read_summary(std::string_view json, const Selection& selection,
-                             const NodeDetails& details, const SwitchedSheet::Origin& origin) {
+                             const NodeDetails& details,
+                             const SwitchedMetricsBuilder::Origin& origin) {
   TRY(const auto document, JsonDocument::parse(json));
   const JsonNode node = document.root()["node"];
   if (!node) return fail("the kubelet's answer is no summary: it has no node");

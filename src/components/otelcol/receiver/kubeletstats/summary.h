@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "components/otelcol/receiver/kubeletstats/details.h"
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 
 namespace alloy::otelcol::receiver_kubeletstats {
 
@@ -72,6 +72,7 @@ struct Summary {
 };
 
 Result<Summary> read_summary(std::string_view json, const Selection& selection,
-                             const NodeDetails& details, const SwitchedSheet::Origin& origin);
+                             const NodeDetails& details,
+                             const SwitchedMetricsBuilder::Origin& origin);
 
 }  // namespace alloy::otelcol::receiver_kubeletstats

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "component/start_rules.h"
-#include "components/otelcol/shared/receiving/metric_sheet.h"
+#include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "net/http/client/http_client.h"
 #include "net/url.h"
@@ -122,20 +122,20 @@ class StatusPage {
   }
 
   otlp::Part tell(const std::array<int64_t, 7>& numbers) const {
-    MetricSheet sheet(
+    MetricsBuilder builder(
         {.scope =
              "github.com/open-telemetry/opentelemetry-collector-contrib/receiver/nginxreceiver",
          .version = version_,
          .start = start_},
         options_.clock.wall());
-    sheet.add(accepted, numbers[1]);
-    sheet.add(handled, numbers[2]);
-    sheet.add(requests, numbers[3]);
-    sheet.add(current, numbers[0], {{"state", "active"}});
-    sheet.add(current, numbers[4], {{"state", "reading"}});
-    sheet.add(current, numbers[5], {{"state", "writing"}});
-    sheet.add(current, numbers[6], {{"state", "waiting"}});
-    return sheet.build();
+    builder.add(accepted, numbers[1]);
+    builder.add(handled, numbers[2]);
+    builder.add(requests, numbers[3]);
+    builder.add(current, numbers[0], {{"state", "active"}});
+    builder.add(current, numbers[4], {{"state", "reading"}});
+    builder.add(current, numbers[5], {{"state", "writing"}});
+    builder.add(current, numbers[6], {{"state", "waiting"}});
+    return builder.build();
   }
 
   const Options& options_;

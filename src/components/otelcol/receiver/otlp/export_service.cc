@@ -31,16 +31,16 @@ std::string_view service_of(otlp::Signal signal) {
   return {};
 }
 
-Task<net::grpc::Reply> answer_call(std::shared_ptr<Intake> intake, otlp::Signal signal,
+Task<net::grpc::Reply> answer_call(std::shared_ptr<Forwarder> forwarder, otlp::Signal signal,
                                    net::grpc::Call call, std::string message) {
-  if (!intake->has(signal)) {
+  if (!forwarder->has(signal)) {
     co_return net::grpc::Status{.code = net::grpc::Code::unimplemented,
                                 .message = fmt::format("unknown service {}", service_of(signal))};
   }
   const auto items = otlp::check_and_repair(signal, message);
   if (!items) co_return unreadable(items.error());
-  const auto refusal = co_await intake->take_whole(signal, std::move(message), *items,
-                                                   client_of(call), "grpc", call.stop);
+  const auto refusal = co_await forwarder->take_whole(signal, std::move(message), *items,
+                                                      client_of(call), "grpc", call.stop);
   if (refusal) co_return status_of(*refusal);
   co_return net::grpc::Reply(std::string(success_protobuf));
 }
@@ -137,9 +137,9 @@ bool is_in_foreign_form(otlp::Signal signal, std::string_view json, std::string_
 
 class ExportService final : public HttpService {
  public:
-  ExportService(std::shared_ptr<Intake> intake, const HttpArguments& arguments, Logger logger)
+  ExportService(std::shared_ptr<Forwarder> forwarder, const HttpArguments& arguments, Logger logger)
       : HttpService(arguments.server),
-        intake_(std::move(intake)),
+        forwarder_(std::move(forwarder)),
         logger_(std::move(logger)),
         paths_{arguments.traces_url_path, arguments.metrics_url_path, arguments.logs_url_path} {}
 
@@ -182,8 +182,8 @@ class ExportService final : public HttpService {
     if (!items) {
       co_return refuse(400, StatusCode::invalid_argument, items.error().message(), *encoding);
     }
-    const auto refusal = co_await intake_->take_whole(*signal, std::move(encoded), *items,
-                                                      admitted->client, "http", request.stop);
+    const auto refusal = co_await forwarder_->take_whole(*signal, std::move(encoded), *items,
+                                                         admitted->client, "http", request.stop);
     if (refusal) co_return refuse(*refusal, *encoding);
     co_return make_answer(
         200, *encoding, std::string(*encoding == Encoding::json ? success_json : success_protobuf));
@@ -193,7 +193,7 @@ class ExportService final : public HttpService {
   std::optional<otlp::Signal> signal_of(std::string_view path) const {
     for (size_t i = 0; i < paths_.size(); ++i) {
       const auto signal = static_cast<otlp::Signal>(i);
-      if (paths_[i] == path && intake_->has(signal)) return signal;
+      if (paths_[i] == path && forwarder_->has(signal)) return signal;
     }
     return std::nullopt;
   }
@@ -204,29 +204,29 @@ class ExportService final : public HttpService {
     return response;
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   const Logger logger_;
   const std::array<std::string, otlp::signal_count> paths_;  // The index is the signal.
 };
 
 }  // namespace
 
-Entrance::Methods make_grpc_methods(const std::shared_ptr<Intake>& intake,
-                                    MetricRegistry& metrics) {
-  Entrance::Methods methods;
+ReceiverServers::Methods make_grpc_methods(const std::shared_ptr<Forwarder>& forwarder,
+                                           MetricRegistry& metrics) {
+  ReceiverServers::Methods methods;
   for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
     methods[fmt::format("/{}/Export", service_of(signal))] =
-        measured(metrics, [intake, signal](net::grpc::Call call, std::string message) {
-          return answer_call(intake, signal, std::move(call), std::move(message));
+        measured(metrics, [forwarder, signal](net::grpc::Call call, std::string message) {
+          return answer_call(forwarder, signal, std::move(call), std::move(message));
         });
   }
   return methods;
 }
 
-net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments,
+net::Handler make_http_handler(std::shared_ptr<Forwarder> forwarder, const HttpArguments& arguments,
                                Logger logger) {
   return HttpService::handler(
-      std::make_shared<ExportService>(std::move(intake), arguments, std::move(logger)));
+      std::make_shared<ExportService>(std::move(forwarder), arguments, std::move(logger)));
 }
 
 }  // namespace alloy::otelcol::receiver_otlp

@@ -4,14 +4,15 @@
 #include <memory>
 
 #include "components/otelcol/receiver/otlp/arguments.h"
-#include "components/otelcol/shared/receiving/entrance.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
+#include "components/otelcol/shared/receiving/receiver_servers.h"
 
 namespace alloy::otelcol::receiver_otlp {
 
-Entrance::Methods make_grpc_methods(const std::shared_ptr<Intake>& intake, MetricRegistry& metrics);
+ReceiverServers::Methods make_grpc_methods(const std::shared_ptr<Forwarder>& forwarder,
+                                           MetricRegistry& metrics);
 
-net::Handler make_http_handler(std::shared_ptr<Intake> intake, const HttpArguments& arguments,
+net::Handler make_http_handler(std::shared_ptr<Forwarder> forwarder, const HttpArguments& arguments,
                                Logger logger);
 
 }  // namespace alloy::otelcol::receiver_otlp

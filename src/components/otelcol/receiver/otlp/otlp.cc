@@ -41,16 +41,16 @@ class Otlp final : public ListeningReceiver<Arguments> {
  private:
   Task<Result<>> listen(Arguments arguments) override {
     if (!has_output()) arguments.grpc = std::nullopt, arguments.http = std::nullopt;
-    entrance().check_handlers({arguments.grpc ? arguments.grpc->auth : std::nullopt,
-                               arguments.http ? arguments.http->server.auth : std::nullopt});
+    servers().check_handlers({arguments.grpc ? arguments.grpc->auth : std::nullopt,
+                              arguments.http ? arguments.http->server.auth : std::nullopt});
     CO_TRY(co_await grpc_.update(arguments.grpc, [this](const GrpcServerArguments& given) {
-      return entrance().open_grpc(given, make_grpc_methods(intake(), options().metrics));
+      return servers().open_grpc(given, make_grpc_methods(forwarder(), options().metrics));
     }));
     std::optional<HttpListening> http;
     if (arguments.http) http = HttpListening{arguments.http->server.endpoint, *arguments.http};
     co_return co_await http_.update(std::move(http), [this](const HttpListening& given) {
-      return entrance().open_http(given.arguments.server,
-                                  make_http_handler(intake(), given.arguments, logger()));
+      return servers().open_http(given.arguments.server,
+                                 make_http_handler(forwarder(), given.arguments, logger()));
     });
   }
   void start_listeners() override {

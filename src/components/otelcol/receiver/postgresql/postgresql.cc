@@ -153,9 +153,9 @@ class PostgresScraper {
   Result<Scraped> measure(const sql::Limits& limits, WallTime now) {
     TRY(const postgres::DataSource source, data_source_of(arguments_));
     TRY(const std::vector<std::string> databases, reach(source, limits));
-    SwitchedSheet sheet(catalog, arguments_.switches, {identity_.version, start_, now});
+    SwitchedMetricsBuilder builder(catalog, arguments_.switches, {identity_.version, start_, now});
     Scraped scraped;
-    const Report report = {instance_of(arguments_.endpoint), sheet, scraped};
+    const Report report = {instance_of(arguments_.endpoint), builder, scraped};
     report_server(*connection_, databases, report);
     for (const std::string& name : databases) {
       if (name == source.get("dbname")) {
@@ -170,7 +170,7 @@ class PostgresScraper {
         scraped.note("database " + name, std::unexpected(other.error()));
       }
     }
-    scraped.metrics = sheet.build();
+    scraped.metrics = builder.build();
     return scraped;
   }
 

@@ -30,13 +30,13 @@ class PostgresOfVersion17 final : public sql::Connection {
 
 TEST_CASE("otelcol.receiver.postgresql asks only what is wanted, and goes on after an error") {
   const otelcol::Switches switches;
-  otelcol::SwitchedSheet sheet(otelcol::receiver_postgresql::catalog, switches, {});
+  otelcol::SwitchedMetricsBuilder builder(otelcol::receiver_postgresql::catalog, switches, {});
   otelcol::Scraped scraped;
   PostgresOfVersion17 server;
-  otelcol::receiver_postgresql::report_server(server, {}, {"db:5432", sheet, scraped});
+  otelcol::receiver_postgresql::report_server(server, {}, {"db:5432", builder, scraped});
   CHECK(scraped.problem == "settings: permission denied");
   CHECK(scraped.failures == 1);
-  const otelcol::TestPoints points(sheet.build());
+  const otelcol::TestPoints points(builder.build());
   CHECK(points.resources() == std::vector<std::string>{"{service.instance.id=db:5432}"});
   CHECK(points.at("postgresql.bgwriter.buffers.writes{source=checkpoints}") == "7");
   CHECK(points.at("postgresql.bgwriter.duration{type=sync}") == "12.0");

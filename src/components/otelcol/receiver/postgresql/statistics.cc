@@ -160,7 +160,7 @@ constexpr Query locks = {"locks", R"(
 
 // Returns no rows if all metrics of the query are switched off, or after an error.
 sql::Rows ask(sql::Connection& connection, const Query& query, const Report& report) {
-  const auto is_wanted = [&](const Column& column) { return report.sheet.wants(column.metric); };
+  const auto is_wanted = [&](const Column& column) { return report.builder.wants(column.metric); };
   if (std::ranges::none_of(query.columns, is_wanted)) return {};
   auto rows = connection.query(std::string(query.statement));
   if (rows) return *std::move(rows);
@@ -169,30 +169,30 @@ sql::Rows ask(sql::Connection& connection, const Query& query, const Report& rep
 }
 
 // Columns that are null or missing are left out. All points also get the attributes `shared`.
-void add_row(const sql::Rows& rows, size_t row, const Query& query, SwitchedSheet& sheet,
-             std::initializer_list<MetricSheet::Pair> shared = {}) {
+void add_row(const sql::Rows& rows, size_t row, const Query& query, SwitchedMetricsBuilder& builder,
+             std::initializer_list<MetricsBuilder::Pair> shared = {}) {
   for (const Column& column : query.columns) {
-    std::vector<MetricSheet::Pair> attributes(shared);
+    std::vector<MetricsBuilder::Pair> attributes(shared);
     if (!column.attribute.empty()) attributes.emplace_back(column.attribute, column.value);
     const std::string_view text = rows.text(row, column.name);
     if (const auto whole = parse_integer(text)) {
-      sheet.add(column.metric, otlp::NumberValue::of(*whole), attributes);
+      builder.add(column.metric, otlp::NumberValue::of(*whole), attributes);
     } else if (const auto real = parse_double(text)) {
-      sheet.add(column.metric, otlp::NumberValue::of(*real), attributes);
+      builder.add(column.metric, otlp::NumberValue::of(*real), attributes);
     }
   }
 }
 
 void add_only_row(sql::Connection& connection, const Query& query, const Report& report) {
   const sql::Rows rows = ask(connection, query, report);
-  if (!rows.empty()) add_row(rows, 0, query, report.sheet);
+  if (!rows.empty()) add_row(rows, 0, query, report.builder);
 }
 
-void begin_resource(const Report& report, SwitchedSheet::Attributes attributes) {
-  report.sheet.begin_resource(attributes);
-  report.sheet.add_to_resource("service.instance.id", report.instance);
-  report.sheet.add_to_resource("service.name", "unknown_service:postgresql");
-  report.sheet.add_to_resource("service.namespace", "");
+void begin_resource(const Report& report, SwitchedMetricsBuilder::Attributes attributes) {
+  report.builder.begin_resource(attributes);
+  report.builder.add_to_resource("service.instance.id", report.instance);
+  report.builder.add_to_resource("service.name", "unknown_service:postgresql");
+  report.builder.add_to_resource("service.namespace", "");
 }
 
 }  // namespace
@@ -209,9 +209,9 @@ Result<std::vector<std::string>> list_databases(sql::Connection& connection) {
 
 void report_server(sql::Connection& connection, std::span<const std::string> databases,
                    const Report& report) {
-  SwitchedSheet& sheet = report.sheet;
+  SwitchedMetricsBuilder& builder = report.builder;
   begin_resource(report, {});
-  sheet.add("postgresql.database.count", databases.size());
+  builder.add("postgresql.database.count", databases.size());
   const auto version = connection.query("SHOW server_version_num");
   const bool is_since_17 =
       version && !version->empty() && version->number(0, "server_version_num") >= 170'000;
@@ -220,10 +220,10 @@ void report_server(sql::Connection& connection, std::span<const std::string> dat
   add_only_row(connection, archive, report);
   sql::Rows rows = ask(connection, replicas, report);
   for (size_t row = 0; row < rows.size(); ++row)
-    add_row(rows, row, replicas, sheet, {{"replication_client", rows.text(row, "client")}});
+    add_row(rows, row, replicas, builder, {{"replication_client", rows.text(row, "client")}});
   rows = ask(connection, locks, report);
   for (size_t row = 0; row < rows.size(); ++row) {
-    add_row(rows, row, locks, sheet,
+    add_row(rows, row, locks, builder,
             {{"relation", rows.text(row, "relname")},
              {"mode", rows.text(row, "mode")},
              {"lock_type", rows.text(row, "locktype")}});
@@ -233,21 +233,21 @@ void report_server(sql::Connection& connection, std::span<const std::string> dat
   for (size_t row = 0; row < rows.size(); ++row) {
     if (!contains(databases, rows.text(row, "datname"))) continue;
     begin_resource(report, {{"postgresql.database.name", rows.text(row, "datname")}});
-    add_row(rows, row, statements, sheet);
+    add_row(rows, row, statements, builder);
   }
 }
 
 void report_database(sql::Connection& connection, const std::string& name, const Report& report) {
-  const MetricSheet::Pair database("postgresql.database.name", name);
+  const MetricsBuilder::Pair database("postgresql.database.name", name);
   begin_resource(report, {database});
   for (const Query& query : database_queries) add_only_row(connection, query, report);
   sql::Rows rows = ask(connection, functions, report);
   for (size_t row = 0; row < rows.size(); ++row)
-    add_row(rows, row, functions, report.sheet, {{"function", rows.text(row, "name")}});
+    add_row(rows, row, functions, report.builder, {{"function", rows.text(row, "name")}});
   rows = ask(connection, tables, report);
   for (size_t row = 0; row < rows.size(); ++row) {
     begin_resource(report, {database, {"postgresql.table.name", rows.text(row, "name")}});
-    add_row(rows, row, tables, report.sheet);
+    add_row(rows, row, tables, report.builder);
   }
   // As in the Collector, the table of an index is named without its schema.
   rows = ask(connection, indexes, report);
@@ -255,7 +255,7 @@ void report_database(sql::Connection& connection, const std::string& name, const
     begin_resource(report, {database,
                             {"postgresql.table.name", rows.text(row, "relname")},
                             {"postgresql.index.name", rows.text(row, "indexrelname")}});
-    add_row(rows, row, indexes, report.sheet);
+    add_row(rows, row, indexes, report.builder);
   }
 }
 

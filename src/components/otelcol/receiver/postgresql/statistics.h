@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
-#include "components/otelcol/shared/receiving/switched_sheet.h"
+#include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "components/shared/sql/connection.h"
 
 namespace alloy::otelcol::receiver_postgresql {
@@ -14,7 +14,7 @@ namespace alloy::otelcol::receiver_postgresql {
 // A query that fails is noted in `scraped`, and doesn't keep the others from being asked.
 struct Report {
   std::string instance;  // It is the value of service.instance.id.
-  SwitchedSheet& sheet;
+  SwitchedMetricsBuilder& builder;
   Scraped& scraped;
 };
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::otelcol::receiver_prometheus {
 

@@ -5,7 +5,7 @@
 
 #include <boost/asio/ip/address.hpp>
 
-#include "base/number_order.h"
+#include "base/formats/number_order.h"
 #include "components/otelcol/receiver/prometheus/kubernetes_attributes.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/otelcol/shared/unit_words.h"

@@ -75,61 +75,61 @@ std::string_view part_of(std::string_view list, std::string_view name) {
   return {};
 }
 
-void add_number(std::string_view metric, std::string_view text, SwitchedSheet& sheet,
-                SwitchedSheet::Attributes attributes = {}) {
-  if (const auto whole = parse_integer(text)) return sheet.add(metric, *whole, attributes);
-  if (const auto real = parse_double(text)) sheet.add(metric, *real, attributes);
+void add_number(std::string_view metric, std::string_view text, SwitchedMetricsBuilder& builder,
+                SwitchedMetricsBuilder::Attributes attributes = {}) {
+  if (const auto whole = parse_integer(text)) return builder.add(metric, *whole, attributes);
+  if (const auto real = parse_double(text)) builder.add(metric, *real, attributes);
 }
 
 // Some fields exist once for each database or command.
-void add_list(std::string_view name, std::string_view list, SwitchedSheet& sheet) {
+void add_list(std::string_view name, std::string_view list, SwitchedMetricsBuilder& builder) {
   const auto take_prefix = [&name](std::string_view prefix) {
     const bool has_prefix = name.starts_with(prefix);
     if (has_prefix) name.remove_prefix(prefix.size());
     return has_prefix;
   };
   if (take_prefix("cmdstat_")) {
-    add_number("redis.cmd.calls", part_of(list, "calls"), sheet, {{"cmd", name}});
-    add_number("redis.cmd.usec", part_of(list, "usec"), sheet, {{"cmd", name}});
+    add_number("redis.cmd.calls", part_of(list, "calls"), builder, {{"cmd", name}});
+    add_number("redis.cmd.usec", part_of(list, "usec"), builder, {{"cmd", name}});
   } else if (take_prefix("latency_percentiles_usec_")) {
     for (const std::string_view percentile : {"p50", "p99", "p99.9"}) {
       if (const auto microseconds = parse_double(part_of(list, percentile)))
-        sheet.add("redis.cmd.latency", *microseconds / 1e6,
-                  {{"cmd", name}, {"percentile", percentile}});
+        builder.add("redis.cmd.latency", *microseconds / 1e6,
+                    {{"cmd", name}, {"percentile", percentile}});
     }
   } else if (take_prefix("db") && parse_integer(name)) {
-    add_number("redis.db.keys", part_of(list, "keys"), sheet, {{"db", name}});
-    add_number("redis.db.expires", part_of(list, "expires"), sheet, {{"db", name}});
-    add_number("redis.db.avg_ttl", part_of(list, "avg_ttl"), sheet, {{"db", name}});
+    add_number("redis.db.keys", part_of(list, "keys"), builder, {{"db", name}});
+    add_number("redis.db.expires", part_of(list, "expires"), builder, {{"db", name}});
+    add_number("redis.db.avg_ttl", part_of(list, "avg_ttl"), builder, {{"db", name}});
   }
 }
 
-void add_states(const redis::Info& info, SwitchedSheet& sheet) {
+void add_states(const redis::Info& info, SwitchedMetricsBuilder& builder) {
   if (const std::string_view role = field_of(info, "role"); !role.empty())
-    sheet.add("redis.role", 1, {{"role", role == "master" ? "primary" : "replica"}});
+    builder.add("redis.role", 1, {{"role", role == "master" ? "primary" : "replica"}});
   // Valkey has renamed the field.
   const std::string_view mode =
       field_of(info, info.contains("redis_mode") ? "redis_mode" : "server_mode");
-  if (!mode.empty()) sheet.add("redis.mode", 1, {{"mode", mode}});
+  if (!mode.empty()) builder.add("redis.mode", 1, {{"mode", mode}});
   if (const std::string_view state = field_of(info, "cluster_state"); !state.empty())
-    sheet.add("redis.cluster.state", state == "ok" ? 1 : 0, {{"cluster_state", state}});
+    builder.add("redis.cluster.state", state == "ok" ? 1 : 0, {{"cluster_state", state}});
 }
 
 }  // namespace
 
-void add_info_metrics(const redis::Info& info, SwitchedSheet& sheet) {
-  for (const auto& [name, metric] : plain_fields) add_number(metric, field_of(info, name), sheet);
+void add_info_metrics(const redis::Info& info, SwitchedMetricsBuilder& builder) {
+  for (const auto& [name, metric] : plain_fields) add_number(metric, field_of(info, name), builder);
   for (const std::string state :
        {"sys", "sys_children", "sys_main_thread", "user", "user_children", "user_main_thread"})
-    add_number("redis.cpu.time", field_of(info, "used_cpu_" + state), sheet, {{"state", state}});
-  add_number("redis.pubsub.channel.status", field_of(info, "pubsub_channels"), sheet,
+    add_number("redis.cpu.time", field_of(info, "used_cpu_" + state), builder, {{"state", state}});
+  add_number("redis.pubsub.channel.status", field_of(info, "pubsub_channels"), builder,
              {{"redis.pubsub.channel.state", "active"}});
-  add_number("redis.pubsub.channel.status", field_of(info, "pubsubshard_channels"), sheet,
+  add_number("redis.pubsub.channel.status", field_of(info, "pubsubshard_channels"), builder,
              {{"redis.pubsub.channel.state", "shard"}});
-  add_number("redis.pubsub.pattern.status", field_of(info, "pubsub_patterns"), sheet,
+  add_number("redis.pubsub.pattern.status", field_of(info, "pubsub_patterns"), builder,
              {{"redis.pubsub.pattern.state", "active"}});
-  add_states(info, sheet);
-  for (const auto& [name, list] : info) add_list(name, list, sheet);
+  add_states(info, builder);
+  for (const auto& [name, list] : info) add_list(name, list, builder);
 }
 
 }  // namespace alloy::otelcol::receiver_redis

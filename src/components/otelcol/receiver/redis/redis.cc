@@ -115,15 +115,15 @@ class RedisScraper {
       start_ = now - std::chrono::seconds(*uptime);
     run_id_ = info["run_id"];
     uptime_ = *uptime;
-    SwitchedSheet sheet(catalog, arguments_.switches, {identity_.version, start_, now});
+    SwitchedMetricsBuilder builder(catalog, arguments_.switches, {identity_.version, start_, now});
     const std::string& version = info["redis_version"];
     const net::HostPortText address = net::split_at_port(arguments_.endpoint);
-    sheet.begin_resource(
+    builder.begin_resource(
         {{"redis.version", version.empty() ? std::string_view("unknown") : version},
          {"server.address", address.host},
          {"server.port", address.port}});
-    add_info_metrics(info, sheet);
-    return sheet.build();
+    add_info_metrics(info, builder);
+    return builder.build();
   }
 
   const Options& options_;

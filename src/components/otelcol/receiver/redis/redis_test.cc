@@ -11,7 +11,7 @@ TEST_CASE("otelcol.receiver.redis turns the fields of INFO into metrics") {
   using otelcol::receiver_redis::catalog;
   otelcol::Switches all;
   for (const otelcol::MetricKind& metric : catalog.metrics) all.metrics[std::string(metric.name)];
-  otelcol::SwitchedSheet sheet(catalog, all, {});
+  otelcol::SwitchedMetricsBuilder builder(catalog, all, {});
   otelcol::receiver_redis::add_info_metrics(
       redis::read_info("# Server\r\nserver_mode:cluster\r\nrole:slave\r\ncluster_state:fail\r\n"
                        "total_net_input_bytes:9007199254740993\r\nused_memory:much\r\n"
@@ -20,8 +20,8 @@ TEST_CASE("otelcol.receiver.redis turns the fields of INFO into metrics") {
                        "db12:keys=5,expires=2,avg_ttl=900,subexpiry=0\r\n"
                        "cmdstat_config|get:calls=3,usec=70,usec_per_call=23.33\r\n"
                        "latency_percentiles_usec_get:p50=1.5,p99.9=2000,p100=9\r\n"),
-      sheet);
-  const otelcol::TestPoints points(sheet.build());
+      builder);
+  const otelcol::TestPoints points(builder.build());
   CHECK(points.at("redis.mode{mode=cluster}") == "1");
   CHECK(points.at("redis.role{role=replica}") == "1");
   CHECK(points.at("redis.cluster.state{cluster_state=fail}") == "0");

@@ -163,7 +163,7 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::traces)) co_return;
+    if (!forwarder().has(otlp::Signal::traces)) co_return;
     const auto link = link_options(*arguments);
     if (!link) {
       logger().error("failed to start receiver", {{"err", link.error().message()}});
@@ -232,8 +232,8 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
   Task<bool> pass_spans(const otlp::Part* spans, const Arguments* arguments, StopToken stop) {
     std::shared_ptr<void> kept;
     while (!stop.stop_requested()) {
-      const auto refusal = co_await intake().take(otlp::Signal::traces, spans->encoded,
-                                                  spans->items, nullptr, "", stop, &kept);
+      const auto refusal = co_await forwarder().take(otlp::Signal::traces, spans->encoded,
+                                                     spans->items, nullptr, "", stop, &kept);
       if (!refusal || refusal->is_permanent) co_return true;
       const Duration delay = arguments->flow_control.delayed_retry.delay;
       co_await clock().sleep(refusal->retry_after.value_or(delay), stop);

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/protobuf.h"
 #include "base/text.h"
-#include "base/unicode.h"
 #include "components/otelcol/receiver/solace/transaction_event.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "net/url_escape.h"

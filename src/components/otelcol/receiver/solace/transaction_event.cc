@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/protobuf.h"
-#include "base/unicode.h"
 #include "text/hex.h"
 
 namespace alloy::otelcol::receiver_solace {

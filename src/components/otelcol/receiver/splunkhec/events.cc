@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "ottl/json_text.h"
 #include "signals/otlp/request_budget.h"
 #include "text/go_strings.h"

@@ -57,8 +57,8 @@ class EventService final : public HttpService {
   using Arguments = receiver_splunkhec::Arguments;
   static constexpr std::string_view type = "splunk_hec";
 
-  EventService(const Options&, std::shared_ptr<Intake> intake, const Arguments& arguments)
-      : HttpService(arguments.server), intake_(std::move(intake)), arguments_(arguments) {}
+  EventService(const Options&, std::shared_ptr<Forwarder> forwarder, const Arguments& arguments)
+      : HttpService(arguments.server), forwarder_(std::move(forwarder)), arguments_(arguments) {}
 
   Task<net::ServerResponse> answer(const net::ServerRequest& request) override {
     auto admitted = co_await gate().admit(request);
@@ -81,8 +81,8 @@ class EventService final : public HttpService {
     bool is_refused = false;
     for (const auto signal : {otlp::Signal::logs, otlp::Signal::metrics}) {
       const otlp::Part& part = signal == otlp::Signal::logs ? telemetry->logs : telemetry->metrics;
-      const auto refusal = co_await intake_->take(signal, part.encoded, part.items,
-                                                  admitted->client, "http", request.stop);
+      const auto refusal = co_await forwarder_->take(signal, part.encoded, part.items,
+                                                     admitted->client, "http", request.stop);
       if (refusal && !refusal->is_permanent)
         co_return hec_answer(500, R"("Internal Server Error")");
       // The client won't send the request again, so the other signal must be passed on now.
@@ -98,8 +98,8 @@ class EventService final : public HttpService {
     constexpr std::string_view scheme = "Splunk ";
     Context context{.names = &arguments_.hec_metadata_to_otel_attrs,
                     .access_token = {},
-                    .takes_logs = intake_->has(otlp::Signal::logs),
-                    .takes_metrics = intake_->has(otlp::Signal::metrics)};
+                    .takes_logs = forwarder_->has(otlp::Signal::logs),
+                    .takes_metrics = forwarder_->has(otlp::Signal::metrics)};
     const std::string_view authorization = request.headers.get("Authorization");
     if (arguments_.access_token_passthrough && authorization.starts_with(scheme))
       context.access_token = authorization.substr(scheme.size());
@@ -120,7 +120,7 @@ class EventService final : public HttpService {
     return Telemetry{.logs = std::move(logs), .metrics = {}};
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   const Arguments arguments_;
 };
 

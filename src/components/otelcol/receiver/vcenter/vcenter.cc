@@ -31,7 +31,7 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
 
  private:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
-    if (!intake().has(otlp::Signal::metrics)) co_return;
+    if (!forwarder().has(otlp::Signal::metrics)) co_return;
     const auto server = Vsphere::create(*arguments, options());
     if (!server) {
       logger().error("failed to start receiver", {{"err", server.error().message()}});
@@ -99,8 +99,8 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
     const otlp::Part part = recorder.build();
     if (part.items == 0) co_return problem;
     // Metrics that are refused aren't kept, because newer ones follow soon.
-    const auto refusal = co_await intake().take(otlp::Signal::metrics, part.encoded, part.items,
-                                                nullptr, "", std::move(stop));
+    const auto refusal = co_await forwarder().take(otlp::Signal::metrics, part.encoded, part.items,
+                                                   nullptr, "", std::move(stop));
     if (refusal) co_return fail(refusal->message);
     co_return problem;
   }

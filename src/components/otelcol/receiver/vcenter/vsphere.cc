@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
-#include "base/time_text.h"
+#include "base/time/time_layout.h"
+#include "base/time/time_text.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::receiver_vcenter {

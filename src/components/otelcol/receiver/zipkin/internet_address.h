@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/scratch.h"
+#include "base/memory/scratch.h"
 
 namespace alloy::otelcol::receiver_zipkin {
 

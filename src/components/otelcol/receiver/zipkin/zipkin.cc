@@ -28,9 +28,10 @@ class SpanService final : public HttpService {
   using Arguments = receiver_zipkin::Arguments;
   static constexpr std::string_view type = "zipkin";
 
-  SpanService(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments)
+  SpanService(const Options& options, std::shared_ptr<Forwarder> forwarder,
+              const Arguments& arguments)
       : HttpService(arguments.server),
-        intake_(std::move(intake)),
+        forwarder_(std::move(forwarder)),
         clock_(options.clock),
         tags_(arguments.parse_string_tags ? TagTypes::parsed : TagTypes::text) {}
 
@@ -41,8 +42,9 @@ class SpanService final : public HttpService {
     std::string_view transport;
     const auto spans = read(request.path, media, admitted->body, transport);
     if (!spans) co_return net::text_response(400, spans.error().message());
-    const auto refusal = co_await intake_->take(otlp::Signal::traces, spans->encoded, spans->items,
-                                                admitted->client, transport, request.stop);
+    const auto refusal =
+        co_await forwarder_->take(otlp::Signal::traces, spans->encoded, spans->items,
+                                  admitted->client, transport, request.stop);
     if (!refusal) co_return net::ServerResponse{.status = 202};
     // Grafana Alloy's answers are JSON texts.
     co_return refusal->is_permanent
@@ -71,7 +73,7 @@ class SpanService final : public HttpService {
     return read_v2_json(body, tags_);
   }
 
-  const std::shared_ptr<Intake> intake_;
+  const std::shared_ptr<Forwarder> forwarder_;
   Clock& clock_;
   const TagTypes tags_;
 };

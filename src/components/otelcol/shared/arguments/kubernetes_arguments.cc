@@ -1,7 +1,7 @@
 #include "components/otelcol/shared/arguments/kubernetes_arguments.h"
 
-#include "components/shared/kubernetes/api_client.h"
-#include "components/shared/kubernetes/url_in_cluster.h"
+#include "components/shared/kubernetes/api/api_client.h"
+#include "components/shared/kubernetes/api/url_in_cluster.h"
 
 namespace alloy::otelcol {
 

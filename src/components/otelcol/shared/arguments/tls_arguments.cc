@@ -52,7 +52,7 @@ Result<std::vector<std::string>> curves_of(const TlsSettings& settings) {
   return curves;
 }
 
-// As in Grafana Alloy, these mistakes end the component but don't refuse the configuration.
+// As in Grafana Alloy, these errors end the component but don't refuse the configuration.
 Result<> check_sources(const TlsSettings& settings) {
   const auto have_both = [](const std::string& text, const std::string& file) {
     return !text.empty() && !file.empty();
@@ -118,19 +118,20 @@ Result<net::TlsClientOptions> TlsClientArguments::options() const {
   TRY(const auto max, parse_version(settings.max_version, "max"));
   TRY(check_ciphers(settings));
   TRY(auto curves, curves_of(settings));
-  return net::TlsClientOptions{.ca_pem = settings.ca_pem,
-                               .ca_file = settings.ca_file,
-                               .cert_pem = settings.cert_pem,
-                               .cert_file = settings.cert_file,
-                               .key_pem = settings.key_pem.value,
-                               .key_file = settings.key_file,
-                               .server_name = server_name,
-                               .insecure_skip_verify = insecure_skip_verify,
-                               .min_version = min,
-                               .max_version = max,
-                               .includes_system_authorities = settings.include_system_ca_certs_pool,
-                               .cipher_suites = settings.cipher_suites,
-                               .curve_preferences = std::move(curves)};
+  return net::TlsClientOptions{
+      .ca_pem = settings.ca_pem,
+      .ca_file = settings.ca_file,
+      .cert_pem = settings.cert_pem,
+      .cert_file = settings.cert_file,
+      .key_pem = settings.key_pem.value,
+      .key_file = settings.key_file,
+      .server_name = server_name,
+      .insecure_skip_verify = insecure_skip_verify,
+      .min_version = min,
+      .max_version = max,
+      .includes_system_ca_certificates = settings.include_system_ca_certs_pool,
+      .cipher_suites = settings.cipher_suites,
+      .curve_preferences = std::move(curves)};
 }
 
 }  // namespace alloy::otelcol

@@ -29,7 +29,7 @@ TEST_CASE("otelcol clients apply what they are told about authorities, ciphers a
   settings.cipher_suites = {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"};
   settings.curve_preferences = {"P384"};
   const auto options = TlsClientArguments{.settings = settings}.options();
-  CHECK(options->includes_system_authorities);
+  CHECK(options->includes_system_ca_certificates);
   CHECK(options->cipher_suites == settings.cipher_suites);
   CHECK(options->curve_preferences == std::vector<std::string>{"CurveP384"});
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "components/shared/outgoing/direct.h"
+#include "components/shared/outgoing/write_behind.h"
 
 namespace alloy::otelcol {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "net/grpc/status.h"
 
 namespace alloy::otelcol {
@@ -52,7 +52,7 @@ void ExporterMetrics::accepted(otlp::Signal signal, size_t items) {
   if (is_backend()) return;
   registry_
       .counter(fmt::format("alloy_exporter_accepted_{}_total", otlp::items_name_of(signal)),
-               "Items that the exporter took in.", flow::in(books_of(signal)),
+               "Items that the exporter took in.", flow::in(flow_signal_of(signal)),
                {{"exporter", exporter_}})
       .add(static_cast<double>(items));
 }
@@ -68,7 +68,7 @@ void ExporterMetrics::count_sent(otlp::Signal signal, size_t items) {
            .insert({fmt::format("otelcol_exporter_sent_{}_total", otlp::items_name_of(signal)),
                     labels_of(signal)})
            .first;
-  const FlowMeaning out = flow::out(books_of(signal));
+  const FlowMeaning out = flow::out(flow_signal_of(signal));
   registry_
       .counter(name, "Items that the destination took.", role_ == Role::alone ? out : FlowMeaning(),
                labels)
@@ -90,7 +90,7 @@ void ExporterMetrics::failed(otlp::Signal signal, size_t items, const Refusal& r
   const std::string name =
       fmt::format("otelcol_exporter_send_failed_{}_total", otlp::items_name_of(signal));
   of_server_[static_cast<size_t>(signal)].emplace(name, labels);
-  const FlowMeaning lost = flow::lost(books_of(signal), "refused");
+  const FlowMeaning lost = flow::lost(flow_signal_of(signal), "refused");
   registry_
       .counter(name, "Items that could not be sent and were given up.",
                is_backend() ? FlowMeaning() : lost, std::move(labels))
@@ -106,7 +106,7 @@ void ExporterMetrics::not_queued(otlp::Signal signal, size_t items) {
   registry_
       .counter(fmt::format("otelcol_exporter_enqueue_failed_{}_total", otlp::items_name_of(signal)),
                "Items that were refused because the queue was full.",
-               flow::refused(books_of(signal), "queue_is_full"), {{"exporter", exporter_}})
+               flow::refused(flow_signal_of(signal), "queue_is_full"), {{"exporter", exporter_}})
       .add(static_cast<double>(items));
 }
 
@@ -151,8 +151,8 @@ void ExporterMetrics::watch_queue(otlp::Signal signal, QueueReadings readings) {
   registry_.function(in_flight_name, in_flight_help, MetricType::gauge,
                      std::move(readings.in_flight), labels);
   registry_.function(pending_name_of(signal), "Items that wait in the queue or are on their way.",
-                     MetricType::gauge, flow::waiting(books_of(signal)), std::move(readings.items),
-                     {{"exporter", exporter_}});
+                     MetricType::gauge, flow::waiting(flow_signal_of(signal)),
+                     std::move(readings.items), {{"exporter", exporter_}});
 }
 
 }  // namespace alloy::otelcol

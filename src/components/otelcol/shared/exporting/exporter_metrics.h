@@ -20,8 +20,8 @@ class ExporterMetrics final : public SendingObserver {
   // `exporter` is "otlp_grpc/otelcol.exporter.otlp.default"; `server` labels what was sent.
   ExporterMetrics(MetricRegistry& registry, std::string exporter);
 
-  // Telemetry passes several exporters inside a load balancer, but is in its books only once. What
-  // the backends send and lose is counted in series that stay when a backend goes.
+  // Telemetry passes several exporters inside a load balancer, but is in its flow counters only
+  // once. What the backends send and lose is counted in series that stay when a backend goes.
   enum class Role : unsigned char { alone, balancer, backend, removed_backend };
   void set_role(Role role) { role_ = role; }
 

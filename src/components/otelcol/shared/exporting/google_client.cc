@@ -22,7 +22,7 @@ std::string with_version(std::string text, const std::string& version) {
 }
 
 std::shared_ptr<cloud_tokens::TokenSource> impersonated_tokens(
-    std::shared_ptr<clouds::Surroundings> surroundings, const GoogleClientOptions& options,
+    std::shared_ptr<clouds::CloudContext> cloud_context, const GoogleClientOptions& options,
     Clock& clock) {
   cloud_tokens::Impersonation wanted{
       .url = fmt::format("https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/{}:"
@@ -31,16 +31,16 @@ std::shared_ptr<cloud_tokens::TokenSource> impersonated_tokens(
       .scope = options.scope,
       .delegates = options.delegates};
   struct Fetch {
-    static Task<Result<net::OAuth2Token>> run(std::shared_ptr<clouds::Surroundings> surroundings,
+    static Task<Result<net::OAuth2Token>> run(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               cloud_tokens::Impersonation wanted, StopToken stop) {
-      CO_TRY(auto own, co_await cloud_tokens::ask_google(surroundings, "", wanted.scope, stop));
-      co_return co_await cloud_tokens::impersonate(surroundings, std::move(wanted), std::move(own),
+      CO_TRY(auto own, co_await cloud_tokens::ask_google(cloud_context, "", wanted.scope, stop));
+      co_return co_await cloud_tokens::impersonate(cloud_context, std::move(wanted), std::move(own),
                                                    std::move(stop));
     }
   };
   return std::make_shared<cloud_tokens::TokenSource>(
-      [surroundings = std::move(surroundings), wanted = std::move(wanted)](StopToken stop) {
-        return Fetch::run(surroundings, wanted, std::move(stop));
+      [cloud_context = std::move(cloud_context), wanted = std::move(wanted)](StopToken stop) {
+        return Fetch::run(cloud_context, wanted, std::move(stop));
       },
       clock);
 }
@@ -61,10 +61,10 @@ Result<std::shared_ptr<GoogleClient>> GoogleClient::create(GoogleClientOptions o
       net::grpc::Client::create(component.executor, std::move(grpc), component.clock));
   client->quota_project_ = options.quota_project;
   if (options.is_plain) return client;
-  TRY(auto surroundings, clouds::make_surroundings(component.executor, component.clock));
+  TRY(auto cloud_context, clouds::make_context(component.executor, component.clock));
   client->tokens_ = options.impersonated.empty()
-                        ? cloud_tokens::google_tokens(std::move(surroundings), "", options.scope)
-                        : impersonated_tokens(std::move(surroundings), options, component.clock);
+                        ? cloud_tokens::google_tokens(std::move(cloud_context), "", options.scope)
+                        : impersonated_tokens(std::move(cloud_context), options, component.clock);
   return client;
 }
 
@@ -100,21 +100,21 @@ Refusal google_refusal_of(std::string_view method, const net::grpc::Status& stat
   return {.code = status.code, .message = status.to_string(), .retry_after = status.retry_delay};
 }
 
-Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               StopToken stop) {
   for (const char* name : {"GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT"}) {
-    if (std::string project = surroundings->variable(name); !project.empty()) co_return project;
+    if (std::string project = cloud_context->variable(name); !project.empty()) co_return project;
   }
-  const std::string path = surroundings->variable("GOOGLE_APPLICATION_CREDENTIALS");
+  const std::string path = cloud_context->variable("GOOGLE_APPLICATION_CREDENTIALS");
   if (!path.empty()) {
-    CO_TRY(const std::string text, co_await surroundings->read(path));
+    CO_TRY(const std::string text, co_await cloud_context->read(path));
     CO_TRY(const auto document, JsonDocument::parse(text));
     std::string project(document.root()["project_id"].text());
     if (!project.empty()) co_return project;
   }
-  std::string host = surroundings->variable("GCE_METADATA_HOST");
+  std::string host = cloud_context->variable("GCE_METADATA_HOST");
   if (host.empty()) host = metadata_host;
-  const auto answer = co_await surroundings->ask_once(
+  const auto answer = co_await cloud_context->ask_once(
       {.url = fmt::format("http://{}/computeMetadata/v1/project/project-id", host),
        .headers = {{"Metadata-Flavor", "Google"}},
        .whom = clouds::Whom::machine,

@@ -50,7 +50,7 @@ Refusal google_refusal_of(std::string_view method, const net::grpc::Status& stat
 
 // The project of the credentials: as GOOGLE_CLOUD_PROJECT says, the file that
 // GOOGLE_APPLICATION_CREDENTIALS names, or the machine if it is Google's.
-Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::Surroundings> surroundings,
+Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               StopToken stop);
 
 }  // namespace alloy::otelcol

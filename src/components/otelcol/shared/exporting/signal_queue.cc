@@ -13,9 +13,9 @@
 #include "components/otelcol/shared/exporting/queue_policy.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/otelcol/shared/queue_hint.h"
-#include "components/shared/outgoing/direct.h"
 #include "components/shared/outgoing/sender.h"
 #include "components/shared/outgoing/sync_demand.h"
+#include "components/shared/outgoing/write_behind.h"
 #include "services/stop_either.h"
 
 namespace alloy::otelcol {
@@ -170,7 +170,7 @@ void SignalQueue::open() {
                                   .files = options_.files,
                                   .clock = &options_.clock,
                                   .logger = options_.logger});
-  direct_ = std::make_shared<outgoing::Direct>(log_, options_.clock);
+  write_behind_ = std::make_shared<outgoing::WriteBehind>(log_, options_.clock);
   batcher_ = std::make_unique<Batcher>(
       Batcher::Options{.signal = options_.signal,
                        .log = log_,
@@ -183,7 +183,7 @@ void SignalQueue::open() {
   apply_rules();
   set_readers(/*is_opening=*/true);
   disk_bytes_max_ = outgoing::queue_bytes_max(*options_.files, place.path(), log_->stats().bytes);
-  if (running_) tasks_.spawn(outgoing::Direct::run(direct_, running_->get_token()));
+  if (running_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, running_->get_token()));
   if (const auto usable = log_->check_folder(); !usable && options_.outages)
     options_.outages->broken(this, "can't open the sending queue: " + usable.error().message());
 }
@@ -221,7 +221,7 @@ void SignalQueue::apply_rules() {
                (options_.sync_demand != nullptr && options_.sync_demand->exists());
   const size_t at_once = queue.concurrency().usual;
   log_->set_synced(is_synced_);
-  direct_->set_limit(at_once);
+  write_behind_->set_limit(at_once);
   using enum BatchFile::Safety;
   batcher_->set_rules({.batch = queue.batch.value_or(QueueBatchArguments()),
                        .unwritten_max = at_once,
@@ -294,17 +294,17 @@ void SignalQueue::add(const otlp::Batch& batch) {
     if (!had_open && batcher_->has_open()) batch_opened_.notify();
     return;
   }
-  using enum outgoing::Direct::Wait;
+  using enum outgoing::WriteBehind::Wait;
   const DeliveryPointer delivery = settings_.queue.wait_for_result ? nullptr : batch.delivery;
   const uint64_t sequence =
-      direct_->add({.info = queue_record_info(batch.items, batch.encoded.size()),
-                    .head = queue_record_head(content),
-                    .body = {&batch.encoded, 1},
-                    .memory = has_own_memory(batch) ? batch.memory : nullptr,
-                    .delivery = delivery,
-                    .wait = !delivery         ? not_at_all
-                            : batch.is_stored ? longer
-                                              : briefly});
+      write_behind_->add({.info = queue_record_info(batch.items, batch.encoded.size()),
+                          .head = queue_record_head(content),
+                          .body = {&batch.encoded, 1},
+                          .memory = has_own_memory(batch) ? batch.memory : nullptr,
+                          .delivery = delivery,
+                          .wait = !delivery         ? not_at_all
+                                  : batch.is_stored ? longer
+                                                    : briefly});
   note_record(sequence, batch);
 }
 
@@ -403,7 +403,7 @@ Task<> SignalQueue::run(StopToken stop) {
   is_stopping_ = false;
   const StopToken over = running_.emplace().get_token();
   start_outlets();
-  if (direct_) tasks_.spawn(outgoing::Direct::run(direct_, over));
+  if (write_behind_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, over));
   tasks_.spawn(close_batches(over));
   return serve(std::move(stop));
 }
@@ -470,7 +470,7 @@ void SignalQueue::give_back() {
   for (const Blocked& each : blocked)
     each.batch.delivery ? each.batch.delivery->fail(stop_refusal()) : add(each.batch);
   if (batcher_) batcher_->close_all();
-  if (log_) log_->write_lent();
+  if (log_) log_->write_borrowed();
   awaited.swap(awaited_);
   for (const auto& [sequence, each] : awaited) each.delivery->fail(stop_refusal());
 }
@@ -487,7 +487,7 @@ void SignalQueue::discard() {
   const MutexLock lock(mutex_);
   for (const Outlet& outlet : outlets_) outlet.sender->set_queues({});
   batcher_.reset();
-  direct_.reset();
+  write_behind_.reset();
   log_.reset();
   if (options_.outages) options_.outages->ended(this);
   if (const auto removed = folder().destroy(); !removed)

@@ -19,7 +19,7 @@ class ComponentHost;
 }
 
 namespace alloy::outgoing {
-class Direct;
+class WriteBehind;
 class GracePeriod;
 class Outages;
 class Sender;
@@ -133,7 +133,7 @@ class SignalQueue final : private RecordResults {
   std::vector<Outlet> outlets_ GUARDED_BY(mutex_);
   // These three are null until the queue is opened.
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
-  std::shared_ptr<outgoing::Direct> direct_ GUARDED_BY(mutex_);
+  std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
   std::unique_ptr<Batcher> batcher_ GUARDED_BY(mutex_);
   bool is_synced_ GUARDED_BY(mutex_) = false;
   uint64_t disk_bytes_max_ GUARDED_BY(mutex_) = 0;

@@ -32,7 +32,7 @@ std::vector<size_t> sort_by_outputs(const std::vector<std::vector<size_t>>& outp
 }  // namespace
 
 Result<std::unique_ptr<Chain>> Chain::create(const OperatorList& settings,
-                                             const Surroundings& around) {
+                                             const OperatorContext& around) {
   auto chain = std::make_unique<Chain>();
   for (const auto& each : settings) {
     std::vector<Object::Member> members;

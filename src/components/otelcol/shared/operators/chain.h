@@ -18,7 +18,7 @@ using OperatorList = std::vector<std::map<std::string, Value>>;
 class Chain {
  public:
   static Result<std::unique_ptr<Chain>> create(const OperatorList& settings,
-                                               const Surroundings& around);
+                                               const OperatorContext& around);
 
   // From any thread: puts the records in, and what comes through into the batch.
   void process(std::span<Entry> entries, Batch& batch);

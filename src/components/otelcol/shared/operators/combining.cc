@@ -23,7 +23,7 @@ std::optional<Expression> compile_setting(Settings& settings, std::string_view n
 // Drops what its expression holds for.
 class Filter final : public Transformer {
  public:
-  Filter(Settings& settings, const Surroundings& around)
+  Filter(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "filter", around), expression_(compile_setting(settings, "expr")) {
     if (const Value* ratio = settings.value("drop_ratio"); ratio && ratio->is_number())
       ratio_ = ratio->as_number().as_floating();
@@ -55,7 +55,7 @@ class Filter final : public Transformer {
 // Passes each record to the destination of the first route that matches.
 class Router final : public Operator {
  public:
-  Router(Settings& settings, const Surroundings& around)
+  Router(Settings& settings, const OperatorContext& around)
       : Operator(settings, "router"), around_(around) {
     const std::vector<std::string> usual = settings.texts("default");
     const Value* routes = settings.value("routes");
@@ -148,7 +148,7 @@ class Router final : public Operator {
     }
   }
 
-  Surroundings around_;
+  OperatorContext around_;
   std::vector<Route> routes_;
   std::vector<Operator*> next_;
 };
@@ -169,13 +169,13 @@ RecombineSettings read_recombining(Settings& settings) {
   read.sources_max =
       static_cast<size_t>(std::max<int64_t>(settings.integer("max_sources", 1000), 1));
   read.bytes_max = settings.bytes("max_log_size");
-  read.patience = settings.duration("force_flush_period", read.patience);
+  read.timeout = settings.duration("force_flush_period", read.timeout);
   return read;
 }
 
 class Recombine final : public Transformer {
  public:
-  Recombine(Settings& settings, const Surroundings& around)
+  Recombine(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "recombine", around),
         first_(compile_setting(settings, "is_first_entry")),
         last_(compile_setting(settings, "is_last_entry")) {
@@ -187,9 +187,9 @@ class Recombine final : public Transformer {
                         [this](Entry& entry, Batch& batch) { pass(entry, batch); });
   }
 
-  std::optional<Duration> flush_interval() const override { return recombiner_->patience() / 5; }
+  std::optional<Duration> flush_interval() const override { return recombiner_->timeout() / 5; }
   void flush(SteadyTime now, Batch& batch) override {
-    recombiner_->flush(now == SteadyTime::max() ? now : now - recombiner_->patience(), batch);
+    recombiner_->flush(now == SteadyTime::max() ? now : now - recombiner_->timeout(), batch);
   }
 
  private:

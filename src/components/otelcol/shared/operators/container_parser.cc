@@ -37,7 +37,7 @@ std::string_view take_word(std::string_view& text) {
 
 }  // namespace
 
-ContainerParser::ContainerParser(Settings& settings, const Surroundings& around)
+ContainerParser::ContainerParser(Settings& settings, const OperatorContext& around)
     : Parser(settings, "container", around),
       clock_(around.clock),
       format_(settings.text("format")),

@@ -4,17 +4,17 @@
 
 #include "components/otelcol/shared/operators/parser.h"
 #include "components/otelcol/shared/operators/recombiner.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::operators {
 
 class ContainerParser final : public Parser {
  public:
-  ContainerParser(Settings& settings, const Surroundings& around);
+  ContainerParser(Settings& settings, const OperatorContext& around);
 
-  std::optional<Duration> flush_interval() const override { return recombiner_.patience() / 5; }
+  std::optional<Duration> flush_interval() const override { return recombiner_.timeout() / 5; }
   void flush(SteadyTime now, Batch& batch) override {
-    recombiner_.flush(now == SteadyTime::max() ? now : now - recombiner_.patience(), batch);
+    recombiner_.flush(now == SteadyTime::max() ? now : now - recombiner_.timeout(), batch);
   }
   bool is_cut_line(std::string_view line) const override;
 

@@ -7,7 +7,7 @@
 
 #include "components/otelcol/shared/operators/expression_times.h"
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::operators {
 namespace {

@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
 #include "base/duration.h"
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/civil_time.h"
+#include "base/time/time_layout.h"
 #include "text/named_time_zone.h"
 
 namespace alloy::otelcol::operators {

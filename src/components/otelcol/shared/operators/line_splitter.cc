@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
-#include "base/unicode.h"
 
 namespace alloy::otelcol::operators {
 

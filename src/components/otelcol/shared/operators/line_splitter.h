@@ -8,7 +8,7 @@
 
 #include "components/shared/file_tail/text_encoding.h"
 #include "schema/fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::operators {
 

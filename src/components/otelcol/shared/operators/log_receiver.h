@@ -65,8 +65,8 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
       const Options& own = this->options();
       return open_log_server(given.options,
                              std::make_shared<const LogServerShared>(
-                                 this->intake(), given.chain, own.clock, own.logger, own.metrics,
-                                 own.executor, this->entrance().admission(), names_));
+                                 this->forwarder(), given.chain, own.clock, own.logger, own.metrics,
+                                 own.executor, this->servers().admission(), names_));
     });
   }
   void start_listeners() override {

@@ -52,22 +52,22 @@ class RecordSink final : public incoming::LineSink {
   }
 
   // The arguments may say how long to try.
-  Task<Result<>> pass_on(Duration patience, StopToken stop) override {
+  Task<Result<>> pass_on(Duration timeout, StopToken stop) override {
     if (entries_.empty()) co_return Result<>();
     const otlp::Part part = process();
     refused_records_ = part.items;
     const RetryArguments& retry = options_.retry;
     if (retry.enabled)
-      patience = retry.max_elapsed_time > 0s ? retry.max_elapsed_time : Duration::max();
+      timeout = retry.max_elapsed_time > 0s ? retry.max_elapsed_time : Duration::max();
     const SteadyTime begun = shared_->clock.steady();
     std::shared_ptr<void> kept;
     for (Backoff backoff(retry.initial_interval, retry.max_interval);;) {
-      const auto refusal = co_await shared_->intake->take(otlp::Signal::logs, part.encoded,
-                                                          part.items, nullptr, "", stop, &kept);
+      const auto refusal = co_await shared_->forwarder->take(otlp::Signal::logs, part.encoded,
+                                                             part.items, nullptr, "", stop, &kept);
       if (!refusal) break;
       if (refusal->is_permanent) co_return fail(refusal->message, ErrorKind::invalid);
       const Duration pause = backoff.next();
-      if (stop.stop_requested() || shared_->clock.steady() - begun + pause > patience)
+      if (stop.stop_requested() || shared_->clock.steady() - begun + pause > timeout)
         co_return fail(refusal->message);
       co_await shared_->clock.sleep(pause, stop);
     }
@@ -80,7 +80,7 @@ class RecordSink final : public incoming::LineSink {
     if (records == 0) return;
     shared_->logger.error("the next component does not take records",
                           {{"records", records}, {"err", error}});
-    shared_->intake->count_dropped_records(reason, records);
+    shared_->forwarder->count_dropped_records(reason, records);
   }
 
   size_t unfinished_bytes() const override {
@@ -112,7 +112,7 @@ class RecordSink final : public incoming::LineSink {
   otlp::Part process() {
     shared_->chain->process(entries_, batch_);
     otlp::Part part = encode(batch_);
-    if (batch_.dropped > 0) shared_->intake->count_dropped_records("unreadable", batch_.dropped);
+    if (batch_.dropped > 0) shared_->forwarder->count_dropped_records("unreadable", batch_.dropped);
     clear();
     return part;
   }

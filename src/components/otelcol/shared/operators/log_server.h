@@ -8,7 +8,7 @@
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/operators/chain.h"
 #include "components/otelcol/shared/operators/line_splitter.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/shared/incoming/line_server.h"
 
 namespace alloy::otelcol::operators {
@@ -48,7 +48,7 @@ struct LogServerOptions {
 
 // State that the servers of a component share. It outlives them.
 struct LogServerShared {
-  std::shared_ptr<Intake> intake;
+  std::shared_ptr<Forwarder> forwarder;
   std::shared_ptr<Chain> chain;
   Clock& clock;
   Logger logger;

@@ -6,7 +6,7 @@
 
 namespace alloy::otelcol::operators {
 
-Transformer::Transformer(Settings& settings, std::string_view type, const Surroundings& around)
+Transformer::Transformer(Settings& settings, std::string_view type, const OperatorContext& around)
     : Operator(settings, type), around_(around) {
   const std::string on_error = settings.text("on_error", "send");
   is_quiet_ = on_error.ends_with("_quiet");
@@ -41,7 +41,7 @@ void Transformer::handle(const Error& error, Entry& entry, Batch& batch) const {
   }
 }
 
-Result<OperatorPointer> make_operator(const ObjectPointer& object, const Surroundings& around) {
+Result<OperatorPointer> make_operator(const ObjectPointer& object, const OperatorContext& around) {
   Settings settings(object);
   const std::string type = settings.text("type");
   if (type.empty()) return fail("missing required field 'type'", ErrorKind::invalid);

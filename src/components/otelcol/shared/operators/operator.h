@@ -81,7 +81,7 @@ class Operator {
 using OperatorPointer = std::unique_ptr<Operator>;
 
 // The environment in which an operator is created, besides its settings.
-struct Surroundings {
+struct OperatorContext {
   Clock& clock;
   Logger logger;
 };
@@ -100,7 +100,7 @@ class Transformer : public Operator {
   }
 
  protected:
-  Transformer(Settings& settings, std::string_view type, const Surroundings& around);
+  Transformer(Settings& settings, std::string_view type, const OperatorContext& around);
 
   virtual Result<> transform(Entry& entry, Scratch& scratch) = 0;
   // Only for those whose condition holds.
@@ -111,14 +111,14 @@ class Transformer : public Operator {
   }
   // Logs the error, and sends or drops the record as it is.
   void handle(const Error& error, Entry& entry, Batch& batch) const;
-  const Surroundings& around() const { return around_; }
+  const OperatorContext& around() const { return around_; }
 
  private:
   Result<bool> is_meant(Entry& entry, Scratch& scratch) const {
     return condition_ ? condition_->holds(entry, scratch) : Result<bool>(true);
   }
 
-  Surroundings around_;
+  OperatorContext around_;
   std::optional<Expression> condition_;
   bool is_quiet_ = false;
   bool drops_ = false;
@@ -126,6 +126,6 @@ class Transformer : public Operator {
 
 // Creates an operator by its type, such as "json_parser". Fails for unknown types and invalid
 // settings.
-Result<OperatorPointer> make_operator(const ObjectPointer& settings, const Surroundings& around);
+Result<OperatorPointer> make_operator(const ObjectPointer& settings, const OperatorContext& around);
 
 }  // namespace alloy::otelcol::operators

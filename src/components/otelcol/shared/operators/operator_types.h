@@ -10,12 +10,12 @@ namespace alloy::otelcol::operators {
 
 struct OperatorType {
   std::string_view name;
-  // Mistakes are in the settings.
-  OperatorPointer (*make)(Settings& settings, const Surroundings& around);
+  // Errors are in the settings.
+  OperatorPointer (*make)(Settings& settings, const OperatorContext& around);
 };
 
 template <class T>
-OperatorPointer make_of_type(Settings& settings, const Surroundings& around) {
+OperatorPointer make_of_type(Settings& settings, const OperatorContext& around) {
   return std::make_unique<T>(settings, around);
 }
 

@@ -21,7 +21,7 @@ void read_inner(Settings& settings, std::string_view name, std::optional<Reader>
 
 }  // namespace
 
-Parser::Parser(Settings& settings, std::string_view type, const Surroundings& around)
+Parser::Parser(Settings& settings, std::string_view type, const OperatorContext& around)
     : Transformer(settings, type, around),
       from_(settings.field("parse_from", Field::body())),
       to_(settings.field("parse_to", Field::attributes(), FieldRoots::any)),

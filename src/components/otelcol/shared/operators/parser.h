@@ -10,7 +10,7 @@ namespace alloy::otelcol::operators {
 
 class Parser : public Transformer {
  protected:
-  Parser(Settings& settings, std::string_view type, const Surroundings& around);
+  Parser(Settings& settings, std::string_view type, const OperatorContext& around);
 
   // Parses the value of the field.
   virtual Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) = 0;

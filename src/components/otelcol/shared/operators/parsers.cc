@@ -17,7 +17,7 @@
 #include "ottl/text/key_values.h"
 #include "signals/otlp/attributes_filler.h"
 #include "text/go_strings.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -52,7 +52,7 @@ Result<std::string_view> text_or_bytes_to_parse(const AnyValue& value, std::stri
 
 class JsonParser final : public Parser {
  public:
-  JsonParser(Settings& settings, const Surroundings& around)
+  JsonParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "json_parser", around), has_integers_(settings.flag("parse_ints")) {}
 
  private:
@@ -76,7 +76,7 @@ class JsonParser final : public Parser {
 // Reads a list of JSON, whose elements may have names. Objects in it stay texts.
 class JsonArrayParser final : public Parser {
  public:
-  JsonArrayParser(Settings& settings, const Surroundings& around)
+  JsonArrayParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "json_array_parser", around) {
     const std::string header = settings.text("header");
     if (header.empty()) return;
@@ -112,7 +112,7 @@ class JsonArrayParser final : public Parser {
 
 class RegexParser final : public Parser {
  public:
-  RegexParser(Settings& settings, const Surroundings& around)
+  RegexParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "regex_parser", around) {
     settings.object("cache");  // Matching is fast enough without one.
     const std::string pattern = settings.text("regex");
@@ -151,7 +151,7 @@ class RegexParser final : public Parser {
 
 class CsvParser final : public Parser {
  public:
-  CsvParser(Settings& settings, const Surroundings& around)
+  CsvParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "csv_parser", around),
         delimiter_(settings.text("delimiter", ",")),
         header_delimiter_(settings.text("header_delimiter", delimiter_)),
@@ -220,7 +220,7 @@ class CsvParser final : public Parser {
 
 class KeyValueParser final : public Parser {
  public:
-  KeyValueParser(Settings& settings, const Surroundings& around)
+  KeyValueParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "key_value_parser", around),
         between_(settings.text("delimiter", "=")),
         behind_(settings.text("pair_delimiter", " ")) {
@@ -246,7 +246,7 @@ class KeyValueParser final : public Parser {
 
 class UriParser final : public Parser {
  public:
-  UriParser(Settings& settings, const Surroundings& around)
+  UriParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "uri_parser", around) {}
 
  private:
@@ -296,11 +296,11 @@ class UriParser final : public Parser {
 template <class Reader>
 class FieldParser final : public Transformer {
  public:
-  FieldParser(Settings& settings, const Surroundings& around)
+  FieldParser(Settings& settings, const OperatorContext& around)
       : Transformer(settings, settings.text("type"), around), reader_(make(settings, around)) {}
 
  private:
-  static Reader make(Settings& settings, const Surroundings& around) {
+  static Reader make(Settings& settings, const OperatorContext& around) {
     if constexpr (std::is_same_v<Reader, TimeReader>) {
       return TimeReader(settings, around.clock);
     } else {

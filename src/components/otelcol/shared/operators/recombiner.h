@@ -23,7 +23,7 @@ struct RecombineSettings {
   size_t unmatched_max = 100;  // The maximum number of records in a group without a match; 0: none.
   size_t sources_max = 1000;
   int64_t bytes_max = 0;  // 0: no limit.
-  Duration patience = 5s;
+  Duration timeout = 5s;
 };
 
 class Recombiner {
@@ -35,7 +35,7 @@ class Recombiner {
   void add(Entry& entry, bool is_match, Batch& batch);
   // Passes on the groups that were begun before `begun_before`.
   void flush(SteadyTime begun_before, Batch& batch);
-  Duration patience() const { return settings_.patience; }
+  Duration timeout() const { return settings_.timeout; }
 
  private:
   struct Group {

@@ -137,7 +137,7 @@ ObjectPointer Settings::object(std::string_view name) {
 const Value* Settings::value(std::string_view name) { return find(name); }
 
 Result<> Settings::check() const {
-  if (!mistake_.empty()) return fail(std::string(mistake_), ErrorKind::invalid);
+  if (!error_.empty()) return fail(std::string(error_), ErrorKind::invalid);
   return {};
 }
 

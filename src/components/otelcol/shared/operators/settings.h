@@ -14,8 +14,8 @@
 
 namespace alloy::otelcol::operators {
 
-// Reads settings by name and remembers which ones were never read. The first mistake is kept, so
-// callers only check once at the end. Names that nobody reads are no mistake, as in Grafana Alloy.
+// Reads settings by name and remembers which ones were never read. The first error is kept, so
+// callers only check once at the end. Names that nobody reads are no error, as in Grafana Alloy.
 class Settings {
  public:
   explicit Settings(ObjectPointer object) : object_(std::move(object)) {}
@@ -39,9 +39,9 @@ class Settings {
   const Value* value(std::string_view name);
 
   void refuse(std::string message) {
-    if (mistake_.empty()) mistake_ = std::move(message);
+    if (error_.empty()) error_ = std::move(message);
   }
-  // Returns the first mistake.
+  // Returns the first error.
   Result<> check() const;
   // Names that were never asked for, separated by commas: settings without an effect.
   std::string unknown_names() const;
@@ -51,7 +51,7 @@ class Settings {
 
   ObjectPointer object_;
   std::set<std::string, std::less<>> asked_;
-  std::string mistake_;
+  std::string error_;
 };
 
 // A value of the configuration as one of telemetry.

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/civil_time.h"
+#include "base/time/civil_time.h"
 #include "components/otelcol/shared/operators/expression_values.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/go_strings.h"
@@ -44,7 +44,7 @@ AnyValue structured_data_of(const wire::SyslogMessage& message, Scratch& scratch
 
 }  // namespace
 
-SyslogParser::SyslogParser(Settings& settings, const Surroundings& around)
+SyslogParser::SyslogParser(Settings& settings, const OperatorContext& around)
     : Parser(settings, "syslog_parser", around),
       clock_(around.clock),
       counts_octets_(settings.flag("enable_octet_counting")),

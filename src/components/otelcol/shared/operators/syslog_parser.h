@@ -1,14 +1,14 @@
 // Reads syslog messages, also for otelcol.receiver.syslog.
 #pragma once
 
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 #include "components/otelcol/shared/operators/parser.h"
 
 namespace alloy::otelcol::operators {
 
 class SyslogParser final : public Parser {
  public:
-  SyslogParser(Settings& settings, const Surroundings& around);
+  SyslogParser(Settings& settings, const OperatorContext& around);
 
  private:
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override;

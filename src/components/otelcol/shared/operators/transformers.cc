@@ -6,7 +6,7 @@
 #include "components/otelcol/shared/operators/operator_types.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "text/go_string.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -17,7 +17,7 @@ std::unexpected<Error> refuse_missing(std::string_view what, const Field& field)
 
 class Add final : public Transformer {
  public:
-  Add(Settings& settings, const Surroundings& around)
+  Add(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "add", around),
         field_(settings.wanted_field("field", FieldRoots::any)) {
     const Value* value = settings.value("value");
@@ -56,7 +56,7 @@ enum class Transfer : uint8_t { copy, move };
 template <Transfer transfer>
 class Transferring final : public Transformer {
  public:
-  Transferring(Settings& settings, const Surroundings& around)
+  Transferring(Settings& settings, const OperatorContext& around)
       : Transformer(settings, transfer == Transfer::copy ? "copy" : "move", around),
         from_(settings.wanted_field("from", FieldRoots::any)),
         to_(settings.wanted_field("to", FieldRoots::any)) {}
@@ -76,7 +76,7 @@ class Transferring final : public Transformer {
 
 class Remove final : public Transformer {
  public:
-  Remove(Settings& settings, const Surroundings& around)
+  Remove(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "remove", around),
         field_(settings.wanted_field("field", FieldRoots::any)) {}
 
@@ -92,7 +92,8 @@ class Remove final : public Transformer {
 // Keeps some fields; of what they belong to (body, attributes, resource) nothing else stays.
 class Retain final : public Transformer {
  public:
-  Retain(Settings& settings, const Surroundings& around) : Transformer(settings, "retain", around) {
+  Retain(Settings& settings, const OperatorContext& around)
+      : Transformer(settings, "retain", around) {
     for (const std::string& text : settings.texts("fields")) {
       auto field = Field::parse(text);
       if (!field) {
@@ -128,7 +129,7 @@ class Retain final : public Transformer {
 // Puts what a map has into the map around it.
 class Flatten final : public Transformer {
  public:
-  Flatten(Settings& settings, const Surroundings& around)
+  Flatten(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "flatten", around), field_(settings.wanted_field("field")) {}
 
  private:
@@ -151,7 +152,7 @@ class Flatten final : public Transformer {
 // Makes a list a map: its elements get the keys, in order.
 class AssignKeys final : public Transformer {
  public:
-  AssignKeys(Settings& settings, const Surroundings& around)
+  AssignKeys(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "assign_keys", around),
         field_(settings.wanted_field("field")),
         keys_(settings.texts("keys")) {
@@ -180,7 +181,7 @@ class AssignKeys final : public Transformer {
 
 class RegexReplace final : public Transformer {
  public:
-  RegexReplace(Settings& settings, const Surroundings& around)
+  RegexReplace(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "regex_replace", around),
         field_(settings.wanted_field("field")),
         replacement_(settings.text("replace_with")) {
@@ -222,7 +223,7 @@ class RegexReplace final : public Transformer {
 // Takes quotes off, as Go's strconv.Unquote does.
 class Unquote final : public Transformer {
  public:
-  Unquote(Settings& settings, const Surroundings& around)
+  Unquote(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "unquote", around), field_(settings.wanted_field("field")) {}
 
  private:
@@ -241,7 +242,7 @@ class Unquote final : public Transformer {
 
 class SanitizeUtf8 final : public Transformer {
  public:
-  SanitizeUtf8(Settings& settings, const Surroundings& around)
+  SanitizeUtf8(Settings& settings, const OperatorContext& around)
       : Transformer(settings, "sanitize_utf8", around),
         field_(settings.field("field", Field::body())) {}
 
@@ -268,7 +269,7 @@ class SanitizeUtf8 final : public Transformer {
 
 class Noop final : public Transformer {
  public:
-  Noop(Settings& settings, const Surroundings& around) : Transformer(settings, "noop", around) {}
+  Noop(Settings& settings, const OperatorContext& around) : Transformer(settings, "noop", around) {}
 
  private:
   Result<> transform(Entry&, Scratch&) override { return {}; }

@@ -7,7 +7,7 @@
 
 #include "base/backoff.h"
 #include "component/tentative_host.h"
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "signals/otlp/client_keys.h"
 
 namespace alloy::otelcol {
@@ -38,7 +38,7 @@ HeldOutput::HeldOutput(const Options& component, otlp::Signal signal, Limits lim
       held_items_(component.metrics.gauge(
           "otelcol_processor_unsent_items",
           "Items that wait for a next component, counted once for each of them.",
-          flow::waiting(books_of(signal)))) {
+          flow::waiting(flow_signal_of(signal)))) {
   const MutexLock lock(mutex_);
   recover();
 }
@@ -53,7 +53,7 @@ void HeldOutput::recover() {
       component_.metrics
           .counter("otelcol_processor_unsent_files_damaged_total",
                    "Files of unsent batches that were damaged.",
-                   flow::lost(books_of(signal_), "damaged"))
+                   flow::lost(flow_signal_of(signal_), "damaged"))
           .add();
       files_.remove(number);
       continue;
@@ -291,7 +291,7 @@ void HeldOutput::lose(Lane& lane, const Entry& entry, std::string_view reason,
   component_.metrics
       .counter(fmt::format("otelcol_processor_refused_{}_total", otlp::items_name_of(signal_)),
                "Items that are lost because a next component did not take them.",
-               flow::lost(books_of(signal_)), {{"reason", std::string(reason)}})
+               flow::lost(flow_signal_of(signal_)), {{"reason", std::string(reason)}})
       .add(static_cast<double>(entry.items));
   component_.logger.error("Dropping data that a next component did not take",
                           {{"output", lane.name}, {"err", why}, {"items", entry.items}});

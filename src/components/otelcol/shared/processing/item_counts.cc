@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/processing/books.h"
+#include "components/otelcol/shared/processing/flow_signal.h"
 #include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
@@ -50,10 +50,10 @@ const ItemCounts::Metrics& ItemCounts::metrics(otlp::Signal signal) {
     if (!has_own_names) labels.emplace_back("processor", processor_);
     found.incoming = &registry_.counter(fmt::format("otelcol_{}_incoming_items_total", kind),
                                         "Number of items passed to the processor.",
-                                        flow::in(books_of(signal)), labels);
+                                        flow::in(flow_signal_of(signal)), labels);
     found.outgoing = &registry_.counter(fmt::format("otelcol_{}_outgoing_items_total", kind),
                                         "Number of items emitted from the processor.",
-                                        flow::out(books_of(signal)), labels);
+                                        flow::out(flow_signal_of(signal)), labels);
     if (has_own_names) return;
     found.duration = &registry_.histogram(
         "otelcol_processor_internal_duration_seconds",
@@ -86,7 +86,7 @@ std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal sig
   metrics
       .counter("otelcol_processor_rejected_items_total",
                "Items that the component did not take. Their sender was told.",
-               flow::refused(books_of(signal)),
+               flow::refused(flow_signal_of(signal)),
                {{"otel_signal", std::string(otlp::name_of(signal))}, {"reason", reason}})
       .add(static_cast<double>(items));
   return std::unexpected(std::move(error));

@@ -11,7 +11,7 @@
 #include "ottl/context.h"
 #include "schema/fields.h"
 #include "signals/otlp/used_fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol {
 

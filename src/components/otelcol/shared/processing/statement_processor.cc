@@ -8,12 +8,12 @@ void StatementProgram::add(const ottl::Source& source, ottl::ErrorMode error_mod
     parts_[static_cast<size_t>(source.signal)].push_back({*std::move(group), error_mode});
     return;
   }
-  if (!mistakes_.empty()) mistakes_ += "; ";
-  mistakes_ += group.error().message();
+  if (!errors_.empty()) errors_ += "; ";
+  errors_ += group.error().message();
 }
 
 Result<> StatementProgram::check() const {
-  if (!mistakes_.empty()) return fail(mistakes_, ErrorKind::invalid);
+  if (!errors_.empty()) return fail(errors_, ErrorKind::invalid);
   return {};
 }
 

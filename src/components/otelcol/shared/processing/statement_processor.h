@@ -25,9 +25,9 @@ class StatementProgram {
 
   // Adds statements. Invalid ones are omitted, and check() reports them.
   void add(const ottl::Source& source, ottl::ErrorMode error_mode);
-  // Fails with all mistakes at once.
+  // Fails with all errors at once.
   Result<> check() const;
-  // Logs the mistakes that don't keep a configuration from loading.
+  // Logs the errors that don't keep a configuration from loading.
   void log_warnings(const Logger& logger) const;
 
   // In the order in which they were added.
@@ -38,7 +38,7 @@ class StatementProgram {
 
  private:
   std::array<std::vector<Part>, otlp::signal_count> parts_;
-  std::string mistakes_;
+  std::string errors_;
 };
 
 // The arguments have the `program`.

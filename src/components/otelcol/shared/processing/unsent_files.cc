@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
-#include "base/private_storage.h"
 #include "base/protobuf.h"
+#include "base/system/private_storage.h"
 #include "signals/otlp/digest.h"
 
 namespace alloy::otelcol {

@@ -14,7 +14,7 @@
 
 #include "base/backoff.h"
 #include "component/tentative_host.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
 
 namespace alloy::otelcol {
 
@@ -23,13 +23,13 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
  public:
   // `type` is the name that Grafana Alloy's metrics have for it: "awss3".
   FetchingReceiver(Options options, std::string_view type)
-      : ComponentWith<Arguments, Exports>(std::move(options)), intake_(this->options(), type) {}
+      : ComponentWith<Arguments, Exports>(std::move(options)), forwarder_(this->options(), type) {}
 
   Result<> update(Arguments arguments) final {
     TRY(check(arguments));
     // A receiver forgets the positions of what it no longer fetches.
     if (std::exchange(is_configured_, true) && postpones_loss(this->options().host)) return {};
-    intake_.set_output(arguments.output);
+    forwarder_.set_output(arguments.output);
     arguments.output = {};  // The previous receivers must not be kept alive.
     arguments_ = std::move(arguments);
     changed_.notify();
@@ -51,7 +51,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
       source.request_stop();
       co_await receiving.join();
     }
-    intake_.set_output({});
+    forwarder_.set_output({});
   }
 
  protected:
@@ -61,7 +61,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
   // change.
   virtual Task<> receive(const Arguments* arguments, StopToken stop) = 0;
 
-  Intake& intake() { return intake_; }
+  Forwarder& forwarder() { return forwarder_; }
   // As in Grafana Alloy, nothing is fetched if there are no receivers.
   bool has_output() const { return wanted_signals() != std::array<bool, otlp::signal_count>(); }
 
@@ -73,7 +73,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
     std::shared_ptr<void> kept;
     while (!stop.stop_requested()) {
       const auto refusal =
-          co_await intake_.take(signal, encoded, items, nullptr, transport, stop, &kept);
+          co_await forwarder_.take(signal, encoded, items, nullptr, transport, stop, &kept);
       if (!refusal) co_return true;
       this->logger().warn("the next component refuses telemetry",
                           {{"err", refusal->message}, {"is_permanent", refusal->is_permanent}});
@@ -85,11 +85,11 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
  private:
   std::array<bool, otlp::signal_count> wanted_signals() const {
-    return {intake_.has(otlp::Signal::traces), intake_.has(otlp::Signal::metrics),
-            intake_.has(otlp::Signal::logs)};
+    return {forwarder_.has(otlp::Signal::traces), forwarder_.has(otlp::Signal::metrics),
+            forwarder_.has(otlp::Signal::logs)};
   }
 
-  Intake intake_;
+  Forwarder forwarder_;
   Arguments arguments_;
   bool is_configured_ = false;
   Event changed_;

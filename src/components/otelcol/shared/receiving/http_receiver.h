@@ -4,8 +4,8 @@
 //    public:
 //     using Arguments = zipkin::Arguments;  // with `server` and `output`
 //     static constexpr std::string_view type = "zipkin";
-//     Service(const Options& options, std::shared_ptr<Intake> intake, const Arguments& arguments);
-//     Task<net::ServerResponse> answer(const net::ServerRequest& request) override;
+//     Service(const Options& options, std::shared_ptr<Forwarder> forwarder, const Arguments&
+//     arguments); Task<net::ServerResponse> answer(const net::ServerRequest& request) override;
 //     static Result<> check(const Arguments& arguments);  // Optional: what validate() doesn't see.
 //   };
 //   .create = create<HttpReceiver<Service>>
@@ -82,10 +82,10 @@ class HttpReceiver final : public ListeningReceiver<typename Service::Arguments>
       listening = Listening{arguments.server.endpoint, std::move(arguments)};
     }
     return server_.update(std::move(listening), [this](const Listening& given) {
-      auto service = std::make_shared<Service>(this->options(), this->intake(), given.arguments);
+      auto service = std::make_shared<Service>(this->options(), this->forwarder(), given.arguments);
       const HttpServerArguments& server = service->gate().arguments();
-      this->entrance().check_handlers({server.auth});
-      return this->entrance().open_http(server, HttpService::handler(service));
+      this->servers().check_handlers({server.auth});
+      return this->servers().open_http(server, HttpService::handler(service));
     });
   }
   void start_listeners() override { server_.start(); }

@@ -1,5 +1,5 @@
-// The base class of receivers that open ports. They accept telemetry, pass it on through an Intake,
-// and respond once it is durable.
+// The base class of receivers that open ports. They accept telemetry, pass it on through an
+// Forwarder, and respond once it is durable.
 //
 //   class Zipkin final : public ListeningReceiver<Arguments> { listen(), start(), stop() };
 //
@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "component/start_failures.h"
-#include "components/otelcol/shared/receiving/entrance.h"
-#include "components/otelcol/shared/receiving/intake.h"
+#include "components/otelcol/shared/receiving/forwarder.h"
+#include "components/otelcol/shared/receiving/receiver_servers.h"
 
 namespace alloy::otelcol {
 
@@ -25,12 +25,12 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   // `type` is the name that Grafana Alloy's metrics have for it: "otlp", "zipkin".
   ListeningReceiver(Options options, std::string_view type)
       : AwaitingComponentWith<Arguments>(std::move(options)),
-        intake_(std::make_shared<Intake>(this->options(), type)),
-        entrance_(this->options()) {}
+        forwarder_(std::make_shared<Forwarder>(this->options(), type)),
+        servers_(this->options()) {}
 
   Task<Result<>> update(Arguments arguments) final {
     CO_TRY(check(arguments));
-    intake_->set_output(arguments.output);
+    forwarder_->set_output(arguments.output);
     arguments.output = {};  // It must not be kept alive from here.
     problem_.clear();
     unheard_.reset();
@@ -66,24 +66,24 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   }
 
  protected:
-  const std::shared_ptr<Intake>& intake() const { return intake_; }
-  Entrance& entrance() { return entrance_; }
+  const std::shared_ptr<Forwarder>& forwarder() const { return forwarder_; }
+  ReceiverServers& servers() { return servers_; }
   // As in Grafana Alloy, the server doesn't listen if there are no receivers.
   bool has_output() const {
-    return intake_->has(otlp::Signal::traces) || intake_->has(otlp::Signal::metrics) ||
-           intake_->has(otlp::Signal::logs);
+    return forwarder_->has(otlp::Signal::traces) || forwarder_->has(otlp::Signal::metrics) ||
+           forwarder_->has(otlp::Signal::logs);
   }
 
  private:
-  // Finds mistakes that `alloy validate` accepts, as in Grafana Alloy.
+  // Finds errors that `alloy validate` accepts, as in Grafana Alloy.
   virtual Result<> check(const Arguments&) { return {}; }
   // Opens, changes or closes the ports as the arguments say. They are without an output.
   virtual Task<Result<>> listen(Arguments arguments) = 0;
   virtual void start_listeners() = 0;
   virtual Task<> stop_listeners() = 0;
 
-  const std::shared_ptr<Intake> intake_;
-  Entrance entrance_;
+  const std::shared_ptr<Forwarder> forwarder_;
+  ReceiverServers servers_;
   std::string problem_;
   std::optional<Arguments> unheard_;  // Arguments whose ports couldn't all be opened.
   bool is_running_ = false;

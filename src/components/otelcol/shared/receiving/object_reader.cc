@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/backoff.h"
-#include "base/private_storage.h"
+#include "base/system/private_storage.h"
 #include "components/shared/positions.h"
 
 namespace alloy::otelcol {

@@ -1,7 +1,7 @@
 // Makes values of OpenTelemetry from MessagePack.
 #pragma once
 
-#include "base/message_pack.h"
+#include "base/formats/message_pack.h"
 #include "signals/otlp/any_value.h"
 #include "signals/otlp/request_budget.h"
 

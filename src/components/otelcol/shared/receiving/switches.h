@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "components/otelcol/shared/receiving/metric_sheet.h"
+#include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "schema/fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol {
 

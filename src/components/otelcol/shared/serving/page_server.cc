@@ -5,8 +5,8 @@
 namespace alloy::otelcol {
 namespace {
 
-Task<net::ServerResponse> answer_question(std::shared_ptr<const net::Handler> handler,
-                                          net::ServerRequest request) {
+Task<net::ServerResponse> answer_page_request(std::shared_ptr<const net::Handler> handler,
+                                              net::ServerRequest request) {
   if (request.method != "GET" && request.method != "HEAD")
     co_return net::text_response(405, "Method Not Allowed");
   if (handler == nullptr) co_return net::text_response(503, "Service Unavailable");
@@ -36,7 +36,7 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
     TRY(auto options, server.options());
     return net::HttpServer::create(executor_, std::move(options),
                                    [current = handler_](net::ServerRequest request) {
-                                     return answer_question(current->get(), std::move(request));
+                                     return answer_page_request(current->get(), std::move(request));
                                    });
   };
   // Other credentials are no reason to close the port.

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/azure/answers.h"
 #include "components/prometheus/exporter/azure/instance.h"
-#include "components/prometheus/exporter/azure/questions.h"
+#include "components/prometheus/exporter/azure/queries.h"
 #include "components/shared/clouds/retries.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"

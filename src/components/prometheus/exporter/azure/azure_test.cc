@@ -2,7 +2,7 @@
 
 #include "components/prometheus/exporter/azure/answers.h"
 #include "components/prometheus/exporter/azure/instance.h"
-#include "components/prometheus/exporter/azure/questions.h"
+#include "components/prometheus/exporter/azure/queries.h"
 #include "components/shared/testing/exporter_harness.h"
 
 namespace alloy {

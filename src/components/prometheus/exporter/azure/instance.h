@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "components/prometheus/exporter/azure/questions.h"
+#include "components/prometheus/exporter/azure/queries.h"
 
 namespace alloy::prometheus::exporter_azure {
 

@@ -11,7 +11,7 @@
 namespace alloy::prometheus::exporter_blackbox {
 namespace {
 
-std::string mistake(std::string_view yaml) {
+std::string error(std::string_view yaml) {
   const auto modules = read_modules(yaml);
   return modules ? "" : modules.error().message();
 }
@@ -28,31 +28,31 @@ modules:
 }
 
 TEST_CASE("prometheus.exporter.blackbox refuses modules it does not understand, with their line") {
-  CHECK(mistake("modules: {a: {prober: http, timeout: 5s}}") == "");
-  CHECK(mistake("") == "");
-  CHECK(mistake("modules: {a: {prober: http, http: {fail_if_ssl: yes, follow_redirects: off}}}") ==
+  CHECK(error("modules: {a: {prober: http, timeout: 5s}}") == "");
+  CHECK(error("") == "");
+  CHECK(error("modules: {a: {prober: http, http: {fail_if_ssl: yes, follow_redirects: off}}}") ==
         "");
-  CHECK(mistake("modules: {a: {prober: http, http: {fail_if_ssl: \"yes\"}}}") ==
+  CHECK(error("modules: {a: {prober: http, http: {fail_if_ssl: \"yes\"}}}") ==
         "yaml: unmarshal errors:\n  line 1: cannot unmarshal !!str `yes` into bool");
-  CHECK(mistake("modules: {a: {prober: http, nonsense: 1}}") ==
+  CHECK(error("modules: {a: {prober: http, nonsense: 1}}") ==
         "yaml: unmarshal errors:\n  line 1: field nonsense not found in type config.plain");
-  CHECK(mistake("modules:\n a:\n  timeout: soon\n  http:\n   fail_if_ssl: maybe") ==
+  CHECK(error("modules:\n a:\n  timeout: soon\n  http:\n   fail_if_ssl: maybe") ==
         "yaml: unmarshal errors:\n  line 3: cannot unmarshal !!str `soon` into time.Duration\n"
         "  line 5: cannot unmarshal !!str `maybe` into bool");
-  CHECK(mistake("modules: {a: {dns: {query_type: A}}}") == "query name must be set for DNS module");
-  CHECK(mistake("modules: {a: {dns: {query_name: x, query_type: QQ}}}") ==
+  CHECK(error("modules: {a: {dns: {query_type: A}}}") == "query name must be set for DNS module");
+  CHECK(error("modules: {a: {dns: {query_name: x, query_type: QQ}}}") ==
         "query type 'QQ' is not valid");
-  CHECK(mistake("modules: {a: {icmp: {ttl: 256}}}") == "\"ttl\" cannot exceed 255");
-  CHECK(mistake("modules: {a: {http: {body: a, body_file: b}}}") ==
+  CHECK(error("modules: {a: {icmp: {ttl: 256}}}") == "\"ttl\" cannot exceed 255");
+  CHECK(error("modules: {a: {http: {body: a, body_file: b}}}") ==
         "setting body and body_file both are not allowed");
-  CHECK(mistake("modules: {a: {http: {fail_if_body_matches_regexp: ['(']}}}") ==
+  CHECK(error("modules: {a: {http: {fail_if_body_matches_regexp: ['(']}}}") ==
         "\"Could not compile regular expression\" regexp=\"(\"");
-  CHECK(mistake("modules: {a: {http: {compression: gzip, headers: {accept-encoding: 'br, "
-                "gzip;q=0'}}}}")
+  CHECK(error("modules: {a: {http: {compression: gzip, headers: {accept-encoding: 'br, "
+              "gzip;q=0'}}}}")
             .starts_with("invalid configuration \"accept-encoding: br, gzip;q=0\""));
-  CHECK(mistake("modules: {a: {http: {basic_auth: {username: a}, bearer_token: b}}}")
+  CHECK(error("modules: {a: {http: {basic_auth: {username: a}, bearer_token: b}}}")
             .starts_with("at most one of basic_auth, oauth2"));
-  CHECK(mistake("modules: [").starts_with("yaml: line "));
+  CHECK(error("modules: [").starts_with("yaml: line "));
 }
 
 TEST_CASE("prometheus.exporter.blackbox shows a module without its credentials") {

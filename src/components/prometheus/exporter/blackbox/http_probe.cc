@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/prometheus/exporter/blackbox/cookie_jar.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
 #include "net/http/client/exchange_trace.h"

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "base/matchable_text.h"
+#include "base/formats/matchable_text.h"
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
-#include "base/url_credentials.h"
 #include "components/prometheus/exporter/blackbox/dns_names.h"
 #include "text/number_text.h"
 #include "values/credential_header.h"

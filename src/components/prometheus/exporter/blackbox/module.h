@@ -127,7 +127,7 @@ struct Module {
 
 using Modules = std::map<std::string, std::shared_ptr<const Module>, std::less<>>;
 
-// Errors as Grafana Alloy's library has them, several lines where there are several mistakes.
+// Errors as Grafana Alloy's library has them, several lines where there are several errors.
 // Warnings go to the logger, if there is one.
 Result<Modules> read_modules(std::string_view yaml, const Logger* logger = nullptr);
 

@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "base/matchable_text.h"
+#include "base/formats/matchable_text.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/blackbox/probe.h"
 #include "net/socket/client_connection.h"
-#include "text/regular_expression.h"
+#include "text/patterns/regular_expression.h"
 
 namespace alloy::prometheus::exporter_blackbox {
 namespace {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/prometheus/exporter/cadvisor/groups.h"
 
 namespace alloy::prometheus::exporter_cadvisor {

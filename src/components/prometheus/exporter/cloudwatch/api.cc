@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
-#include "base/environment.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/cloudwatch/places.h"
 #include "components/shared/aws/signed_client.h"
@@ -13,7 +13,7 @@
 #include "net/url.h"
 #include "text/json_document.h"
 #include "text/number_text.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 #include "text/xml.h"
 
 namespace alloy::prometheus::exporter_cloudwatch {
@@ -46,22 +46,21 @@ Error error_of(const net::Response& response) {
                                     : fmt::format("{}: {}", refusal.code, refusal.message));
 }
 
-// The beginning of a question for resources; what follows ends the object.
-std::string resource_question(const Service& service,
-                              const std::map<std::string, std::string>& tags) {
-  std::string question = R"({"ResourcesPerPage":100,"ResourceTypeFilters":[)";
+// The beginning of a query for resources; what follows ends the object.
+std::string resource_query(const Service& service, const std::map<std::string, std::string>& tags) {
+  std::string api_query = R"({"ResourcesPerPage":100,"ResourceTypeFilters":[)";
   for (const std::string_view type : split(service.resources, ' ')) {
-    if (!question.ends_with('[')) question += ',';
-    append_json_string(question, type);
+    if (!api_query.ends_with('[')) api_query += ',';
+    append_json_string(api_query, type);
   }
-  question += R"(],"TagFilters":[)";
+  api_query += R"(],"TagFilters":[)";
   for (const auto& [name, value] : tags) {
-    if (!question.ends_with('[')) question += ',';
-    question += R"({"Key":)";
-    append_json_string(question, name);
-    question += '}';
+    if (!api_query.ends_with('[')) api_query += ',';
+    api_query += R"({"Key":)";
+    append_json_string(api_query, name);
+    api_query += '}';
   }
-  return question + "]";
+  return api_query + "]";
 }
 
 void write_metric(const Metric& metric, CborWriter& out) {
@@ -127,7 +126,7 @@ Task<Result<std::string>> Api::post(std::string service, std::string path, net::
   }
 }
 
-Task<Result<CborValue>> Api::ask_cloudwatch(std::string operation, CborWriter question,
+Task<Result<CborValue>> Api::ask_cloudwatch(std::string operation, CborWriter api_query,
                                             StopToken stop) {
   net::Headers headers;
   headers.set("Content-Type", "application/cbor");
@@ -136,7 +135,7 @@ Task<Result<CborValue>> Api::ask_cloudwatch(std::string operation, CborWriter qu
   CO_TRY(
       const std::string answer,
       co_await post("monitoring", "/service/GraniteServiceVersion20100801/operation/" + operation,
-                    std::move(headers), question.bytes(), std::move(stop)));
+                    std::move(headers), api_query.bytes(), std::move(stop)));
   co_return parse_cbor(answer);
 }
 
@@ -192,10 +191,10 @@ Task<Result<std::vector<Resource>>> Api::find_resources(const Service* service,
   if (service->metrics == "AWS/AutoScaling") {
     CO_TRY(found, co_await find_scaling_groups(stop));
   } else if (!service->resources.empty()) {
-    const std::string question = resource_question(*service, tags);
+    const std::string api_query = resource_query(*service, tags);
     std::string token;
     for (int page = 0; page < pages_max; ++page) {
-      std::string body = question;
+      std::string body = api_query;
       if (!token.empty()) {
         body += R"(,"PaginationToken":)";
         append_json_string(body, token);
@@ -232,14 +231,14 @@ Task<Result<std::vector<Metric>>> Api::list_metrics(std::string service, std::st
   std::vector<Metric> found;
   std::string token;
   for (int page = 0; page < pages_max; ++page) {
-    CborWriter question;
-    question.map(2 + (recently_active_only ? 1 : 0) + (token.empty() ? 0 : 1));
-    question.text("Namespace").text(service).text("MetricName").text(name);
-    if (recently_active_only) question.text("RecentlyActive").text("PT3H");
-    if (!token.empty()) question.text("NextToken").text(token);
+    CborWriter api_query;
+    api_query.map(2 + (recently_active_only ? 1 : 0) + (token.empty() ? 0 : 1));
+    api_query.text("Namespace").text(service).text("MetricName").text(name);
+    if (recently_active_only) api_query.text("RecentlyActive").text("PT3H");
+    if (!token.empty()) api_query.text("NextToken").text(token);
     ++counts_.list_metrics;
     CO_TRY(const CborValue answer,
-           co_await ask_cloudwatch("ListMetrics", std::move(question), stop));
+           co_await ask_cloudwatch("ListMetrics", std::move(api_query), stop));
     for (const CborValue& item : answer["Metrics"].elements) found.push_back(read_metric(item));
     token = answer["NextToken"].text;
     if (token.empty()) break;
@@ -247,25 +246,25 @@ Task<Result<std::vector<Metric>>> Api::list_metrics(std::string service, std::st
   co_return found;
 }
 
-Task<Result<std::vector<std::optional<Point>>>> Api::get_data(std::vector<Question> questions,
+Task<Result<std::vector<std::optional<Point>>>> Api::get_data(std::vector<Query> queries,
                                                               int64_t start, int64_t end,
                                                               StopToken stop) {
-  std::vector<std::optional<Point>> points(questions.size());
-  counts_.metrics_requested += questions.size();
+  std::vector<std::optional<Point>> points(queries.size());
+  counts_.metrics_requested += queries.size();
   std::string token;
   for (int page = 0; page < pages_max; ++page) {
     CborWriter asked;
     asked.map(4 + (token.empty() ? 0 : 1));
     asked.text("StartTime").time(start).text("EndTime").time(end);
     asked.text("ScanBy").text("TimestampDescending");
-    asked.text("MetricDataQueries").array(questions.size());
-    for (size_t i = 0; i < questions.size(); ++i) {
-      const Question& question = questions[i];
+    asked.text("MetricDataQueries").array(queries.size());
+    for (size_t i = 0; i < queries.size(); ++i) {
+      const Query& api_query = queries[i];
       asked.map(3).text("Id").text(fmt::format("id_{}", i)).text("ReturnData").boolean(true);
       asked.text("MetricStat").map(3).text("Period");
-      asked.integer(static_cast<uint64_t>(question.period)).text("Stat").text(question.statistic);
+      asked.integer(static_cast<uint64_t>(api_query.period)).text("Stat").text(api_query.statistic);
       asked.text("Metric").map(3);
-      write_metric(question.metric, asked);
+      write_metric(api_query.metric, asked);
     }
     if (!token.empty()) asked.text("NextToken").text(token);
     ++counts_.get_metric_data;
@@ -288,34 +287,34 @@ Task<Result<std::vector<std::optional<Point>>>> Api::get_data(std::vector<Questi
   co_return points;
 }
 
-std::vector<CborWriter> statistics_questions(const Question& question,
-                                             const std::vector<std::string>& statistics,
-                                             int64_t start, int64_t end) {
+std::vector<CborWriter> statistics_queries(const Query& api_query,
+                                           const std::vector<std::string>& statistics,
+                                           int64_t start, int64_t end) {
   std::vector<std::string> plain;
   std::vector<std::string> other;
   for (const std::string& name : statistics) (is_plain(name) ? plain : other).push_back(name);
-  std::vector<CborWriter> questions;
+  std::vector<CborWriter> queries;
   for (const auto& [member, names] :
        {std::pair<std::string_view, const std::vector<std::string>&>("Statistics", plain),
         {"ExtendedStatistics", other}}) {
     if (names.empty()) continue;
-    CborWriter& asked = questions.emplace_back();
+    CborWriter& asked = queries.emplace_back();
     asked.map(7);
-    write_metric(question.metric, asked);
+    write_metric(api_query.metric, asked);
     asked.text("StartTime").time(start).text("EndTime").time(end);
-    asked.text("Period").integer(static_cast<uint64_t>(question.period));
+    asked.text("Period").integer(static_cast<uint64_t>(api_query.period));
     asked.text(member).array(names.size());
     for (const std::string& name : names) asked.text(name);
   }
-  return questions;
+  return queries;
 }
 
-Task<Result<std::map<std::string, Point>>> Api::get_statistics(Question question,
+Task<Result<std::map<std::string, Point>>> Api::get_statistics(Query api_query,
                                                                std::vector<std::string> statistics,
                                                                int64_t start, int64_t end,
                                                                StopToken stop) {
   std::map<std::string, Point> newest;
-  for (CborWriter& asked : statistics_questions(question, statistics, start, end)) {
+  for (CborWriter& asked : statistics_queries(api_query, statistics, start, end)) {
     ++counts_.get_metric_statistics;
     CO_TRY(const CborValue answer,
            co_await ask_cloudwatch("GetMetricStatistics", std::move(asked), stop));

@@ -49,7 +49,7 @@ struct Metric {
   Dimensions dimensions;
 };
 
-struct Question {
+struct Query {
   Metric metric;
   std::string statistic;
   int64_t period = 300;  // In seconds.
@@ -61,9 +61,9 @@ struct Point {
 };
 
 // The requests for values of one metric: AWS takes percentiles only in requests of their own.
-std::vector<CborWriter> statistics_questions(const Question& question,
-                                             const std::vector<std::string>& statistics,
-                                             int64_t start, int64_t end);
+std::vector<CborWriter> statistics_queries(const Query& api_query,
+                                           const std::vector<std::string>& statistics,
+                                           int64_t start, int64_t end);
 
 // All calls on one strand.
 class Api {
@@ -85,11 +85,11 @@ class Api {
   Task<Result<std::vector<Metric>>> list_metrics(std::string service, std::string name,
                                                  bool recently_active_only, StopToken stop);
   // The newest value of each, if there is any; at most 500 at a time.
-  Task<Result<std::vector<std::optional<Point>>>> get_data(std::vector<Question> questions,
+  Task<Result<std::vector<std::optional<Point>>>> get_data(std::vector<Query> queries,
                                                            int64_t start, int64_t end,
                                                            StopToken stop);
   // The newest values of one metric, by statistic.
-  Task<Result<std::map<std::string, Point>>> get_statistics(Question question,
+  Task<Result<std::map<std::string, Point>>> get_statistics(Query api_query,
                                                             std::vector<std::string> statistics,
                                                             int64_t start, int64_t end,
                                                             StopToken stop);
@@ -97,7 +97,7 @@ class Api {
  private:
   Task<Result<std::string>> post(std::string service, std::string path, net::Headers headers,
                                  std::string body, StopToken stop);
-  Task<Result<CborValue>> ask_cloudwatch(std::string operation, CborWriter question,
+  Task<Result<CborValue>> ask_cloudwatch(std::string operation, CborWriter api_query,
                                          StopToken stop);
   Task<Result<std::string>> query(std::string service, std::string form, StopToken stop);
   Task<Result<std::vector<Resource>>> find_scaling_groups(StopToken stop);

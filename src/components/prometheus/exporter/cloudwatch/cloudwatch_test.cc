@@ -117,11 +117,11 @@ TEST_CASE("metrics of CloudWatch get names of Prometheus") {
 }
 
 TEST_CASE("averages and percentiles of a metric are asked for separately, as AWS wants it") {
-  const auto questions = statistics_questions({.metric = {.service = "AWS/EC2", .name = "CPU"}},
-                                              {"Average", "p95", "Sum"}, 100, 200);
-  REQUIRE(questions.size() == 2);
-  const auto first = parse_cbor(questions[0].bytes());
-  const auto second = parse_cbor(questions[1].bytes());
+  const auto queries = statistics_queries({.metric = {.service = "AWS/EC2", .name = "CPU"}},
+                                          {"Average", "p95", "Sum"}, 100, 200);
+  REQUIRE(queries.size() == 2);
+  const auto first = parse_cbor(queries[0].bytes());
+  const auto second = parse_cbor(queries[1].bytes());
   REQUIRE(first);
   REQUIRE(second);
   CHECK((*first)["Statistics"].elements.size() == 2);

@@ -11,7 +11,7 @@ namespace alloy::prometheus::exporter_cloudwatch {
 namespace {
 
 constexpr size_t jobs_at_once_max = 5;
-constexpr size_t questions_max = 500;  // CloudWatch's limit for a request.
+constexpr size_t queries_max = 500;  // CloudWatch's limit for a request.
 
 int64_t seconds_of(Duration duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
@@ -54,16 +54,16 @@ Task<Result<>> Collection::get_values(const MetricArguments* metric, Place place
   const Window window = window_of(*metric, *place.job);
   const bool fills = metric->nil_to_zero.value_or(place.job->nil_to_zero.value_or(true));
   const bool adds_time = metric->add_cloudwatch_timestamp.value_or(place.adds_time.value_or(false));
-  for (size_t start = 0; start < wanted.size(); start += questions_max) {
+  for (size_t start = 0; start < wanted.size(); start += queries_max) {
     const std::span batch =
-        std::span(wanted).subspan(start, std::min(questions_max, wanted.size() - start));
-    std::vector<Question> questions;
+        std::span(wanted).subspan(start, std::min(queries_max, wanted.size() - start));
+    std::vector<Query> queries;
     for (Wanted& one : batch) {
-      one.question.period = window.period;
-      questions.push_back(one.question);
+      one.query.period = window.period;
+      queries.push_back(one.query);
     }
     CO_TRY(const auto points,
-           co_await place.api->get_data(std::move(questions), window.start, window.end, stop));
+           co_await place.api->get_data(std::move(queries), window.start, window.end, stop));
     for (size_t i = 0; i < batch.size(); ++i) {
       const auto& point = points[i];
       // A 0 would get the time of the scrape. Later values with times of their own would be older.
@@ -112,7 +112,7 @@ Task<Result<>> Collection::discover(const void* job, Place place, SeriesWriter* 
         series.tags.emplace(tag, is_there ? value->second : "");
       }
       for (const std::string& statistic : metric.statistics)
-        wanted.push_back({.question = {.metric = one, .statistic = statistic},
+        wanted.push_back({.query = {.metric = one, .statistic = statistic},
                           .metric = metric_name(service.metrics, metric.name, statistic),
                           .series = series});
     }
@@ -131,12 +131,12 @@ Task<Result<>> Collection::read_static(const void* job, Place place, SeriesWrite
                       .custom_tags = fixed.job.custom_tags};
   for (const MetricArguments& metric : fixed.job.metric) {
     const Window window = window_of(metric, fixed.job);
-    Question question{.metric = {.service = fixed.name_space,
-                                 .name = metric.name,
-                                 .dimensions = series.dimensions},
-                      .period = window.period};
+    Query query{.metric = {.service = fixed.name_space,
+                           .name = metric.name,
+                           .dimensions = series.dimensions},
+                .period = window.period};
     CO_TRY(const auto points,
-           co_await place.api->get_statistics(std::move(question), metric.statistics, window.start,
+           co_await place.api->get_statistics(std::move(query), metric.statistics, window.start,
                                               window.end, stop));
     for (const std::string& statistic : metric.statistics) {
       const auto point = points.find(statistic);
@@ -158,7 +158,7 @@ Task<Result<>> Collection::read_custom(const void* job, Place place, SeriesWrite
     for (const Metric& one : found) {
       if (!has_just(one.dimensions, custom.dimension_name_requirements)) continue;
       for (const std::string& statistic : metric.statistics)
-        wanted.push_back({.question = {.metric = one, .statistic = statistic},
+        wanted.push_back({.query = {.metric = one, .statistic = statistic},
                           .metric = metric_name(custom.name_space, metric.name, statistic),
                           .series = {.name = custom.label,
                                      .region = place.api->region(),

@@ -29,7 +29,7 @@ class Collection {
   };
   // One value to get, and the series that it becomes.
   struct Wanted {
-    Question question;
+    Query query;
     std::string metric;
     Series series;
   };

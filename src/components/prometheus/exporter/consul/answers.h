@@ -3,7 +3,7 @@
 
 #include "components/shared/exporter/metrics.h"
 #include "text/json_document.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::prometheus::exporter_consul {
 

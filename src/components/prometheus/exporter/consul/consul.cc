@@ -1,8 +1,8 @@
 // prometheus.exporter.consul exposes what a Consul agent knows of its cluster and its services.
 #include <fmt/format.h>
 
-#include "base/environment.h"
 #include "base/file.h"
+#include "base/system/environment.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/consul/answers.h"
 #include "components/shared/exporter/exporter.h"
@@ -88,7 +88,7 @@ class Consul final : public MetricsSource {
     for (const auto& [parameter, variable] :
          {std::pair("ns", "CONSUL_NAMESPACE"), std::pair("partition", "CONSUL_PARTITION")})
       if (std::string value = environment(variable); !value.empty())
-        surroundings_.emplace_back(parameter, std::move(value));
+        cloud_context_.emplace_back(parameter, std::move(value));
   }
 
   Task<Result<>> collect(Scrape scrape, Metrics* out) override;
@@ -96,7 +96,7 @@ class Consul final : public MetricsSource {
  private:
   enum class Consistency : unsigned char { of_agent, of_servers };
   using Add = void (*)(JsonNode, Metrics&);
-  struct Question {
+  struct Query {
     std::string_view path;
     Consistency consistency;
     Add add;
@@ -107,7 +107,7 @@ class Consul final : public MetricsSource {
                              Metrics* out);
   Task<Result<>> read_values(Scrape scrape, Metrics* out);
   // These run side by side and keep the first error in `result`.
-  Task<> read_question(Scrape scrape, const Question* question, Metrics* out, Result<>* result);
+  Task<> read_query(Scrape scrape, const Query* query, Metrics* out, Result<>* result);
   Task<> read_service_names(Scrape scrape, std::vector<std::string>* names, Metrics* out,
                             Result<>* result);
   Task<> read_service(Scrape scrape, std::string name, Metrics* out, Result<>* result);
@@ -115,7 +115,7 @@ class Consul final : public MetricsSource {
   const Arguments arguments_;
   const std::string base_;
   const SearchExpression filter_;
-  std::vector<std::pair<std::string, std::string>> surroundings_;  // Parameters of each request.
+  std::vector<std::pair<std::string, std::string>> cloud_context_;  // Parameters of each request.
   const std::unique_ptr<net::HttpClient> client_;
   Problems problems_;
 };
@@ -133,7 +133,7 @@ Task<Result<JsonDocument>> Consul::ask(Scrape scrape, std::string path, Consiste
   }
   request.timeout = std::min(arguments_.timeout, scrape.time_left());
   request.decoding = net::Decoding::none;  // The agent is near: compressing would only cost.
-  for (const auto& [name, value] : surroundings_)
+  for (const auto& [name, value] : cloud_context_)
     request.url += fmt::format("{}{}={}", request.url.contains('?') ? '&' : '?', name,
                                net::escape_query(value));
   CO_TRY(request.headers, token_headers());
@@ -161,13 +161,13 @@ Task<Result<>> Consul::read_values(Scrape scrape, Metrics* out) {
 }
 
 Task<Result<>> Consul::read(Scrape scrape, Metrics* out) {
-  static constexpr Question questions[] = {
+  static constexpr Query queries[] = {
       {"/v1/status/leader", Consistency::of_agent, add_leader},
       {"/v1/catalog/nodes", Consistency::of_servers, add_nodes},
       {"/v1/agent/members", Consistency::of_agent, add_lan_members},
       {"/v1/agent/members?wan=1", Consistency::of_agent, add_wan_members},
       {"/v1/health/state/any", Consistency::of_servers, add_checks}};
-  constexpr size_t count = std::size(questions);
+  constexpr size_t count = std::size(queries);
   const size_t limit = arguments_.concurrent_request_limit > 0
                            ? static_cast<size_t>(arguments_.concurrent_request_limit)
                            : requests_usual;
@@ -180,7 +180,7 @@ Task<Result<>> Consul::read(Scrape scrape, Metrics* out) {
   if (!is_reachable()) co_return first;
   std::vector<std::string> services;
   co_await run_side_by_side(count + 1, limit, [&](size_t i) {
-    return i < count ? read_question(scrape, &questions[i], out, &first)
+    return i < count ? read_query(scrape, &queries[i], out, &first)
                      : read_service_names(scrape, &services, out, &first);
   });
   if (arguments_.generate_health_summary && is_reachable())
@@ -192,10 +192,9 @@ Task<Result<>> Consul::read(Scrape scrape, Metrics* out) {
   co_return first;
 }
 
-Task<> Consul::read_question(Scrape scrape, const Question* question, Metrics* out,
-                             Result<>* result) {
-  keep_first(co_await read_answer(std::move(scrape), std::string(question->path),
-                                  question->consistency, question->add, out),
+Task<> Consul::read_query(Scrape scrape, const Query* query, Metrics* out, Result<>* result) {
+  keep_first(co_await read_answer(std::move(scrape), std::string(query->path), query->consistency,
+                                  query->add, out),
              result);
 }
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "component/start_rules.h"
-#include "components/prometheus/exporter/databricks/questions.h"
+#include "components/prometheus/exporter/databricks/queries.h"
 #include "components/prometheus/exporter/databricks/warehouse.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
@@ -80,28 +80,28 @@ class Databricks final : public MetricsSource {
 };
 
 Task<Result<>> Databricks::collect(Scrape scrape, Metrics* out) {
-  std::vector<sql::Question> asked(questions().begin(), questions().end());
+  std::vector<sql::Query> asked(queries().begin(), queries().end());
   if (arguments_.collect_task_retries)
-    asked.insert(asked.end(), questions_about_tasks().begin(), questions_about_tasks().end());
+    asked.insert(asked.end(), queries_about_tasks().begin(), queries_about_tasks().end());
   std::map<std::string_view, bool> worked;  // The key is the subject.
   std::map<std::string_view, bool> stages = {
       {"billing_cost", true}, {"billing_dbus", true}, {"price_changes", true}};
   bool is_up = false;
   co_await run_side_by_side(asked.size(), queries_at_once_max, [&](size_t i) -> Task<> {
-    const sql::Question& question = asked[i];
+    const sql::Query& query = asked[i];
     const SteadyTime deadline =
         std::min(scrape.deadline, real_clock().steady() + arguments_.query_timeout);
-    const auto rows = co_await warehouse_.query(
-        statement(question, seconds_of(arguments_.lookback(question.collector)),
-                  arguments_.sla_threshold_seconds),
-        deadline, scrape.stop);
-    problems_.note(question.prefix, rows ? Result<>() : std::unexpected(rows.error()));
-    if (rows) sql::add_rows(*rows, question, {}, *out);
+    const auto rows =
+        co_await warehouse_.query(statement(query, seconds_of(arguments_.lookback(query.collector)),
+                                            arguments_.sla_threshold_seconds),
+                                  deadline, scrape.stop);
+    problems_.note(query.prefix, rows ? Result<>() : std::unexpected(rows.error()));
+    if (rows) sql::add_rows(*rows, query, {}, *out);
     is_up |= rows.has_value();
-    const auto subject = worked.emplace(question.collector, true).first;
+    const auto subject = worked.emplace(query.collector, true).first;
     subject->second &= rows.has_value();
-    if (question.collector != "billing") co_return;
-    const std::string_view column = question.metrics.front().column;
+    if (query.collector != "billing") co_return;
+    const std::string_view column = query.metrics.front().column;
     stages[column.starts_with("dbus")   ? "billing_dbus"
            : column.starts_with("cost") ? "billing_cost"
                                         : "price_changes"] = rows.has_value();

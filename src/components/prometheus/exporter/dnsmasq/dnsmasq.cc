@@ -1,4 +1,4 @@
-// prometheus.exporter.dnsmasq exposes what dnsmasq counts, and the addresses it lent.
+// prometheus.exporter.dnsmasq exposes what dnsmasq counts, and the addresses it borrowed.
 #include <array>
 #include <bitset>
 

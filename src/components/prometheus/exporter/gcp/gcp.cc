@@ -229,8 +229,8 @@ Task<Result<>> Gcp::collect(Scrape scrape, Metrics* out) {
 Result<Exporter> make(Arguments arguments, const Options& options) {
   TRY(std::shared_ptr<net::HttpClient> client,
       net::HttpClient::create(options.executor.any(), {.proxy = {.from_environment = true}}));
-  TRY(auto surroundings, clouds::make_surroundings(options.executor, options.clock));
-  auto tokens = cloud_tokens::google_tokens(std::move(surroundings), "", std::string(scope));
+  TRY(auto cloud_context, clouds::make_context(options.executor, options.clock));
+  auto tokens = cloud_tokens::google_tokens(std::move(cloud_context), "", std::string(scope));
   return Exporter{// Nothing that anybody could read, as in the real program.
                   .instance = sha256_hex(options.global_id()).substr(0, 32),
                   .source = std::make_shared<Gcp>(std::move(arguments), std::move(client),

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "text/go_strings.h"
 #include "text/number_text.h"
 

@@ -262,7 +262,7 @@ Task<Result<>> GitHub::collect(Scrape scrape, Metrics* out) {
 Result<Exporter> make(Arguments arguments, const Options& options) {
   if (arguments.is_app() && (!arguments.api_token.empty() || !arguments.api_token_file.empty()))
     return fail("cannot use both token authentication and GitHub App authentication");
-  // A wrong path is a mistake in the configuration. The file itself is read for each scrape.
+  // A wrong path is an error in the configuration. The file itself is read for each scrape.
   if (!arguments.api_token_file.empty()) TRY(read_file(arguments.api_token_file));
   if (arguments.is_app()) {
     if (const auto key = read_file(arguments.github_app_key_path); !key)

@@ -11,7 +11,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
 #include "components/shared/kafka/library.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::prometheus::exporter_kafka {
 namespace {
@@ -59,7 +59,7 @@ struct Arguments {
   std::string groups_exclude_regex = "^$";
 
   static constexpr auto schema();
-  std::vector<FieldMistake> check_strictly() const {
+  std::vector<FieldError> check_strictly() const {
     if (!use_sasl || sasl_mechanism != "gssapi" || gssapi_kerberos_auth_type != "userAuth")
       return {};
     return {{"gssapi_kerberos_auth_type", no_kerberos_passwords}};

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/mongodb/driver_uri.h"
 
@@ -168,7 +168,7 @@ class LibraryClient final : public Client {
       : client_(client),
         uri_(std::move(uri)),
         options_(std::move(options)),
-        patience_(options_.deadline - real_clock().steady()) {}
+        timeout_(options_.deadline - real_clock().steady()) {}
   ~LibraryClient() override { library().client_destroy(client_); }
   LibraryClient(const LibraryClient&) = delete;
   LibraryClient& operator=(const LibraryClient&) = delete;
@@ -177,14 +177,14 @@ class LibraryClient final : public Client {
   bool set_limits(SteadyTime deadline, StopToken stop) override {
     options_.deadline = deadline;
     options_.stop = std::move(stop);
-    return deadline - real_clock().steady() < patience_ + 1s;
+    return deadline - real_clock().steady() < timeout_ + 1s;
   }
 
  private:
   mongoc_client_t* const client_;
   const DriverUri uri_;
   ClientOptions options_;
-  const Duration patience_;
+  const Duration timeout_;
 };
 
 Result<Document> LibraryClient::run(const std::string& database, const std::string& command) {

@@ -23,13 +23,13 @@ struct CollectorOptions {
   bool with_free_storage = false;
 };
 
-struct Question {
+struct Query {
   Client& client;
   const Server& server;
   const CollectorOptions& options;
   Naming& out;
 };
-using Collect = Result<>(Question question);
+using Collect = Result<>(Query query);
 
 Collect collect_collections;
 Collect collect_configuration;

@@ -24,7 +24,7 @@ Result<std::vector<std::string>> list_databases(Client& client) {
   return names;
 }
 
-// The first error of many questions. What the server refuses for one database or collection, or
+// The first error of many queries. What the server refuses for one database or collection, or
 // what has just been deleted, doesn't cost the others.
 class Answers {
  public:
@@ -71,71 +71,69 @@ Result<std::vector<Document>> aggregate(Client& client, const Collection& collec
                                  json(collection.name), stage));
 }
 
-Result<> for_each_collection(Question question, Result<> (*add)(Question, const Collection&)) {
+Result<> for_each_collection(Query query, Result<> (*add)(Query, const Collection&)) {
   Answers answers;
-  TRY(const auto collections, list_collections(question.client, answers));
+  TRY(const auto collections, list_collections(query.client, answers));
   for (const Collection& collection : collections)
-    if (!answers.take(add(question, collection))) break;
+    if (!answers.take(add(query, collection))) break;
   return answers.result();
 }
 
-Result<> add_database(Question question, const std::string& database) {
+Result<> add_database(Query query, const std::string& database) {
   TRY(const Document statistics,
-      question.client.run(
-          database, fmt::format("{{\"dbStats\": 1, \"scale\": 1{}}}",
-                                question.options.with_free_storage ? ", \"freeStorage\": 1" : "")));
-  question.out.add(statistics, "dbstats", {{"database", database}});
+      query.client.run(database,
+                       fmt::format("{{\"dbStats\": 1, \"scale\": 1{}}}",
+                                   query.options.with_free_storage ? ", \"freeStorage\": 1" : "")));
+  query.out.add(statistics, "dbstats", {{"database", database}});
   return {};
 }
 
-Result<> add_collection(Question question, const Collection& collection) {
+Result<> add_collection(Query query, const Collection& collection) {
   TRY(const auto statistics,
-      aggregate(question.client, collection,
+      aggregate(query.client, collection,
                 "{\"$collStats\": {\"latencyStats\": {\"histograms\": false}, "
                 "\"storageStats\": {\"scale\": 1}}}, {\"$project\": {"
                 "\"storageStats.wiredTiger\": 0, \"storageStats.indexDetails\": 0}}"));
   for (const Document& part : statistics) {
     OwnedLabels labels = {{"database", collection.database}, {"collection", collection.name}};
     if (part["shard"]) labels.emplace_back("shard", part["shard"].text);
-    question.out.add(part, "collstats", labels);
+    query.out.add(part, "collstats", labels);
   }
   return {};
 }
 
-Result<> add_indexes(Question question, const Collection& collection) {
-  TRY(const auto indexes, aggregate(question.client, collection, "{\"$indexStats\": {}}"));
+Result<> add_indexes(Query query, const Collection& collection) {
+  TRY(const auto indexes, aggregate(query.client, collection, "{\"$indexStats\": {}}"));
   for (const Document& index : indexes) {
     OwnedLabels labels = {{"database", collection.database},
                           {"collection", collection.name},
                           {"key_name", index["name"].text}};
-    if (question.server.role == Role::mongos) labels.emplace_back("shard", index["shard"].text);
+    if (query.server.role == Role::mongos) labels.emplace_back("shard", index["shard"].text);
     Document accesses{.kind = Document::Kind::object};
     accesses.members.emplace_back("ops", index["accesses"]["ops"]);
-    question.out.add(accesses, "indexstats.accesses", labels);
+    query.out.add(accesses, "indexstats.accesses", labels);
   }
   return {};
 }
 
 }  // namespace
 
-Result<> collect_databases(Question question) {
-  TRY(const auto databases, list_databases(question.client));
+Result<> collect_databases(Query query) {
+  TRY(const auto databases, list_databases(query.client));
   Answers answers;
   for (const std::string& database : databases)
-    if (!answers.take(add_database(question, database))) break;
+    if (!answers.take(add_database(query, database))) break;
   return answers.result();
 }
 
-Result<> collect_collections(Question question) {
-  return for_each_collection(question, add_collection);
-}
+Result<> collect_collections(Query query) { return for_each_collection(query, add_collection); }
 
-Result<> collect_indexes(Question question) { return for_each_collection(question, add_indexes); }
+Result<> collect_indexes(Query query) { return for_each_collection(query, add_indexes); }
 
-Result<> collect_shards(Question question) {
-  if (question.server.role != Role::mongos) return {};
+Result<> collect_shards(Query query) {
+  if (query.server.role != Role::mongos) return {};
   TRY(const auto counts,
-      question.client.list(
+      query.client.list(
           "config",
           "{\"aggregate\": \"collections\", \"pipeline\": [{\"$lookup\": {\"from\": \"chunks\", "
           "\"localField\": \"uuid\", \"foreignField\": \"uuid\", \"as\": \"chunks\"}}, "
@@ -144,38 +142,37 @@ Result<> collect_shards(Question question) {
   for (const Document& count : counts) {
     const std::string_view place = count.at("_id.ns").text;
     const size_t dot = std::min(place.find('.'), place.size() - 1);
-    question.out.add_own(gauge, "mongodb_shards_collection_chunks_count",
-                         "Number of chunks of a collection on a shard",
-                         {{"database", place.substr(0, dot)},
-                          {"collection", place.substr(dot + 1)},
-                          {"shard", count.at("_id.shard").text}},
-                         count["count"].number);
+    query.out.add_own(gauge, "mongodb_shards_collection_chunks_count",
+                      "Number of chunks of a collection on a shard",
+                      {{"database", place.substr(0, dot)},
+                       {"collection", place.substr(dot + 1)},
+                       {"shard", count.at("_id.shard").text}},
+                      count["count"].number);
   }
   return {};
 }
 
-Result<> collect_percona_backup(Question question) {
-  const auto configuration =
-      question.client.list("admin", "{\"find\": \"pbmConfig\", \"limit\": 1}");
+Result<> collect_percona_backup(Query query) {
+  const auto configuration = query.client.list("admin", "{\"find\": \"pbmConfig\", \"limit\": 1}");
   const bool is_there = configuration && !configuration->empty();
-  question.out.add_own(gauge, "mongodb_pbm_cluster_backup_configured",
-                       "PBM backups are configured for the cluster", {}, is_there ? 1 : 0);
+  query.out.add_own(gauge, "mongodb_pbm_cluster_backup_configured",
+                    "PBM backups are configured for the cluster", {}, is_there ? 1 : 0);
   if (!is_there) return {};
-  question.out.add_own(gauge, "mongodb_pbm_cluster_pitr_backup_enabled",
-                       "PBM PITR backups are enabled for the cluster", {},
-                       configuration->front().at("pitr.enabled").number);
+  query.out.add_own(gauge, "mongodb_pbm_cluster_pitr_backup_enabled",
+                    "PBM PITR backups are enabled for the cluster", {},
+                    configuration->front().at("pitr.enabled").number);
   TRY(const auto backups,
-      question.client.list("admin",
-                           "{\"find\": \"pbmBackups\", \"sort\": {\"start_ts\": -1}, "
-                           "\"limit\": 100}"));
+      query.client.list("admin",
+                        "{\"find\": \"pbmBackups\", \"sort\": {\"start_ts\": -1}, "
+                        "\"limit\": 100}"));
   for (const Document& backup : backups) {
     const Metrics::Pairs labels = {{"opid", backup["opid"].text},
                                    {"status", backup["status"].text},
                                    {"name", backup["name"].text}};
-    question.out.add_own(gauge, "mongodb_pbm_backup_size_bytes", "Size of PBM backup", labels,
-                         backup["size"].number);
-    question.out.add_own(gauge, "mongodb_pbm_backup_duration_seconds", "Duration of PBM backup",
-                         labels, backup["last_transition_ts"].number - backup["start_ts"].number);
+    query.out.add_own(gauge, "mongodb_pbm_backup_size_bytes", "Size of PBM backup", labels,
+                      backup["size"].number);
+    query.out.add_own(gauge, "mongodb_pbm_backup_duration_seconds", "Duration of PBM backup",
+                      labels, backup["last_transition_ts"].number - backup["start_ts"].number);
   }
   return {};
 }

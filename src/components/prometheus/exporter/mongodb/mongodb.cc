@@ -132,7 +132,8 @@ void add_time(std::string_view collector, SteadyTime start, Metrics& out) {
             {{"exporter", "mongodb"}, {"collector", collector}}, static_cast<double>(took.count()));
 }
 
-// The client of the last scrape is used again, unless it has lost its server or has less patience.
+// The client of the last scrape is used again, unless it has lost its server or has a shorter
+// timeout.
 Result<MongoDb::Connection> MongoDb::reach(const Scrape& scrape) {
   std::unique_ptr<Client> client = idle_.take();
   if (client && client->set_limits(scrape.deadline, scrape.stop))

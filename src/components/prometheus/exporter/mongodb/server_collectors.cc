@@ -53,27 +53,27 @@ Result<double> read_oplog_time(Client& client, int direction) {
   return entries.empty() ? 0 : entries.front()["ts"].number;
 }
 
-Result<> add_older_replicas(const Document& status, Question& question) {
+Result<> add_older_replicas(const Document& status, Query& query) {
   const std::string& set = status["set"].text;
   double primary_date = 0;
   for (const auto& [index, member] : status["members"].members)
     if (member["stateStr"].text == "PRIMARY") primary_date = member["optimeDate"].number;
   for (const auto& [index, member] : status["members"].members)
-    add_older_member(member, primary_date, set, question.out);
-  question.out.add_own(gauge, "mongodb_mongod_replset_my_state",
-                       "An integer between 0 and 10 that represents the replica state of the "
-                       "current member",
-                       {{"set", set}}, status["myState"].number);
-  question.out.add_own(gauge, "mongodb_mongod_replset_number_of_members",
-                       "The number of replica set members.", {{"set", set}},
-                       static_cast<double>(status["members"].members.size()));
-  if (question.server.role != Role::mongod) return {};
-  TRY(const double oldest, read_oplog_time(question.client, 1));
-  TRY(const double newest, read_oplog_time(question.client, -1));
-  question.out.add_own(gauge, "mongodb_mongod_replset_oplog_tail_timestamp",
-                       "The timestamp of the oldest change in the oplog", {}, oldest);
-  question.out.add_own(gauge, "mongodb_mongod_replset_oplog_head_timestamp",
-                       "The timestamp of the newest change in the oplog", {}, newest);
+    add_older_member(member, primary_date, set, query.out);
+  query.out.add_own(gauge, "mongodb_mongod_replset_my_state",
+                    "An integer between 0 and 10 that represents the replica state of the "
+                    "current member",
+                    {{"set", set}}, status["myState"].number);
+  query.out.add_own(gauge, "mongodb_mongod_replset_number_of_members",
+                    "The number of replica set members.", {{"set", set}},
+                    static_cast<double>(status["members"].members.size()));
+  if (query.server.role != Role::mongod) return {};
+  TRY(const double oldest, read_oplog_time(query.client, 1));
+  TRY(const double newest, read_oplog_time(query.client, -1));
+  query.out.add_own(gauge, "mongodb_mongod_replset_oplog_tail_timestamp",
+                    "The timestamp of the oldest change in the oplog", {}, oldest);
+  query.out.add_own(gauge, "mongodb_mongod_replset_oplog_head_timestamp",
+                    "The timestamp of the newest change in the oplog", {}, newest);
   return {};
 }
 
@@ -117,68 +117,68 @@ Result<Server> identify(Client& client) {
   return server;
 }
 
-Result<> collect_version(Question question) {
-  TRY(const Document build, question.client.run("admin", "{\"buildInfo\": 1}"));
+Result<> collect_version(Query query) {
+  TRY(const Document build, query.client.run("admin", "{\"buildInfo\": 1}"));
   std::string_view edition = "Community";
   for (const auto& [index, module] : build["modules"].members)
     if (module.text == "enterprise") edition = "Enterprise";
   const bool is_percona = static_cast<bool>(build["psmdbVersion"]);
-  question.out.add_own(gauge, "mongodb_version_info", "The server version",
-                       {{"mongodb", build["version"].text},
-                        {"edition", edition},
-                        {"vendor", is_percona ? "Percona" : "MongoDB"}},
-                       1);
+  query.out.add_own(gauge, "mongodb_version_info", "The server version",
+                    {{"mongodb", build["version"].text},
+                     {"edition", edition},
+                     {"vendor", is_percona ? "Percona" : "MongoDB"}},
+                    1);
   return {};
 }
 
-Result<> collect_feature_version(Question question) {
-  if (question.server.role == Role::mongos) return {};  // Only its shards have one.
+Result<> collect_feature_version(Query query) {
+  if (query.server.role == Role::mongos) return {};  // Only its shards have one.
   TRY(const Document answer,
-      question.client.run("admin", "{\"getParameter\": 1, \"featureCompatibilityVersion\": 1}"));
+      query.client.run("admin", "{\"getParameter\": 1, \"featureCompatibilityVersion\": 1}"));
   const std::string& version = answer.at("featureCompatibilityVersion.version").text;
-  question.out.add_own(gauge, "mongodb_fcv_feature_compatibility_version",
-                       "Feature compatibility version", {{"version", version}},
-                       parse_double(version).value_or(0));
+  query.out.add_own(gauge, "mongodb_fcv_feature_compatibility_version",
+                    "Feature compatibility version", {{"version", version}},
+                    parse_double(version).value_or(0));
   return {};
 }
 
-Result<> collect_diagnostics(Question question) {
+Result<> collect_diagnostics(Query query) {
   // The server's own diagnostic data contains everything, except on servers without data.
-  if (question.server.role == Role::mongod) {
-    const auto diagnostics = question.client.run("admin", "{\"getDiagnosticData\": 1}");
+  if (query.server.role == Role::mongod) {
+    const auto diagnostics = query.client.run("admin", "{\"getDiagnosticData\": 1}");
     const Document data = diagnostics ? without_blocks((*diagnostics)["data"]) : Document();
     if (data["serverStatus"]) {
-      question.out.add(data, "");
-      add_computed(data["serverStatus"], question.out);
+      query.out.add(data, "");
+      add_computed(data["serverStatus"], query.out);
       return {};
     }
   }
-  TRY(const Document status, question.client.run("admin", "{\"serverStatus\": 1}"));
-  question.out.add(status, "serverStatus");
-  add_computed(status, question.out);
+  TRY(const Document status, query.client.run("admin", "{\"serverStatus\": 1}"));
+  query.out.add(status, "serverStatus");
+  add_computed(status, query.out);
   return {};
 }
 
-Result<> collect_replicas(Question question) {
-  if (question.server.replica_set.empty()) return {};
-  TRY(const Document status, question.client.run("admin", "{\"replSetGetStatus\": 1}"));
-  question.out.add(status, "");
-  if (!question.out.with_older_names()) return {};
-  return add_older_replicas(status, question);
+Result<> collect_replicas(Query query) {
+  if (query.server.replica_set.empty()) return {};
+  TRY(const Document status, query.client.run("admin", "{\"replSetGetStatus\": 1}"));
+  query.out.add(status, "");
+  if (!query.out.with_older_names()) return {};
+  return add_older_replicas(status, query);
 }
 
-Result<> collect_configuration(Question question) {
-  if (question.server.replica_set.empty()) return {};
-  TRY(const Document answer, question.client.run("admin", "{\"replSetGetConfig\": 1}"));
-  question.out.add(answer["config"], "rs_cfg");
+Result<> collect_configuration(Query query) {
+  if (query.server.replica_set.empty()) return {};
+  TRY(const Document answer, query.client.run("admin", "{\"replSetGetConfig\": 1}"));
+  query.out.add(answer["config"], "rs_cfg");
   return {};
 }
 
-Result<> collect_operations(Question question) {
+Result<> collect_operations(Query query) {
   const auto slow =
-      std::chrono::duration_cast<std::chrono::microseconds>(question.options.slow_operation);
+      std::chrono::duration_cast<std::chrono::microseconds>(query.options.slow_operation);
   TRY(const auto operations,
-      question.client.list(
+      query.client.list(
           "admin",
           fmt::format(
               "{{\"aggregate\": 1, \"pipeline\": [{{\"$currentOp\": {{\"allUsers\": true}}}}, "
@@ -190,7 +190,7 @@ Result<> collect_operations(Question question) {
     const std::string_view place = operation["ns"].text;
     const size_t dot = place.find('.');
     if (dot == place.npos) continue;
-    std::vector<LabelView> labels(question.out.labels().begin(), question.out.labels().end());
+    std::vector<LabelView> labels(query.out.labels().begin(), query.out.labels().end());
     const Document& number = operation["opid"];
     const std::string id = number.text.empty() ? fmt::format("{}", number.integer) : number.text;
     for (const LabelView label : {LabelView("database", place.substr(0, dot)),
@@ -198,21 +198,21 @@ Result<> collect_operations(Question question) {
                                   LabelView("ns", place), LabelView("op", operation["op"].text),
                                   LabelView("opid", id), LabelView("desc", operation["desc"].text)})
       labels.push_back(label);
-    question.out.out().add(gauge, "mongodb_currentop_query_uptime",
-                           " mongodb_currentop_query_uptime currentop_query", labels,
-                           operation["microsecs_running"].number);
+    query.out.out().add(gauge, "mongodb_currentop_query_uptime",
+                        " mongodb_currentop_query_uptime currentop_query", labels,
+                        operation["microsecs_running"].number);
   }
   return {};
 }
 
-Result<> collect_top(Question question) {
-  if (question.server.role != Role::mongod) return {};
-  TRY(const Document answer, question.client.run("admin", "{\"top\": 1}"));
+Result<> collect_top(Query query) {
+  if (query.server.role != Role::mongod) return {};
+  TRY(const Document answer, query.client.run("admin", "{\"top\": 1}"));
   for (const auto& [place, usage] : answer["totals"].members) {
     const size_t dot = place.find('.');
     if (dot == place.npos || usage.kind != Document::Kind::object) continue;
-    question.out.add(usage, "top",
-                     {{"database", place.substr(0, dot)}, {"collection", place.substr(dot + 1)}});
+    query.out.add(usage, "top",
+                  {{"database", place.substr(0, dot)}, {"collection", place.substr(dot + 1)}});
   }
   return {};
 }

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/time_layout.h"
+#include "base/time/time_layout.h"
 #include "components/shared/yaml_document.h"
 
 namespace alloy::prometheus::exporter_mssql {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 #include "base/text.h"
 #include "net/socket/dial.h"
 #include "text/go_strings.h"

@@ -5,7 +5,7 @@
 #include "base/executor.h"
 #include "base/file.h"
 #include "components/prometheus/exporter/oracledb/client.h"
-#include "components/prometheus/exporter/oracledb/questions.h"
+#include "components/prometheus/exporter/oracledb/queries.h"
 #include "components/shared/exporter/client_library.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
@@ -114,9 +114,9 @@ class Oracle final : public MetricsSource {
   Task<Result<>> collect(Scrape scrape, Metrics* out) override;
 
  private:
-  Result<std::vector<Question>> load_questions();
-  Result<> read(const Place& place, const std::vector<Question>& questions,
-                const sql::Limits& limits, Metrics& out);
+  Result<std::vector<Query>> load_queries();
+  Result<> read(const Place& place, const std::vector<Query>& queries, const sql::Limits& limits,
+                Metrics& out);
   void add_own(double seconds, bool all_worked, Metrics& out);
 
   const Arguments arguments_;
@@ -129,25 +129,25 @@ double seconds_since(SteadyTime start) {
   return std::chrono::duration<double>(real_clock().steady() - start).count();
 }
 
-Result<std::vector<Question>> Oracle::load_questions() {
-  std::vector<Question> questions;
+Result<std::vector<Query>> Oracle::load_queries() {
+  std::vector<Query> queries;
   std::vector<std::string> files = arguments_.custom_metrics;
   if (arguments_.default_metrics.empty()) {
-    questions = standard_questions();
+    queries = standard_queries();
   } else {
     files.insert(files.begin(), arguments_.default_metrics);
   }
   Result<> result;
   for (const std::string& file : files) {
     const auto text = read_file(file);
-    auto more = text ? read_questions(*text) : std::unexpected(text.error());
+    auto more = text ? read_queries(*text) : std::unexpected(text.error());
     problems_.note(file, more ? Result<>() : std::unexpected(more.error()));
-    if (more) std::ranges::move(*more, std::back_inserter(questions));
+    if (more) std::ranges::move(*more, std::back_inserter(queries));
   }
-  return questions;
+  return queries;
 }
 
-Result<> Oracle::read(const Place& place, const std::vector<Question>& questions,
+Result<> Oracle::read(const Place& place, const std::vector<Query>& queries,
                       const sql::Limits& limits, Metrics& out) {
   std::vector<LabelView> labels(place.labels.begin(), place.labels.end());
   labels.emplace_back("database", place.name);
@@ -157,16 +157,16 @@ Result<> Oracle::read(const Place& place, const std::vector<Question>& questions
           connection ? 1 : 0);
   Result<> result;
   if (connection) {
-    for (const Question& question : questions) {
-      if (!question.databases.empty() && !contains(question.databases, place.name)) continue;
+    for (const Query& query : queries) {
+      if (!query.databases.empty() && !contains(query.databases, place.name)) continue;
       (*connection)
-          ->set_timeout(question.timeout > 0s ? question.timeout
-                                              : std::chrono::seconds(arguments_.query_timeout));
-      const auto rows = (*connection)->query(question.request);
-      if (rows && (!rows->empty() || question.ignores_nothing)) {
-        add_metrics(question, *rows, labels, out);
+          ->set_timeout(query.timeout > 0s ? query.timeout
+                                           : std::chrono::seconds(arguments_.query_timeout));
+      const auto rows = (*connection)->query(query.request);
+      if (rows && (!rows->empty() || query.ignores_nothing)) {
+        add_metrics(query, *rows, labels, out);
       } else {
-        result = fail(question.context + ": " +
+        result = fail(query.context + ": " +
                       std::string(rows ? "no metrics found" : rows.error().message()));
       }
     }
@@ -181,8 +181,8 @@ Result<> Oracle::read(const Place& place, const std::vector<Question>& questions
 Task<Result<>> Oracle::collect(Scrape scrape, Metrics* out) {
   const SteadyTime start = real_clock().steady();
   const sql::Limits limits{.deadline = scrape.deadline, .stop = scrape.stop};
-  CO_TRY(const std::vector<Question> questions,
-         co_await run_on_own_thread([this] { return load_questions(); }));
+  CO_TRY(const std::vector<Query> queries,
+         co_await run_on_own_thread([this] { return load_queries(); }));
   struct Answer {
     Metrics metrics;
     Result<> result;
@@ -190,7 +190,7 @@ Task<Result<>> Oracle::collect(Scrape scrape, Metrics* out) {
   std::vector<Answer> answers(places_.size());
   co_await run_side_by_side(answers.size(), databases_at_once_max, [&](size_t i) -> Task<> {
     answers[i].result = co_await run_on_own_thread(
-        [&, i] { return read(places_[i], questions, limits, answers[i].metrics); });
+        [&, i] { return read(places_[i], queries, limits, answers[i].metrics); });
   });
   bool all_worked = true;
   for (size_t i = 0; i < answers.size(); ++i) {

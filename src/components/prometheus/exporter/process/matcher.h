@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "components/prometheus/exporter/process/running_process.h"
 #include "schema/fields.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::go_template {
 struct Program;

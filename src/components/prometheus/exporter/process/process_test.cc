@@ -230,16 +230,16 @@ TEST_CASE("prometheus.exporter.process looks at processes again only if asked to
 }
 
 TEST_CASE("prometheus.exporter.process refuses matchers that can't match") {
-  const auto mistake = [](MatcherArguments rules) {
+  const auto error = [](MatcherArguments rules) {
     const auto matcher = Matcher::create(std::move(rules));
     REQUIRE_FALSE(matcher.has_value());
     return matcher.error().message();
   };
-  CHECK(mistake({}) == "process_names is invalid: no matchers provided");
+  CHECK(error({}) == "process_names is invalid: no matchers provided");
   CHECK(
-      mistake({.cmdline = {"("}})
+      error({.cmdline = {"("}})
           .starts_with("process_names is invalid: bad cmdline regex \"(\": error parsing regexp"));
-  CHECK(mistake({.name = "{{", .comm = {"x"}})
+  CHECK(error({.name = "{{", .comm = {"x"}})
             .starts_with("process_names is invalid: bad name template \"{{\": "));
 }
 

@@ -35,7 +35,7 @@ class Reader {
   size_t bytes_ = 0;
 };
 
-net::SnmpPdu question_of(net::SnmpPdu::Type type, std::span<const ObjectId> ids) {
+net::SnmpPdu query_of(net::SnmpPdu::Type type, std::span<const ObjectId> ids) {
   net::SnmpPdu pdu{.type = type};
   for (const ObjectId& id : ids) pdu.variables.push_back({.id = id});
   return pdu;
@@ -55,7 +55,7 @@ Task<Result<>> Reader::get(std::vector<ObjectId> ids) {
     const size_t count = std::min<size_t>(settings_.max_repetitions, ids.size() - at);
     CO_TRY(const net::SnmpPdu answer,
            co_await client_->ask(
-               question_of(net::SnmpPdu::Type::get, std::span(ids).subspan(at, count))));
+               query_of(net::SnmpPdu::Type::get, std::span(ids).subspan(at, count))));
     if (answer.error_status != 0) {
       // Version 1 refuses all for one that is missing, and says which.
       const auto bad = static_cast<size_t>(std::max(answer.error_index, 0));
@@ -80,9 +80,9 @@ Task<Result<Values>> Reader::walk(ObjectId start) {
   Values found;
   ObjectId last = start;
   while (found.size() < values_max) {
-    net::SnmpPdu question = question_of(type, {&last, 1});
-    if (type == Type::bulk) question.error_index = static_cast<int32_t>(settings_.max_repetitions);
-    CO_TRY(const net::SnmpPdu answer, co_await client_->ask(std::move(question)));
+    net::SnmpPdu query = query_of(type, {&last, 1});
+    if (type == Type::bulk) query.error_index = static_cast<int32_t>(settings_.max_repetitions);
+    CO_TRY(const net::SnmpPdu answer, co_await client_->ask(std::move(query)));
     // Devices end a walk with all kinds of errors.
     if (answer.error_status != 0 || answer.variables.empty()) co_return found;
     const size_t size_before = found.size();

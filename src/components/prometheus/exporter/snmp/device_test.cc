@@ -54,41 +54,41 @@ class SnmpDevice {
         values_.begin());
   }
 
-  std::string answer_to(const net::SnmpPdu& question) const {
+  std::string answer_to(const net::SnmpPdu& query) const {
     std::string found;
     const auto put = [&found](const ObjectId& id, std::string_view value) {
       found += ber::write(ber::sequence, ber::write_object_id(id) + std::string(value));
     };
     int error = 0;
-    if (question.type == net::SnmpPdu::Type::get) {
-      for (const net::SnmpVariable& variable : question.variables) {
+    if (query.type == net::SnmpPdu::Type::get) {
+      for (const net::SnmpVariable& variable : query.variables) {
         const size_t place = place_behind(variable.id);
         const bool is_there = place > 0 && values_[place - 1].first == variable.id;
         put(variable.id, is_there ? values_[place - 1].second : std::string("\x80\0", 2));
       }
     } else {
-      const size_t first = place_behind(question.variables.at(0).id);
-      const size_t count = question.type == net::SnmpPdu::Type::bulk ? 3 : 1;
+      const size_t first = place_behind(query.variables.at(0).id);
+      const size_t count = query.type == net::SnmpPdu::Type::bulk ? 3 : 1;
       for (size_t i = first; i < std::min(first + count, values_.size()); ++i)
         put(values_[i].first, values_[i].second);
       if (first == values_.size()) {
         error = 5;  // genErr.
-        put(question.variables[0].id, ber::write(ber::null, ""));
+        put(query.variables[0].id, ber::write(ber::null, ""));
       }
     }
     return ber::write(static_cast<uint8_t>(net::SnmpPdu::Type::response),
-                      ber::write_integer(question.request_id) + ber::write_integer(error) +
+                      ber::write_integer(query.request_id) + ber::write_integer(error) +
                           ber::write_integer(0) + ber::write(ber::sequence, found));
   }
 
   Task<> answer(net::UdpSocket* socket, StopToken stop) {
     std::string buffer(65536, 0);
     while (const auto received = co_await socket->receive(buffer.data(), buffer.size(), stop)) {
-      const auto question = net::read_snmp_message({buffer.data(), received->size});
-      if (!question) continue;
+      const auto query = net::read_snmp_message({buffer.data(), received->size});
+      if (!query) continue;
       socket->answer(ber::write(
           ber::sequence,
-          ber::write_integer(1) + ber::write(ber::octets, "public") + answer_to(*question)));
+          ber::write_integer(1) + ber::write(ber::octets, "public") + answer_to(*query)));
     }
   }
 

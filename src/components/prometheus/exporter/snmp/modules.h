@@ -13,7 +13,7 @@
 #include "base/duration.h"
 #include "base/error.h"
 #include "components/prometheus/exporter/snmp/protocol/ber.h"
-#include "text/search_expression.h"
+#include "text/patterns/search_expression.h"
 
 namespace alloy::prometheus::exporter_snmp {
 

@@ -13,7 +13,7 @@
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "net/url.h"
-#include "text/glob.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::prometheus::exporter_snmp {
 namespace {

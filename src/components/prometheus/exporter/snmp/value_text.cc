@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "base/civil_time.h"
 #include "base/text.h"
+#include "base/time/civil_time.h"
 #include "text/hex.h"
 
 namespace alloy::prometheus::exporter_snmp {

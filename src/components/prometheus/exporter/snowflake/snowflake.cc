@@ -2,7 +2,7 @@
 #include "base/executor.h"
 #include "base/file.h"
 #include "component/start_rules.h"
-#include "components/prometheus/exporter/snowflake/questions.h"
+#include "components/prometheus/exporter/snowflake/queries.h"
 #include "components/prometheus/exporter/snowflake/session.h"
 #include "components/shared/exporter/exporter.h"
 #include "components/shared/exporter/problems.h"
@@ -93,8 +93,8 @@ Task<Result<>> Snowflake::collect(Scrape scrape, Metrics* out) {
   problems_.note("the account", session ? Result<>() : std::unexpected(session.error()));
   bool is_up = session.has_value();
   if (session) {
-    const auto tables = table_questions(!arguments_.exclude_deleted_tables);
-    std::vector<sql::Question> asked(questions().begin(), questions().end());
+    const auto tables = table_queries(!arguments_.exclude_deleted_tables);
+    std::vector<sql::Query> asked(queries().begin(), queries().end());
     asked.insert(asked.end(), tables.begin(), tables.end());
     co_await run_side_by_side(asked.size(), queries_at_once_max, [&](size_t i) -> Task<> {
       const auto rows =

@@ -59,9 +59,9 @@ class Reader {
   bool at_line_end() const { return text_[at_] == '\n'; }
   // Every line must be ended, so the text can't end here.
   Result<> need_more() const {
-    return at_ < text_.size() ? Result<>() : mistake("unexpected end of input stream");
+    return at_ < text_.size() ? Result<>() : error("unexpected end of input stream");
   }
-  std::unexpected<Error> mistake(std::string_view what) const {
+  std::unexpected<Error> error(std::string_view what) const {
     return fail(fmt::format("text format parsing error in line {}: {}", line_, what));
   }
 
@@ -107,7 +107,7 @@ Result<> Reader::read_metadata(std::string_view keyword) {
   const std::string_view name = read_name(/*may_have_colons=*/true);
   TRY(need_more());
   if (name.empty() || (!at_line_end() && !is_blank(text_[at_]))) {
-    return mistake("invalid metric name in comment");
+    return error("invalid metric name in comment");
   }
   skip_blanks();
   TRY(need_more());
@@ -119,9 +119,9 @@ Result<> Reader::read_metadata(std::string_view keyword) {
   }
   if (keyword == "TYPE") return read_type(family);
   if (family.help)
-    return mistake(fmt::format("second HELP line for metric name {}", quote(family.name())));
+    return error(fmt::format("second HELP line for metric name {}", quote(family.name())));
   const size_t end = text_.find('\n', at_);
-  if (end == std::string_view::npos) return mistake("unexpected end of input stream");
+  if (end == std::string_view::npos) return error("unexpected end of input stream");
   family.help = text_.substr(at_, end - at_);
   at_ = end + 1;
   return {};
@@ -135,19 +135,18 @@ Result<> Reader::read_type(TextFamily& family) {
       {"gaugehistogram", FamilyType::histogram},
   };
   if (family.type) {
-    return mistake(
-        fmt::format("second TYPE line for metric name {}, or TYPE reported after samples",
-                    quote(family.name())));
+    return error(fmt::format("second TYPE line for metric name {}, or TYPE reported after samples",
+                             quote(family.name())));
   }
   const size_t end = text_.find('\n', at_);
-  if (end == std::string_view::npos) return mistake("unexpected end of input stream");
+  if (end == std::string_view::npos) return error("unexpected end of input stream");
   const std::string_view type = text_.substr(at_, end - at_);
   std::string lower(type);
   std::ranges::transform(lower, lower.begin(),
                          [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
   const auto* found =
       std::ranges::find(known, lower, &std::pair<std::string_view, FamilyType>::first);
-  if (found == std::end(known)) return mistake(fmt::format("unknown metric type {}", quote(type)));
+  if (found == std::end(known)) return error(fmt::format("unknown metric type {}", quote(type)));
   family.type = found->second;
   at_ = end + 1;
   return {};
@@ -155,7 +154,7 @@ Result<> Reader::read_type(TextFamily& family) {
 
 Result<> Reader::read_series() {
   const std::string_view name = read_name(/*may_have_colons=*/true);
-  if (name.empty()) return mistake("invalid metric name");
+  if (name.empty()) return error("invalid metric name");
   const auto [family, part] = families_.find_or_add(name);
   if (!family.type) family.type = FamilyType::unknown;
   sample_ = {.part = part};
@@ -178,20 +177,20 @@ Result<> Reader::read_labels(const TextFamily& family) {
     if (text_[at_] == '}') break;
     TRY(const std::string_view label, read_label_name(family.name()));
     if (!seen.insert(label).second) {
-      return mistake(fmt::format("duplicate label names for metric {}", quote(family.name())));
+      return error(fmt::format("duplicate label names for metric {}", quote(family.name())));
     }
     TRY(const std::string_view value, read_label_value());
     if (label != family.bound_label()) {
       sample_.labels.emplace_back(label, value);
     } else if (sample_.bound = parse_double(value); !sample_.bound) {
-      return mistake(
+      return error(
           fmt::format("expected float as value for '{}' label, got {}", label, quote(value)));
     }
     skip_blanks();
     TRY(need_more());
     if (text_[at_] == '}') break;
     if (text_[at_] != ',') {
-      return mistake(fmt::format("unexpected end of label value {}", quote(value)));
+      return error(fmt::format("unexpected end of label value {}", quote(value)));
     }
     ++at_;
   }
@@ -202,12 +201,12 @@ Result<> Reader::read_labels(const TextFamily& family) {
 Result<std::string_view> Reader::read_label_name(std::string_view name) {
   const std::string_view label = read_name(/*may_have_colons=*/false);
   TRY(need_more());
-  if (label.empty()) return mistake(fmt::format("invalid label name for metric {}", quote(name)));
-  if (label == "__name__") return mistake(fmt::format("label name {} is reserved", quote(label)));
+  if (label.empty()) return error(fmt::format("invalid label name for metric {}", quote(name)));
+  if (label == "__name__") return error(fmt::format("label name {} is reserved", quote(label)));
   skip_blanks();
   TRY(need_more());
   if (text_[at_] != '=') {
-    return mistake(fmt::format("expected '=' after label name, found {}", quote_byte(text_[at_])));
+    return error(fmt::format("expected '=' after label name, found {}", quote_byte(text_[at_])));
   }
   ++at_;
   return label;
@@ -217,7 +216,7 @@ Result<std::string_view> Reader::read_label_value() {
   skip_blanks();
   TRY(need_more());
   if (text_[at_] != '"') {
-    return mistake(
+    return error(
         fmt::format("expected '\"' at start of label value, found {}", quote_byte(text_[at_])));
   }
   const size_t start = ++at_;
@@ -226,19 +225,19 @@ Result<std::string_view> Reader::read_label_value() {
     const char c = text_[at_];
     if (c == '"') break;
     if (c == '\n') {
-      return mistake(fmt::format("label value {} contains unescaped new-line",
-                                 quote(text_.substr(start, at_ - start))));
+      return error(fmt::format("label value {} contains unescaped new-line",
+                               quote(text_.substr(start, at_ - start))));
     }
     if (c != '\\') continue;
     ++at_;
     TRY(need_more());
     if (!std::string_view("\"\\n").contains(text_[at_])) {
-      return mistake(fmt::format("invalid escape sequence '\\{}'", text_[at_]));
+      return error(fmt::format("invalid escape sequence '\\{}'", text_[at_]));
     }
   }
   const std::string_view value = text_.substr(start, at_ - start);
   ++at_;
-  if (!is_utf8(value)) return mistake(fmt::format("invalid label value {}", quote(value)));
+  if (!is_utf8(value)) return error(fmt::format("invalid label value {}", quote(value)));
   return value;
 }
 
@@ -248,7 +247,7 @@ Result<> Reader::read_numbers() {
   const std::string_view value = read_word();
   TRY(need_more());
   const auto number = parse_double(value);
-  if (!number) return mistake(fmt::format("expected float as value, got {}", quote(value)));
+  if (!number) return error(fmt::format("expected float as value, got {}", quote(value)));
   sample_.value = *number;
   skip_blanks();
   TRY(need_more());
@@ -259,13 +258,13 @@ Result<> Reader::read_numbers() {
     const char* end = timestamp.data() + timestamp.size();
     if (const auto read = std::from_chars(timestamp.data(), end, milliseconds);
         read.ec != std::errc() || read.ptr != end) {
-      return mistake(fmt::format("expected integer as timestamp, got {}", quote(timestamp)));
+      return error(fmt::format("expected integer as timestamp, got {}", quote(timestamp)));
     }
     sample_.milliseconds = milliseconds;
     skip_blanks();
     TRY(need_more());
     if (!at_line_end()) {
-      return mistake(fmt::format("spurious string after timestamp: {}", quote(read_word())));
+      return error(fmt::format("spurious string after timestamp: {}", quote(read_word())));
     }
   }
   ++at_;

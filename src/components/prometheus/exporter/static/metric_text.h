@@ -1,5 +1,5 @@
 // Prometheus text as a user writes it into a configuration: blanks may stand anywhere between
-// words, and mistakes are told with their line. (The parser of scrapes, wire/exposition.h, is
+// words, and errors are told with their line. (The parser of scrapes, wire/exposition.h, is
 // stricter: it reads what programs write.)
 #pragma once
 
@@ -11,7 +11,7 @@
 namespace alloy::prometheus::exporter_static {
 
 // Returns the same metrics grouped by family (text_families.h), as a scrape understands them, or
-// the first mistake in the words of Prometheus' parser.
+// the first error in the words of Prometheus' parser.
 Result<std::string> tidy_metric_text(std::string_view text);
 
 }  // namespace alloy::prometheus::exporter_static

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "signals/metric_batch.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::exporter_static {
 

@@ -21,7 +21,7 @@ void parse_tag(std::string_view tag, char separator, SelfCounters& counters, Eve
   labels[escape_metric_name(tag.substr(0, at))] = tag.substr(at + 1);
 }
 
-// Tags between commas. Nothing after the last comma is no mistake, nothing before one is.
+// Tags between commas. Nothing after the last comma is no error, nothing before one is.
 void parse_tags(std::string_view text, char separator, bool has_hashes, SelfCounters& counters,
                 EventLabels& labels) {
   while (!text.empty()) {

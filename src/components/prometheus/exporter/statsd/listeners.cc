@@ -29,20 +29,20 @@ constexpr Duration pause_after_error = 100ms;
 // Gathers events for the queue, which takes them as soon as it has room.
 class QueueSink : public incoming::LineSink {
  public:
-  explicit QueueSink(const Intake& intake) : intake_(intake) {}
+  explicit QueueSink(const LineHandler& line_handler) : line_handler_(line_handler) {}
 
   Task<Result<>> pass_on(Duration, StopToken stop) final {
     packets_ = 0;
-    co_await intake_.queue.add(std::exchange(events_, {}), std::move(stop));
+    co_await line_handler_.queue.add(std::exchange(events_, {}), std::move(stop));
     co_return Result<>();
   }
   void drop(std::string_view, const Error&) final {
     events_.clear();
-    intake_.counters.udp_drops.add(std::exchange(packets_, 0));
+    line_handler_.counters.udp_drops.add(std::exchange(packets_, 0));
   }
 
  protected:
-  const Intake& intake_;
+  const LineHandler& line_handler_;
   Events events_;
   double packets_ = 0;
 };
@@ -52,17 +52,17 @@ class PacketSink final : public QueueSink {
   using QueueSink::QueueSink;
 
   void add(std::string_view packet, const incoming::Ends&) override {
-    intake_.counters.udp_packets.add();
+    line_handler_.counters.udp_packets.add();
     ++packets_;
-    for (const std::string_view line : split(packet, '\n')) intake_.take(line, events_);
+    for (const std::string_view line : split(packet, '\n')) line_handler_.take(line, events_);
   }
   bool is_full() const override { return events_.size() >= gathered_events_max; }
 };
 
 class StreamSink final : public QueueSink {
  public:
-  explicit StreamSink(const Intake& intake) : QueueSink(intake) {
-    intake_.counters.tcp_connections.add();
+  explicit StreamSink(const LineHandler& line_handler) : QueueSink(line_handler) {
+    line_handler_.counters.tcp_connections.add();
   }
 
   void add(std::string_view bytes, const incoming::Ends&) override {
@@ -75,7 +75,7 @@ class StreamSink final : public QueueSink {
     buffer_.erase(0, buffer_.size() - rest.size());
   }
   void finish(const incoming::Ends&, const Result<>& ending) override {
-    if (!ending) intake_.counters.tcp_errors.add();
+    if (!ending) line_handler_.counters.tcp_errors.add();
     if (!buffer_.empty()) take_line(buffer_);
   }
   bool is_broken() const override { return is_broken_; }
@@ -83,9 +83,9 @@ class StreamSink final : public QueueSink {
  private:
   void take_line(std::string_view line) {
     is_broken_ = line.size() > line_size_max;
-    if (is_broken_) return intake_.counters.tcp_long_lines.add();
+    if (is_broken_) return line_handler_.counters.tcp_long_lines.add();
     if (line.ends_with('\r')) line.remove_suffix(1);
-    intake_.take(line, events_);
+    line_handler_.take(line, events_);
   }
 
   std::string buffer_;
@@ -94,10 +94,10 @@ class StreamSink final : public QueueSink {
 
 class UnixgramListener final : public Listener {
  public:
-  UnixgramListener(Executor& executor, const Intake& intake)
+  UnixgramListener(Executor& executor, const LineHandler& line_handler)
       : strand_(executor.strand()),
         socket_(std::make_shared<datagram_protocol::socket>(strand_)),
-        intake_(intake) {}
+        line_handler_(line_handler) {}
   ~UnixgramListener() override {
     error_code ignored;
     socket_->close(ignored);
@@ -118,7 +118,7 @@ class UnixgramListener final : public Listener {
 
   AnyExecutor strand_;
   std::shared_ptr<datagram_protocol::socket> socket_;
-  const Intake& intake_;
+  const LineHandler& line_handler_;
   std::string path_;
   bool is_file_ = false;
 };
@@ -166,7 +166,7 @@ Task<> UnixgramListener::receive(UnixgramListener* self, StopToken stop) {
   const auto buffer = std::make_unique<char[]>(packet_size_max);
   while (!stop.stop_requested()) {
     // Senders on a unix socket wait while it is full.
-    incoming::Admission& admission = self->intake_.admission;
+    incoming::Admission& admission = self->line_handler_.admission;
     if (admission.holds_streams_back()) co_await admission.wait_for_memory(stop);
     if (stop.stop_requested()) break;
     error_code error;
@@ -177,52 +177,57 @@ Task<> UnixgramListener::receive(UnixgramListener* self, StopToken stop) {
       if (!stop.stop_requested()) co_await sleep_for(pause_after_error, stop);
       continue;
     }
-    self->intake_.counters.unixgram_packets.add();
-    co_await self->intake_.queue.add(self->intake_.take_packet({buffer.get(), size}), stop);
+    self->line_handler_.counters.unixgram_packets.add();
+    co_await self->line_handler_.queue.add(self->line_handler_.take_packet({buffer.get(), size}),
+                                           stop);
   }
 }
 
 }  // namespace
 
-void Intake::take(std::string_view line, Events& out) const {
+void LineHandler::take(std::string_view line, Events& out) const {
   counters.lines.add();
   if (relay != nullptr) relay->add(line);
   parse_line(line, styles, counters, out);
 }
 
-Events Intake::take_packet(std::string_view packet) const {
+Events LineHandler::take_packet(std::string_view packet) const {
   Events events;
   for (const std::string_view line : split(packet, '\n')) take(line, events);
   return events;
 }
 
 Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::string& address,
-                                             int buffer_bytes, const Intake& intake) {
+                                             int buffer_bytes, const LineHandler& line_handler) {
   auto listener = incoming::LineServer::create(
       {.protocol = incoming::LineServerOptions::Protocol::udp,
        .listen_address = address,
-       .make_sink = [&intake](net::RequestMemory&) { return std::make_unique<PacketSink>(intake); },
+       .make_sink = [&line_handler](
+                        net::RequestMemory&) { return std::make_unique<PacketSink>(line_handler); },
        .socket_buffer_bytes = buffer_bytes > 0 ? buffer_bytes : udp_buffer_bytes},
-      intake.admission, executor, intake.logger);
+      line_handler.admission, executor, line_handler.logger);
   if (!listener) return fail("failed to start UDP listener: " + listener.error().message());
   return listener;
 }
 
 Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::string& address,
-                                             const Intake& intake) {
-  auto listener = incoming::LineServer::create(
-      {.listen_address = address,
-       .make_sink =
-           [&intake](net::RequestMemory&) { return std::make_unique<StreamSink>(intake); }},
-      intake.admission, executor, intake.logger);
+                                             const LineHandler& line_handler) {
+  auto listener =
+      incoming::LineServer::create({.listen_address = address,
+                                    .make_sink =
+                                        [&line_handler](net::RequestMemory&) {
+                                          return std::make_unique<StreamSink>(line_handler);
+                                        }},
+                                   line_handler.admission, executor, line_handler.logger);
   if (!listener) return fail("failed to start TCP listener: " + listener.error().message());
   return listener;
 }
 
 Result<std::unique_ptr<Listener>> listen_unixgram(Executor& executor, const std::string& path,
                                                   const std::string& mode, int buffer_bytes,
-                                                  const Intake& intake, const Logger& logger) {
-  auto listener = std::make_unique<UnixgramListener>(executor, intake);
+                                                  const LineHandler& line_handler,
+                                                  const Logger& logger) {
+  auto listener = std::make_unique<UnixgramListener>(executor, line_handler);
   TRY(listener->open(path, mode, buffer_bytes, logger));
   return listener;
 }

@@ -15,7 +15,7 @@
 namespace alloy::prometheus::exporter_statsd {
 
 // Processes the received data.
-struct Intake {
+struct LineHandler {
   TagStyles styles;
   SelfCounters& counters;
   EventQueue& queue;
@@ -33,12 +33,13 @@ struct Intake {
 using Listener = incoming::LineServer;
 
 Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::string& address,
-                                             int buffer_bytes, const Intake& intake);
+                                             int buffer_bytes, const LineHandler& line_handler);
 Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::string& address,
-                                             const Intake& intake);
+                                             const LineHandler& line_handler);
 // `mode` as chmod takes it: "755".
 Result<std::unique_ptr<Listener>> listen_unixgram(Executor& executor, const std::string& path,
                                                   const std::string& mode, int buffer_bytes,
-                                                  const Intake& intake, const Logger& logger);
+                                                  const LineHandler& line_handler,
+                                                  const Logger& logger);
 
 }  // namespace alloy::prometheus::exporter_statsd

@@ -7,9 +7,9 @@
 
 #include <re2/re2.h>
 
-#include "base/matchable_text.h"
+#include "base/formats/matchable_text.h"
 #include "base/text.h"
-#include "text/regular_expression.h"
+#include "text/patterns/regular_expression.h"
 
 namespace alloy::prometheus::exporter_statsd {
 namespace {

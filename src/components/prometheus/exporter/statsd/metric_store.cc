@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "base/text.h"
 
 namespace alloy::prometheus::exporter_statsd {

@@ -107,7 +107,7 @@ class Statsd final : public ComponentWith<Arguments, ExporterExports> {
   // Runs one session until told to end it; fails when it can't listen.
   Task<Result<>> serve(std::shared_ptr<Session> session, StopToken stop);
   Result<std::vector<std::unique_ptr<Listener>>> listen(const Arguments& arguments,
-                                                        const Intake& intake);
+                                                        const LineHandler& line_handler);
 
   ExporterServer server_;
   incoming::Admission admission_{options()};
@@ -134,21 +134,22 @@ Result<> Statsd::update(Arguments arguments) {
 }
 
 Result<std::vector<std::unique_ptr<Listener>>> Statsd::listen(const Arguments& arguments,
-                                                              const Intake& intake) {
+                                                              const LineHandler& line_handler) {
   std::vector<std::unique_ptr<Listener>> listeners;
   Executor& executor = options().executor;
   if (!arguments.listen_udp.empty()) {
-    TRY(auto listener, listen_udp(executor, arguments.listen_udp, arguments.read_buffer, intake));
+    TRY(auto listener,
+        listen_udp(executor, arguments.listen_udp, arguments.read_buffer, line_handler));
     listeners.push_back(std::move(listener));
   }
   if (!arguments.listen_tcp.empty()) {
-    TRY(auto listener, listen_tcp(executor, arguments.listen_tcp, intake));
+    TRY(auto listener, listen_tcp(executor, arguments.listen_tcp, line_handler));
     listeners.push_back(std::move(listener));
   }
   if (!arguments.listen_unixgram.empty()) {
     TRY(auto listener,
         listen_unixgram(executor, arguments.listen_unixgram, arguments.unix_socket_mode,
-                        arguments.read_buffer, intake, logger()));
+                        arguments.read_buffer, line_handler, logger()));
     listeners.push_back(std::move(listener));
   }
   return listeners;
@@ -163,16 +164,16 @@ Task<Result<>> Statsd::serve(std::shared_ptr<Session> session, StopToken stop) {
                                   static_cast<size_t>(std::max(arguments.relay_packet_length, 1)),
                                   options().executor.blocking(), options().metrics, logger()));
   }
-  const Intake intake{.styles = {.dogstatsd = arguments.parse_dogstatsd,
-                                 .influxdb = arguments.parse_influxdb,
-                                 .librato = arguments.parse_librato,
-                                 .signalfx = arguments.parse_signalfx},
-                      .counters = session->counters,
-                      .queue = session->queue,
-                      .relay = relay.get(),
-                      .admission = admission_,
-                      .logger = logger()};
-  CO_TRY(const auto listeners, listen(arguments, intake));
+  const LineHandler line_handler{.styles = {.dogstatsd = arguments.parse_dogstatsd,
+                                            .influxdb = arguments.parse_influxdb,
+                                            .librato = arguments.parse_librato,
+                                            .signalfx = arguments.parse_signalfx},
+                                 .counters = session->counters,
+                                 .queue = session->queue,
+                                 .relay = relay.get(),
+                                 .admission = admission_,
+                                 .logger = logger()};
+  CO_TRY(const auto listeners, listen(arguments, line_handler));
   report_healthy("started component");
   StopSource ending;
   StopSource queue_ending;

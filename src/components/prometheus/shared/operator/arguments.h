@@ -6,7 +6,7 @@
 
 #include "base/stability.h"
 #include "components/shared/clustering_arguments.h"
-#include "components/shared/kubernetes/api_client.h"
+#include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/label_selector.h"
 #include "signals/metrics_receiver.h"
 #include "signals/relabel.h"

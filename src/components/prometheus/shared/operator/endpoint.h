@@ -8,7 +8,7 @@ namespace alloy::prometheus::operators {
 using MakeEndpointJob = Result<ScrapeJob> (*)(const Monitor& monitor, JsonNode spec,
                                               JsonNode endpoint, size_t index,
                                               const JobSettings& settings);
-// A job for each endpoint in the list; none where one of them has a mistake.
+// A job for each endpoint in the list; none where one of them has an error.
 MadeJobs make_endpoint_jobs(const Monitor& monitor, const JobSettings& settings,
                             std::string_view list, MakeEndpointJob make);
 

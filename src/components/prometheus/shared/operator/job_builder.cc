@@ -13,7 +13,7 @@ namespace {
 
 template <class T>
 Result<T> with_context(Result<T> result, std::string context) {
-  // A secret that has yet to be asked for is no mistake of anybody.
+  // A secret that has yet to be asked for is no error of anybody.
   if (!result && result.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(result).error().with_context(std::move(context)));
   return result;

@@ -33,14 +33,14 @@ TEST_CASE("a ServiceMonitor may not name files of ours") {
 
 TEST_CASE("a mistake in one endpoint is told, and no job is made") {
   Fixture f;
-  const std::pair<const char*, const char*> mistakes[] = {
+  const std::pair<const char*, const char*> errors[] = {
       {R"({"interval":"x"})", "parsing interval from podMonitor"},
       {R"({"interval":"5s"})", "scrape timeout greater than scrape interval"},
       {R"({"port":"("})", "error parsing regexp"},
       {R"({"relabelings":[{"action":"x"}]})", "parsing relabel configs"},
       {R"({"proxyUrl":":x"})", "parsing ProxyURL from podMonitor"},
   };
-  for (const auto& [endpoint, error] : mistakes) {
+  for (const auto& [endpoint, error] : errors) {
     const auto made =
         f.make(jobs_of_pod_monitor,
                fmt::format(R"({{"selector":{{}},"podMetricsEndpoints":[{{}},{}]}})", endpoint));

@@ -166,8 +166,8 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   TaskGroup tasks(options_.strand, TaskGroup::Strands::shared);
   tasks.spawn(session.watch.run(stop));
   tasks.spawn(tend(&session, stop));
-  const Duration patience = setup->arguments.informer_sync_timeout;
-  const SteadyTime deadline = options_.clock.steady() + patience;
+  const Duration timeout = setup->arguments.informer_sync_timeout;
+  const SteadyTime deadline = options_.clock.steady() + timeout;
   bool has_started = false;
   bool has_told = false;  // Set after a warning that the server is late.
   while (!stop.stop_requested()) {

@@ -11,8 +11,8 @@
 
 #include "component/component.h"
 #include "components/prometheus/shared/operator/job_targets.h"
-#include "components/shared/kubernetes/api_client.h"
-#include "components/shared/kubernetes/api_health.h"
+#include "components/shared/kubernetes/api/api_client.h"
+#include "components/shared/kubernetes/api/api_health.h"
 #include "components/shared/target_groups.h"
 
 namespace alloy::prometheus::operators {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "base/text.h"
 #include "component/testing/component_harness.h"
 #include "signals/metrics_receiver.h"

@@ -60,24 +60,24 @@ Task<Result<SnmpPdu>> SnmpClient::wait(int32_t id) {
     CO_TRY(const std::string message, co_await socket_->receive(deadline, options_.stop));
     auto pdu = read(message);
     if (!pdu) co_return std::unexpected(std::move(pdu).error());
-    // Answers to what was asked before are late; a report may have forgotten the question.
+    // Answers to what was asked before are late; a report may have forgotten the query.
     if (pdu->request_id == id || pdu->type == SnmpPdu::Type::report) co_return pdu;
   }
 }
 
-Task<Result<SnmpPdu>> SnmpClient::exchange(SnmpPdu question, bool is_discovery) {
+Task<Result<SnmpPdu>> SnmpClient::exchange(SnmpPdu query, bool is_discovery) {
   Result<SnmpPdu> answer = fail("no answer");
   for (int turn = 0; turn <= options_.retries; ++turn) {
-    question.request_id = ++last_id_;
+    query.request_id = ++last_id_;
     Result<std::string> message =
-        is_discovery ? security_->write_discovery(question.request_id) : write(question);
+        is_discovery ? security_->write_discovery(query.request_id) : write(query);
     if (!message) co_return std::unexpected(message.error());
     const SteadyTime start = real_clock().steady();
     ++counts_.packets;
     if (turn > 0) ++counts_.retries;
     if (auto sent = socket_->send(*message); !sent)
       co_return std::unexpected(std::move(sent).error());
-    answer = co_await wait(question.request_id);
+    answer = co_await wait(query.request_id);
     if (answer) {
       counts_.seconds.push_back(
           std::chrono::duration<double>(real_clock().steady() - start).count());
@@ -92,9 +92,9 @@ Task<Result<SnmpPdu>> SnmpClient::exchange(SnmpPdu question, bool is_discovery) 
   co_return answer;
 }
 
-Task<Result<SnmpPdu>> SnmpClient::ask(SnmpPdu question) {
+Task<Result<SnmpPdu>> SnmpClient::ask(SnmpPdu query) {
   for (int turn = 0;; ++turn) {
-    CO_TRY(SnmpPdu answer, co_await exchange(question, false));
+    CO_TRY(SnmpPdu answer, co_await exchange(query, false));
     if (answer.type != SnmpPdu::Type::report) co_return answer;
     // The report has the right time; once more with that.
     const int32_t reason = reason_of(answer);

@@ -29,8 +29,8 @@ class SnmpClient {
   static Task<Result<std::unique_ptr<SnmpClient>>> connect(SnmpOptions options,
                                                            AnyExecutor blocking);
 
-  // Sends a question, again if need be, and waits for its answer.
-  Task<Result<SnmpPdu>> ask(SnmpPdu question);
+  // Sends a query, again if need be, and waits for its answer.
+  Task<Result<SnmpPdu>> ask(SnmpPdu query);
 
   struct Counts {
     uint64_t packets = 0;  // Sent, also those sent again.
@@ -43,8 +43,8 @@ class SnmpClient {
   explicit SnmpClient(SnmpOptions options) : options_(std::move(options)) {}
   Result<std::string> write(const SnmpPdu& pdu);
   Result<SnmpPdu> read(std::string_view message);
-  // Sends until something comes that belongs to the question.
-  Task<Result<SnmpPdu>> exchange(SnmpPdu question, bool is_discovery);
+  // Sends until something comes that belongs to the query.
+  Task<Result<SnmpPdu>> exchange(SnmpPdu query, bool is_discovery);
   Task<Result<SnmpPdu>> wait(int32_t id);
 
   const SnmpOptions options_;

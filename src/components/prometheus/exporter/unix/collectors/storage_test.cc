@@ -3,7 +3,7 @@
 #include <mutex>
 #include <thread>
 
-#include "base/thread_shortage.h"
+#include "base/system/thread_shortage.h"
 #include "components/prometheus/exporter/unix/testing/fake_machine.h"
 
 namespace alloy::prometheus::exporter_unix {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/dynamic_library.h"
+#include "base/system/dynamic_library.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {
@@ -52,7 +52,7 @@ const Library& library() {
   return bound;
 }
 
-// Frees what the library says of a mistake.
+// Frees what the library says of an error.
 struct BusError {
   sd_bus_error error = SD_BUS_ERROR_NULL;
   ~BusError() { library().error_free(&error); }

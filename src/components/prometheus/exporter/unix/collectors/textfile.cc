@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "components/prometheus/exporter/unix/collectors/all.h"
 #include "components/prometheus/exporter/unix/collectors/textfile_families.h"
-#include "text/glob.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::prometheus::exporter_unix {
 namespace {
@@ -88,7 +88,7 @@ class Textfile final : public Collector {
       sources_[family.name].push_back(path);
       families_.push_back(std::move(family));
     }
-    // Last, so that a file with mistakes does not look fresh.
+    // Last, so that a file with errors does not look fresh.
     struct stat info = {};
     if (::stat(path.c_str(), &info) != 0) {
       return std::unexpected(Error::from_errno(fmt::format("failed to stat {}", quote(path))));
@@ -97,7 +97,7 @@ class Textfile final : public Collector {
     return {};
   }
 
-  // Each mistake once, as long as it stays.
+  // Each error once, as long as it stays.
   void tell(std::string message) {
     has_failed_ = true;
     const bool is_new = std::ranges::find(last_errors_, message) == last_errors_.end();

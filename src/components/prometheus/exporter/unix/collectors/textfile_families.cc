@@ -4,7 +4,7 @@
 #include <limits>
 #include <set>
 
-#include "base/float_text.h"
+#include "base/formats/float_text.h"
 #include "components/prometheus/exporter/static/metric_text.h"
 #include "text/number_text.h"
 #include "wire/exposition.h"

@@ -30,7 +30,7 @@ struct TextFamily {
   std::vector<TextPoint> points;
 };
 
-// All of a file, or the first mistake in it. Timestamps are refused: a file that is not written any
+// All of a file, or the first error in it. Timestamps are refused: a file that is not written any
 // more would look fresh.
 Result<std::vector<TextFamily>> parse_text_families(std::string_view text);
 

@@ -1,0 +1,27 @@
+// The commands of the program.
+#pragma once
+
+#include <string>
+
+#include "app/commands/command.h"
+
+namespace alloy::app {
+
+// The whole tree, for a program of this name (the last part of argv[0]).
+Command root_command(std::string program);
+
+Command run_command();
+Command validate_command();
+Command convert_command();
+Command fmt_command();
+Command graphql_command();
+Command lock_command();
+Command lsp_command();
+// `name` is "otel", or that of the program if it stands in for a Collector.
+Command otel_command(const std::string& name);
+Command plan_command();
+Command test_command();
+Command tools_command();
+Command storage_command();
+
+}  // namespace alloy::app

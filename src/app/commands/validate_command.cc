@@ -1,0 +1,72 @@
+// `alloy validate`: judges a configuration without running it.
+#include <fmt/format.h>
+
+#include "app/commands/commands.h"
+#include "app/foreign_config.h"
+#include "app/output/diagnostics_formats.h"
+#include "app/output/load_report.h"
+#include "app/run_options.h"
+#include "app/service_blocks.h"
+#include "app/testing/test_file.h"
+#include "app/trial_load.h"
+#include "component/registry.h"
+#include "runtime/validation/validate.h"
+#include "runtime/validation/validate_portable.h"
+
+namespace alloy::app {
+namespace {
+
+struct ValidateCommandOptions {
+  SourceOptions source;
+  std::string format = "text";
+  bool is_strict = false;
+  bool is_portable = false;
+};
+
+Result<int> validate(const ValidateCommandOptions& options, const Invocation& call) {
+  TRY(const auto format, parse_diagnostics_format(options.format));
+  const auto warn = [&](const std::string& loss) { call.console.err("(Warning) " + loss + "\n"); };
+  TRY(const auto source, read_any_config(options.source, call.arguments[0], warn));
+  const runtime::ValidateOptions rules = {.components = built_in_components(),
+                                          .components_left_out = components_left_out(),
+                                          .services = describe_service_blocks(),
+                                          .stability_min = options.source.stability,
+                                          .community_enabled = options.source.community_components,
+                                          .is_strict = options.is_strict,
+                                          .check_test_file = testing::check_test_file};
+  syntax::Diagnostics diagnostics = runtime::validate(source, rules);
+  if (options.is_strict && !diagnostics.has_errors())
+    diagnostics.merge(find_errors_by_loading(source, rules));
+  if (options.is_portable) diagnostics.merge(runtime::find_unportable(source));
+  if (format != DiagnosticsFormat::text) {
+    call.console.out(format_diagnostics(diagnostics, format));
+  } else if (!diagnostics.empty()) {
+    print_diagnostics(diagnostics, source.files, call.console);
+  }
+  if (diagnostics.empty()) return 0;
+  return fail("validation failed", ErrorKind::invalid);
+}
+
+}  // namespace
+
+Command validate_command() {
+  auto options = std::make_shared<ValidateCommandOptions>();
+  FlagSet flags = source_flags(options->source);
+  flags.add({"format", &options->format,
+             "How mistakes are printed. Supported formats: text, json, sarif, github."});
+  flags.add(
+      {"portable", &options->is_portable, "Also name everything that Grafana Alloy would refuse."});
+  flags.add(
+      {"strict", &options->is_strict,
+       "Also evaluate what is known without running anything, and warn of what has no effect."});
+  return {.use = "validate [flags] path",
+          .summary = "Validate a configuration file",
+          .description =
+              "Checks the configuration in a file or a directory of *.alloy files "
+              "without running it.",
+          .flags = std::move(flags),
+          .arguments = {1, 1},
+          .run = [options](const Invocation& call) { return validate(*options, call); }};
+}
+
+}  // namespace alloy::app

@@ -1,0 +1,219 @@
+#include "app/output/masked_source.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/formats/url_credentials.h"
+#include "syntax/parser.h"
+#include "syntax/parts.h"
+#include "syntax/printer.h"
+#include "values/credential_header.h"
+
+namespace alloy::app {
+namespace {
+
+using syntax::BlockStatement;
+using syntax::Expression;
+using syntax::Span;
+
+// Finds the string literals of an expression.
+void find_strings(const Expression& expression, std::vector<Span>& found) {
+  const auto* literal = syntax::as<syntax::LiteralExpression>(expression);
+  if (literal != nullptr && literal->literal_kind == syntax::TokenKind::string)
+    found.push_back(literal->span());
+  for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
+}
+
+bool may_be_secret(const MemberType& type);
+
+bool may_be_secret(const Field& field) {
+  return field.secrecy == Secrecy::whole || may_be_secret(*field.type);
+}
+
+bool may_be_secret(const MemberType& type) {
+  switch (type.kind) {
+    case MemberKind::secret:
+    case MemberKind::optional_secret:
+    case MemberKind::any:
+      return true;
+    case MemberKind::list:
+    case MemberKind::map:
+    case MemberKind::optional:
+      return may_be_secret(*type.element);
+    case MemberKind::structure:
+      return std::ranges::any_of(type.schema().fields,
+                                 [](const Field& field) { return may_be_secret(field); });
+    default:
+      return false;
+  }
+}
+
+// The struct that blocks of this type are.
+const Schema* block_schema(const MemberType& type) {
+  const MemberType* inner = &type;
+  while (inner->kind == MemberKind::list || inner->kind == MemberKind::optional)
+    inner = inner->element;
+  return inner->kind == MemberKind::structure ? &inner->schema() : nullptr;
+}
+
+const Field* find_field(std::span<const Field> fields, std::string_view name) {
+  for (const Field& field : fields) {
+    if (field.kind == FieldKind::inlined) {
+      if (const Field* found = find_field(field.inlined_fields, name)) return found;
+    } else if (field.kind == FieldKind::one_of) {
+      if (!name.starts_with(field.name) || name.size() <= field.name.size()) continue;
+      const Schema* choice = block_schema(*field.type);
+      if (choice == nullptr) continue;
+      if (const Field* found = find_field(choice->fields, name.substr(field.name.size() + 1)))
+        return found;
+    } else if (field.kind != FieldKind::label && field.name == name) {
+      return &field;
+    }
+  }
+  return nullptr;
+}
+
+// Decides whether the line ends in a masked text are kept.
+enum class Lines : unsigned char { kept, joined };
+
+std::string line_ends_of(std::string_view text, Lines lines) {
+  const auto count = lines == Lines::kept ? std::ranges::count(text, '\n') : 0;
+  return std::string(static_cast<size_t>(count), '\n');
+}
+
+class Masker {
+ public:
+  explicit Masker(const FindSchema& find_schema) : find_schema_(find_schema) {}
+
+  void walk_top(syntax::Body body) {
+    for (const auto* statement : body) {
+      const auto* block = syntax::as<BlockStatement>(*statement);
+      if (block == nullptr) continue;
+      if (block->name == "declare" || block->name == "template") {
+        walk_top(block->body);
+      } else if (block->name == "foreach") {
+        walk_foreach(block->body);
+      } else {
+        walk(block->body, find_schema_(block->name));
+      }
+    }
+  }
+
+  std::string apply(std::string text, Lines lines) {
+    std::vector<std::pair<Span, Secrecy>> all;
+    for (const Span& span : found_) all.emplace_back(span, Secrecy::whole);
+    for (const Span& span : urls_) all.emplace_back(span, Secrecy::url);
+    std::ranges::sort(all, std::greater(), [](const auto& one) { return one.first.start.offset; });
+    for (const auto& [span, secrecy] : all) {
+      const size_t size = span.end.offset + 1 - span.start.offset;
+      const std::string secret = text.substr(span.start.offset, size);
+      text.replace(span.start.offset, size,
+                   secrecy == Secrecy::url ? hide_url_secrets(secret)
+                                           : "\"(secret)\"" + line_ends_of(secret, lines));
+    }
+    return hide_url_credentials(std::move(text));
+  }
+
+ private:
+  void walk_foreach(syntax::Body body) {
+    for (const auto* statement : body) {
+      if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
+        if (attribute->name.name == "collection") mask(*attribute->value);
+      } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
+        walk_top(block->body);
+      }
+    }
+  }
+
+  void walk(syntax::Body body, const Schema* schema) {
+    for (const auto* statement : body) {
+      if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
+        const Field* field = schema ? find_field(schema->fields, attribute->name.name) : nullptr;
+        if (field == nullptr || may_be_secret(*field)) {
+          mask(*attribute->value);
+        } else if (field->secrecy == Secrecy::url) {
+          mask_url(*attribute->value);
+        } else if (attribute->name.name == "headers") {
+          mask_headers(*attribute->value);
+        }
+      } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
+        const Field* field = schema ? find_field(schema->fields, block->name) : nullptr;
+        const bool is_known = field != nullptr && field->secrecy == Secrecy::none;
+        walk(block->body, is_known ? block_schema(*field->type) : nullptr);
+      }
+    }
+  }
+
+  void mask(const Expression& expression) { find_strings(expression, found_); }
+
+  // Any part of a URL that is put together may be its password or key.
+  void mask_url(const Expression& expression) {
+    std::vector<Span> parts;
+    find_strings(expression, parts);
+    const bool is_whole =
+        parts.size() <= 1 || syntax::as<syntax::ArrayExpression>(expression) != nullptr;
+    std::ranges::copy(parts, std::back_inserter(is_whole ? urls_ : found_));
+  }
+
+  void mask_headers(const Expression& expression) {
+    // A list contains names without values.
+    if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) return;
+    const auto* headers = syntax::as<syntax::ObjectExpression>(expression);
+    if (headers == nullptr) return mask(expression);
+    for (const syntax::ObjectField& header : headers->fields)
+      if (carries_credentials(header.name.name) || header.name.name.contains('\\'))
+        mask(*header.value);
+  }
+
+  const FindSchema& find_schema_;
+  std::vector<Span> found_;
+  std::vector<Span> urls_;
+};
+
+// A comment may contain anything, usually an older version of the configuration with its secrets.
+std::string without_comments(const syntax::File& file, Lines lines) {
+  const std::string& text = file.source()->text;
+  std::string out;
+  size_t copied = 0;
+  for (const syntax::CommentGroup group : file.comments()) {
+    for (const syntax::Comment& comment : group) {
+      const size_t begin = comment.position.offset;
+      const bool is_block = comment.text.starts_with("/*");
+      const size_t end = is_block ? text.find("*/", begin + 2) + 2 : text.find('\n', begin);
+      out.append(text, copied, begin - copied) += ' ';
+      copied = std::min(end, text.size());
+      out += line_ends_of(std::string_view(text).substr(begin, copied - begin), lines);
+    }
+  }
+  return out.append(text, copied);
+}
+
+// Nothing if the text can't be parsed.
+std::optional<std::string> mask(const syntax::SourcePointer& source, const FindSchema& find_schema,
+                                Lines lines) {
+  const auto commented = syntax::parse_file(source);
+  if (!commented) return std::nullopt;
+  const auto file = syntax::parse_file(source->name, without_comments(**commented, lines));
+  if (!file) return std::nullopt;
+  Masker masker(find_schema);
+  masker.walk_top((*file)->body());
+  return masker.apply((*file)->source()->text, lines);
+}
+
+constexpr std::string_view unreadable = "// This file can't be parsed.\n";
+
+}  // namespace
+
+std::string mask_secrets_in_place(const syntax::SourcePointer& source,
+                                  const FindSchema& find_schema) {
+  return mask(source, find_schema, Lines::kept).value_or(std::string(unreadable));
+}
+
+std::string mask_secrets(const syntax::SourcePointer& source, const FindSchema& find_schema) {
+  auto masked = mask(source, find_schema, Lines::joined);
+  if (!masked) return std::string(unreadable);
+  return syntax::format(syntax::make_source(source->name, *std::move(masked))).value_or("");
+}
+
+}  // namespace alloy::app

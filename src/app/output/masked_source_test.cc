@@ -1,0 +1,120 @@
+#include "app/output/masked_source.h"
+
+#include <doctest/doctest.h>
+
+#include "values/secret.h"
+
+namespace alloy::app {
+namespace {
+
+struct Auth {
+  std::string username;
+  Secret password;
+
+  static constexpr auto schema() {
+    return fields(optional<&Auth::username>("username", "Who."),
+                  optional<&Auth::password>("password", "Proof."));
+  }
+};
+
+struct Arguments {
+  std::string url;
+  std::map<std::string, std::string> headers;
+  std::vector<Auth> auth;
+  std::string endpoint;
+  std::string word;
+
+  static constexpr auto schema() {
+    return fields(optional<&Arguments::url>("url", "Where."),
+                  optional<&Arguments::headers>("headers", "With what."),
+                  blocks<&Arguments::auth>("auth", "Who."),
+                  optional<&Arguments::endpoint>("endpoint", "Where.").hidden(Secrecy::url),
+                  optional<&Arguments::word>("word", "Proof.").hidden());
+  }
+};
+
+std::string mask(std::string text) {
+  return mask_secrets(syntax::make_source("c.alloy", std::move(text)),
+                      [](std::string_view name) -> const Schema* {
+                        return name == "known.kind" ? &schema_of<Arguments> : nullptr;
+                      });
+}
+
+TEST_CASE("what is masked in place leaves everything on its line") {
+  const auto source = syntax::make_source("c.alloy", R"(/* a
+comment */ local.file "a" {
+  filename = `x
+y`
+  other = sys.env("A") // note
+}
+)");
+  const std::string masked = mask_secrets_in_place(source, [](auto) { return nullptr; });
+  CHECK(std::ranges::count(masked, '\n') == std::ranges::count(source->text, '\n'));
+  CHECK(masked.find("comment") == std::string::npos);
+  CHECK(masked.find("note") == std::string::npos);
+  CHECK(masked.find("x") == std::string::npos);
+  CHECK(masked.find("\n  other = ") != std::string::npos);
+}
+
+}  // namespace
+
+TEST_CASE("strings for secret arguments are masked, others stay") {
+  CHECK(mask("known.kind \"a\" {\n"
+             "  url = \"http://x\"\n"
+             "  auth {\n"
+             "    username = \"ann\"\n"
+             "    password = string.join([\"pw\", \"pw\"], \"-\")\n"
+             "  }\n"
+             "}\n") ==
+        "known.kind \"a\" {\n"
+        "\turl = \"http://x\"\n\n"
+        "\tauth {\n"
+        "\t\tusername = \"ann\"\n"
+        "\t\tpassword = string.join([\"(secret)\", \"(secret)\"], \"(secret)\")\n"
+        "\t}\n"
+        "}\n");
+}
+
+TEST_CASE("credentials among the headers are masked") {
+  const auto masked = mask(
+      "known.kind \"a\" {\n"
+      "  headers = {\"Authorization\" = \"Bearer x1\", \"X-Api-Key\" = \"x1\",\n"
+      "    \"X-Scope-OrgID\" = \"team\"}\n}\n");
+  CHECK_FALSE(masked.contains("x1"));
+  CHECK(masked.contains("team"));
+}
+
+TEST_CASE("strings of unknown use are masked, inside declares too") {
+  const auto masked = mask(
+      "declare \"d\" {\n"
+      "  argument \"x\" {\n    default = \"one\"\n  }\n"
+      "  known.kind \"a\" {\n    url = \"two\"\n  }\n"
+      "}\n"
+      "d \"e\" {\n  x = \"three\"\n}\n"
+      "foreach \"f\" {\n  collection = [\"four\"]\n  var = \"v\"\n"
+      "  template {\n    d \"g\" {\n      x = \"five\"\n    }\n  }\n}\n");
+  for (const char* secret : {"one", "three", "four", "five"})
+    CHECK(masked.find(secret) == std::string::npos);
+  CHECK(masked.find("two") != std::string::npos);
+}
+
+TEST_CASE("comments go, and credentials within URLs are masked") {
+  CHECK(mask("// password = \"old\"\n"
+             "known.kind \"a\" { // old\n"
+             "  url = \"https://ann:pw@host/\" /* old\n old */\n"
+             "}\n// old") == "known.kind \"a\" {\n\turl = \"https://ann:xxxxx@host/\"\n}\n");
+}
+
+TEST_CASE("a text that cannot be parsed is not shown at all") {
+  CHECK(mask("a = \"pw") == "// This file can't be parsed.\n");
+}
+
+TEST_CASE("what is marked as hidden is masked, whatever its type") {
+  CHECK(mask("known.kind \"a\" {\nword = \"private\"\n}").contains("word = \"(secret)\""));
+  CHECK(mask("known.kind \"a\" {\nendpoint = \"http://h/p?k=private\"\n}")
+            .contains("\"http://h/p?k=xxxxx\""));
+  CHECK_FALSE(mask("known.kind \"a\" {\nendpoint = \"http://h/p?k=\" + \"private\"\n}")
+                  .contains("private"));
+}
+
+}  // namespace alloy::app

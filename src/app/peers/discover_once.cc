@@ -1,0 +1,101 @@
+#include "app/peers/discover_once.h"
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
+#include <fmt/format.h>
+
+#include "component/registry.h"
+#include "components/discovery/shared/discovery.h"
+#include "schema/decode.h"
+#include "syntax/parser.h"
+
+namespace alloy::app {
+namespace {
+
+constexpr Duration discovery_timeout = 1min;
+
+// Fails in a build that leaves the component out.
+Result<const ComponentType*> component_type(std::string_view name) {
+  const auto all = built_in_components();
+  const auto found = std::ranges::find(all, name, &ComponentType::name);
+  if (found == all.end())
+    return fail(fmt::format("this needs {}, which is left out of this build", name));
+  return *found;
+}
+
+// Hears what the component says of its first look.
+class FirstLook final : public ComponentHost {
+ public:
+  void set_exports(std::shared_ptr<const void> exports) override {
+    const std::lock_guard lock(mutex_);
+    targets_ = static_cast<const discovery::Exports*>(exports.get())->targets;
+    said_.notify();
+  }
+  // A discovery only speaks of its health when it could not look.
+  void set_health(HealthState, std::string message) override {
+    const std::lock_guard lock(mutex_);
+    problem_ = std::move(message);
+    said_.notify();
+  }
+
+  Task<Wake> wait(StopToken stop) { return said_.wait(std::move(stop), discovery_timeout); }
+  Result<TargetList> result() const {
+    const std::lock_guard lock(mutex_);
+    if (problem_) return fail(*problem_);
+    if (!targets_) return fail("no answer within a minute", ErrorKind::timeout);
+    return *targets_;
+  }
+
+ private:
+  mutable std::mutex mutex_;  // Guards the next two.
+  std::optional<TargetList> targets_;
+  std::optional<std::string> problem_;
+  Event said_;
+};
+
+}  // namespace
+
+Task<Result<TargetList>> discover_once(Executor* executor, std::string_view component,
+                                       std::string_view body, Variables variables, StopToken stop) {
+  CO_TRY(const ComponentType* const type, component_type(component));
+  const auto parsed = syntax::parse_file(std::string(component), std::string(body));
+  if (!parsed) co_return std::unexpected(parsed.error().to_error());
+  const auto arguments = decode(*type->arguments, (*parsed)->body(),
+                                {.scope = variables, .file = std::string(component)});
+  if (!arguments) co_return fail(arguments.error().to_string(), ErrorKind::invalid);
+
+  MetricRegistry metrics;
+  const Services services;
+  FirstLook look;
+  const AnyExecutor strand = executor->strand();
+  const auto looker = type->create({.id = std::string(component) + ".peers",
+                                    .label = "peers",
+                                    .module_path = "",
+                                    .data_path = "",
+                                    .logger = Logger(),
+                                    .metrics = metrics,
+                                    .executor = *executor,
+                                    .strand = strand,
+                                    .clock = real_clock(),
+                                    .services = services,
+                                    .stability_min = Stability::experimental,
+                                    .host = look});
+  const auto applied =
+      co_await boost::asio::co_spawn(strand, looker->apply(*arguments), boost::asio::use_awaitable);
+  if (!applied) co_return std::unexpected(applied.error());
+  StopSource over;
+  TaskGroup running(strand, TaskGroup::Strands::shared);
+  running.spawn(looker->run(over.get_token()));
+  co_await look.wait(std::move(stop));
+  // After a failed look it exports no targets, and says what was wrong right afterwards.
+  co_await boost::asio::post(strand, boost::asio::use_awaitable);
+  over.request_stop();
+  co_await running.join();
+  co_return look.result();
+}
+
+}  // namespace alloy::app

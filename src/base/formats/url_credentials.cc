@@ -1,0 +1,104 @@
+#include "base/formats/url_credentials.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+namespace alloy {
+namespace {
+
+enum class HiddenParameters : unsigned char { credentials, all };
+
+constexpr std::string_view hidden_part = "xxxxx";
+
+bool names_credentials(std::string_view parameter) {
+  constexpr std::array<std::string_view, 7> parts = {"credential", "passw", "secret",   "signature",
+                                                     "token",      "jwt",   "assertion"};
+  constexpr std::array<std::string_view, 6> endings = {"key", "auth", "sig", "pwd", "pass", "code"};
+  std::string name;
+  for (const char c : parameter) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  return std::ranges::any_of(parts, [&](std::string_view part) { return name.contains(part); }) ||
+         std::ranges::any_of(endings, [&](std::string_view end) { return name.ends_with(end); });
+}
+
+void append_authority(std::string& out, std::string_view authority) {
+  const size_t separator = authority.rfind('@');
+  const bool has_user = separator != std::string_view::npos && separator > 0;
+  const size_t colon = authority.substr(0, separator).find(':');
+  const size_t begin = colon == std::string_view::npos ? 0 : colon + 1;
+  // The errors of HTTP clients have stars there already.
+  if (!has_user || authority.substr(begin, separator - begin) == "***") {
+    out += authority;
+    return;
+  }
+  out.append(authority.substr(0, begin)).append(hidden_part).append(authority.substr(separator));
+}
+
+// A value may be a URL itself, such as the target of a probe.
+void append_parameter(std::string& out, std::string_view parameter) {
+  const size_t mark = parameter.find("://");
+  const size_t begin = mark == std::string_view::npos ? parameter.size() : mark + 3;
+  const size_t end = std::min(parameter.size(), parameter.find_first_of("/?", begin));
+  out += parameter.substr(0, begin);
+  append_authority(out, parameter.substr(begin, end - begin));
+  out += parameter.substr(end);
+}
+
+// Removes the query from the front of `rest`. In JSON, "&" may be written as an escape.
+void append_query(std::string& out, std::string_view& rest, HiddenParameters hidden) {
+  constexpr std::string_view escaped_and = "\\u0026";
+  while (true) {
+    const std::string_view parameter = rest.substr(0, rest.find_first_of("&#\"'`<> \t\r\n\\"));
+    rest.remove_prefix(parameter.size());
+    const size_t equals = parameter.find('=');
+    const bool has_value = equals != std::string_view::npos && equals + 1 < parameter.size();
+    if (has_value &&
+        (hidden == HiddenParameters::all || names_credentials(parameter.substr(0, equals))))
+      out.append(parameter.substr(0, equals + 1)).append(hidden_part);
+    else
+      append_parameter(out, parameter);
+    if (!rest.starts_with('&') && !rest.starts_with(escaped_and)) return;
+    const size_t size = rest.starts_with('&') ? 1 : escaped_and.size();
+    out += rest.substr(0, size);
+    rest.remove_prefix(size);
+  }
+}
+
+std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
+  constexpr std::string_view mark = "://";
+  std::string out;
+  const auto take = [&rest](size_t size) {
+    const std::string_view taken = rest.substr(0, size);
+    rest.remove_prefix(taken.size());
+    return taken;
+  };
+  bool is_in_url = false;
+  while (!rest.empty()) {
+    if (rest.starts_with(mark)) {
+      out += take(mark.size());
+      append_authority(out, take(rest.find_first_of("/?#\"'`<> \t\r\n\\")));
+      is_in_url = true;
+    } else if (is_in_url && rest.front() == '?') {
+      out += take(1);
+      append_query(out, rest, hidden);
+    } else {
+      is_in_url = is_in_url && !std::string_view("\"'`<> \t\r\n\\").contains(rest.front());
+      out += take(1);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string hide_url_credentials(std::string text) {
+  if (!text.contains("://")) return text;
+  return hide_in_urls(text, HiddenParameters::credentials);
+}
+
+std::string hide_url_secrets(std::string text) {
+  if (!text.contains("://")) return text;
+  return hide_in_urls(text, HiddenParameters::all);
+}
+
+}  // namespace alloy

@@ -1,0 +1,33 @@
+#include "base/formats/url_credentials.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy {
+
+TEST_CASE("passwords and tokens in URLs are hidden wherever they stand") {
+  CHECK(hide_url_credentials("https://ann:pw@host/x?a=b@c") == "https://ann:xxxxx@host/x?a=b@c");
+  CHECK(hide_url_credentials("https://token@host") == "https://xxxxx@host");
+  CHECK(hide_url_credentials("https://:pw@host") == "https://:xxxxx@host");
+  CHECK(hide_url_credentials("https://a:p@w:x@host") == "https://a:xxxxx@host");
+  CHECK(hide_url_credentials("one \"http://a:b@c\" and ftp://d:e@f, g@h") ==
+        "one \"http://a:xxxxx@c\" and ftp://d:xxxxx@f, g@h");
+}
+
+TEST_CASE("other texts stay as they are") {
+  for (const char* text : {"", "://", "http://@host", "http://host:80/a@b", "ann:pw@host",
+                           "http://host and ann@host", "https://ann:xxxxx@host"})
+    CHECK(hide_url_credentials(text) == text);
+}
+
+TEST_CASE("keys in the query of a URL are hidden") {
+  CHECK(hide_url_credentials("Post \"https://h/p?tenant=a&api-Key=k&sig=s#top\": why?key=v") ==
+        "Post \"https://h/p?tenant=a&api-Key=xxxxx&sig=xxxxx#top\": why?key=v");
+  CHECK(hide_url_credentials(R"("http://h?a=1\u0026token=t")") ==
+        R"("http://h?a=1\u0026token=xxxxx")");
+  CHECK(hide_url_credentials("http://h/probe?target=http://a:b@c/") ==
+        "http://h/probe?target=http://a:xxxxx@c/");
+  CHECK(hide_url_secrets("http://u:***@h/p?k=v&empty=&flag x=1") ==
+        "http://u:***@h/p?k=xxxxx&empty=&flag x=1");
+}
+
+}  // namespace alloy

@@ -1,0 +1,29 @@
+#include "components/loki/write/writer_input.h"
+
+#include <algorithm>
+
+namespace alloy::loki::write {
+
+Result<> WriterInput::take(const LogBatch& batch) {
+  return outboxes().use([&](const auto& outboxes) -> Result<> {
+    if (outboxes.empty()) return fail(name() + " has no queue to write to");
+    if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full)) {
+      metrics_
+          .counter("alloy_log_batches_refused_total",
+                   "Batches that their sources have to hold back and hand on again.",
+                   {{"reason", "memory"}})
+          .add();
+      return fail(name() + " waits for memory", ErrorKind::full);
+    }
+    const bool is_full = std::ranges::all_of(outboxes, [](const auto& outbox) {
+      return outbox->settings().drops_for.empty() && outbox->is_full();
+    });
+    if (is_full) return fail("the queue of " + name() + " is full", ErrorKind::full);
+    for (const auto& outbox : outboxes) outbox->receive(batch);
+    cost_.count(batch);
+    received_.add(static_cast<double>(batch.entries.size()));
+    return {};
+  });
+}
+
+}  // namespace alloy::loki::write

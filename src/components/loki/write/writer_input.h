@@ -1,0 +1,39 @@
+// The receiver that loki.write exports: hands what comes to every outbox.
+#pragma once
+
+#include <string>
+
+#include "base/memory/memory_budget.h"
+#include "base/metrics.h"
+#include "components/loki/write/outbox.h"
+#include "components/shared/outgoing/writer_input.h"
+#include "services/cost_meter.h"
+#include "signals/logs_receiver.h"
+
+namespace alloy::loki::write {
+
+class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox> {
+ public:
+  WriterInput(std::string name, MemoryBudget* memory, CostMeter* cost, MetricRegistry& metrics)
+      : outgoing::WriterInput<LogBatch, Outbox>(std::move(name)),
+        memory_(memory),
+        cost_(cost),
+        metrics_(metrics),
+        received_(metrics.counter("alloy_writer_received_entries_total",
+                                  "Entries that were taken in.", flow::in(flow::logs))) {}
+
+  CostMeter::Writer& cost() { return cost_; }
+
+ private:
+  // Refuses as long as every queue is full: one that still takes entries is not held up by the
+  // others, which then drop their oldest. Refuses as well while memory is full, so that the sources
+  // wait: a batch that is refused comes again.
+  Result<> take(const LogBatch& batch) override;
+
+  MemoryBudget* memory_;  // Null: never full.
+  CostMeter::Writer cost_;
+  MetricRegistry& metrics_;
+  Counter& received_;
+};
+
+}  // namespace alloy::loki::write

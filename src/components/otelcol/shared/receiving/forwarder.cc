@@ -1,0 +1,88 @@
+#include "components/otelcol/shared/receiving/forwarder.h"
+
+#include <fmt/format.h>
+
+namespace alloy::otelcol {
+
+Forwarder::Forwarder(const Options& options, std::string_view type)
+    : metrics_(options.metrics),
+      receiver_(fmt::format("{}/{}", type, options.id)),
+      outputs_(options) {}
+
+Forwarder::Counters& Forwarder::counters(otlp::Signal signal, std::string_view transport) {
+  const std::lock_guard lock(mutex_);
+  const auto key = std::pair(signal, std::string(transport));
+  const auto known = counters_.find(key);
+  if (known != counters_.end()) return known->second;
+  const flow::Signal flow_signal = signal == otlp::Signal::traces ? flow::traces
+                                   : signal == otlp::Signal::logs ? flow::logs
+                                                                  : flow::metrics;
+  const auto counter = [&](std::string_view outcome, std::string_view help, FlowMeaning meaning) {
+    return &metrics_.counter(
+        fmt::format("otelcol_receiver_{}_{}_total", outcome, otlp::items_name_of(signal)), help,
+        meaning, {{"receiver", receiver_}, {"transport", std::string(transport)}});
+  };
+  return counters_
+      .emplace(
+          key,
+          Counters{
+              counter("accepted", "Items that were taken and passed on.", flow::in(flow_signal)),
+              counter("refused", "Items that could not be passed on.", flow::refused(flow_signal)),
+              counter("failed", "Items that the receiver itself failed on.",
+                      flow::lost(flow_signal, "failed"))})
+      .first->second;
+}
+
+Task<std::optional<Refusal>> Forwarder::take(otlp::Signal signal, std::string_view encoded,
+                                             size_t items,
+                                             std::shared_ptr<const otlp::ClientContext> client,
+                                             std::string_view transport, StopToken stop,
+                                             std::shared_ptr<void>* kept) {
+  const auto repaired = otlp::repair_texts(signal, encoded);
+  co_return co_await take_batch({.signal = signal,
+                                 .encoded = repaired ? *repaired : encoded,
+                                 .items = items,
+                                 .delivery = nullptr,
+                                 .client = std::move(client)},
+                                transport, std::move(stop), kept);
+}
+
+Task<std::optional<Refusal>> Forwarder::take_whole(
+    otlp::Signal signal, std::string encoded, size_t items,
+    std::shared_ptr<const otlp::ClientContext> client, std::string_view transport, StopToken stop) {
+  const auto memory = std::make_shared<std::string>(std::move(encoded));
+  return take_batch({.signal = signal,
+                     .encoded = *memory,
+                     .items = items,
+                     .delivery = nullptr,
+                     .client = std::move(client),
+                     .memory = memory},
+                    transport, std::move(stop), nullptr);
+}
+
+Task<std::optional<Refusal>> Forwarder::take_batch(otlp::Batch batch, std::string_view transport,
+                                                   StopToken stop, std::shared_ptr<void>* kept) {
+  if (batch.empty()) co_return std::nullopt;
+  Counters& counted = counters(batch.signal, transport);
+  const auto items = static_cast<double>(batch.items);
+  auto refusal = co_await deliver(outputs_, std::move(batch), std::move(stop), kept);
+  (refusal ? counted.refused : counted.accepted)->add(items);
+  co_return refusal;
+}
+
+Result<> Forwarder::pass(const otlp::Batch& batch, std::string_view transport) {
+  auto taken = outputs_.receive(batch);
+  const Counters& counted = counters(batch.signal, transport);
+  (taken ? counted.accepted : counted.refused)->add(static_cast<double>(batch.items));
+  return taken;
+}
+
+void Forwarder::count_dropped_records(std::string_view reason, size_t records) {
+  metrics_
+      .counter("otelcol_receiver_dropped_log_records_total",
+               "Records that were not passed on, by reason.", flow::lost(flow::logs),
+               {{"reason", std::string(reason)}})
+      .add(static_cast<double>(records));
+}
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,68 @@
+// The common part of receivers: telemetry is counted, passed on, and acknowledged once it is
+// durable or sent.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "components/otelcol/shared/consumer.h"
+
+namespace alloy::otelcol {
+
+class Forwarder {
+ public:
+  // `type` is what Grafana Alloy calls this kind of receiver in its metrics: "otlp", "zipkin".
+  Forwarder(const Options& options, std::string_view type);
+
+  void set_output(const OutputArguments& output) { outputs_.set(output); }
+  bool has(otlp::Signal signal) const { return outputs_.has(signal); }
+
+  // Nothing if the telemetry is durable or sent; otherwise what the client is to hear. `encoded`
+  // was checked; it is borrowed until this returns. Who tries again passes the same `kept` each
+  // time, so that no output gets the telemetry twice.
+  Task<std::optional<Refusal>> take(otlp::Signal signal, std::string_view encoded, size_t items,
+                                    std::shared_ptr<const otlp::ClientContext> client,
+                                    std::string_view transport, StopToken stop,
+                                    std::shared_ptr<void>* kept = nullptr);
+  // The same for a request whose memory exporters may share, so that they needn't copy it.
+  Task<std::optional<Refusal>> take_whole(otlp::Signal signal, std::string encoded, size_t items,
+                                          std::shared_ptr<const otlp::ClientContext> client,
+                                          std::string_view transport, StopToken stop);
+  // The same for callers that have their own delivery and send refused telemetry again.
+  Result<> pass(const otlp::Batch& batch, std::string_view transport);
+  // The same for callers that count when they know the answer.
+  Task<std::optional<Refusal>> hand_on(otlp::Batch batch, StopToken stop,
+                                       std::shared_ptr<void>* kept) {
+    return deliver(outputs_, std::move(batch), std::move(stop), kept);
+  }
+  void count_accepted(otlp::Signal signal, size_t items, std::string_view transport) {
+    counters(signal, transport).accepted->add(static_cast<double>(items));
+  }
+  void count_refused(otlp::Signal signal, size_t items, std::string_view transport) {
+    counters(signal, transport).refused->add(static_cast<double>(items));
+  }
+  // For log records that are lost because their sender can't be told to send them again, or not to.
+  void count_dropped_records(std::string_view reason, size_t records);
+
+ private:
+  struct Counters {
+    Counter* accepted;
+    Counter* refused;
+    Counter* failed;  // As in Grafana Alloy, only errors inside the receiver count.
+  };
+  Task<std::optional<Refusal>> take_batch(otlp::Batch batch, std::string_view transport,
+                                          StopToken stop, std::shared_ptr<void>* kept);
+  Counters& counters(otlp::Signal signal, std::string_view transport);
+
+  MetricRegistry& metrics_;
+  const std::string receiver_;  // "otlp/otelcol.receiver.otlp.default"
+  Outputs outputs_;
+  std::mutex mutex_;  // Guards everything below.
+  std::map<std::pair<otlp::Signal, std::string>, Counters, std::less<>> counters_;
+};
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,37 @@
+#include "components/otelcol/shared/receiving/receiver_servers.h"
+
+#include <algorithm>
+
+#include "components/otelcol/shared/receiving/grpc_gate.h"
+#include "components/shared/incoming/admitted_http.h"
+
+namespace alloy::otelcol {
+
+Result<std::unique_ptr<net::HttpServer>> ReceiverServers::open_http(
+    const HttpServerArguments& arguments, net::Handler handler) {
+  TRY(auto server, arguments.options());
+  incoming::count_rejections(admission_, server);
+  return net::HttpServer::create(options_.executor.any(), std::move(server),
+                                 incoming::admitted(admission_, std::move(handler)));
+}
+
+Result<std::unique_ptr<net::grpc::Server>> ReceiverServers::open_grpc(
+    const GrpcServerArguments& arguments, Methods methods) {
+  TRY(auto server, arguments.options());
+  server.methods = std::move(methods);
+  server.gate = std::make_shared<GrpcGate>(arguments, admission_);
+  return net::grpc::Server::create(options_.executor.any(), std::move(server), options_.clock);
+}
+
+void ReceiverServers::check_handlers(std::initializer_list<ServerAuth> handlers) {
+  const bool is_useless = std::ranges::any_of(
+      handlers, [](const ServerAuth& auth) { return auth && *auth && !(*auth)->serves_servers(); });
+  if (std::exchange(has_useless_handler_, is_useless) == is_useless) return;
+  if (!is_useless) return options_.host.set_health(HealthState::healthy, "`auth` serves servers");
+  const std::string problem =
+      "every request is refused: `auth` is a handler that only serves clients";
+  options_.logger.warn(problem);
+  options_.host.set_health(HealthState::unhealthy, problem);
+}
+
+}  // namespace alloy::otelcol

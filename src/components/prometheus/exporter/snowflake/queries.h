@@ -1,0 +1,15 @@
+// The queries for Snowflake's usage views.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "components/shared/sql/queries.h"
+
+namespace alloy::prometheus::exporter_snowflake {
+
+std::span<const sql::Query> queries();
+// About tables; without `with_deleted` those that are gone are left out.
+std::span<const sql::Query> table_queries(bool with_deleted);
+
+}  // namespace alloy::prometheus::exporter_snowflake

@@ -1,0 +1,95 @@
+// Finds a small form of a run of series for requests of protocol 2.0.
+//
+// A run is packed once and copied for as long as its source lives. So this weighs the ways to write
+// each byte against each other, where a compressor takes the first that it finds.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "components/prometheus/remote_write/encoding/series_runs.h"
+
+namespace alloy::prometheus::remote_write {
+
+// Numbers of symbols take two bytes in runs, small ones too, so that everything keeps its place.
+inline constexpr size_t reference_bytes = 2;
+inline constexpr uint32_t references_end = 1 << 14;
+
+// For one run.
+class RunPacker {
+ public:
+  explicit RunPacker(const LabelPool& pool) : pool_(pool) {}
+
+  // Makes the steps and references of the run, which has none. False: it can't be packed.
+  bool pack(SeriesRun& run, std::span<const Sample> samples);
+
+ private:
+  // Stands for a byte before compression. Equal tokens are equal bytes, even where only the request
+  // knows which.
+  using Token = uint32_t;
+  struct Symbol {
+    SeriesRun::Part part = SeriesRun::Part::name;
+    uint32_t id = 0;
+  };
+  struct Pair {
+    uint32_t name = 0;  // The numbers of symbols.
+    uint32_t value = 0;
+    uint32_t last_series = 0;
+  };
+  struct KnownPair {
+    LabelId id = 0;
+    Pair* pair = nullptr;
+  };
+  // Bytes to copy from: so far before, of which so many are equal from the current token on.
+  struct Source {
+    uint32_t distance = 0;
+    uint32_t equal = 0;
+  };
+  // The best way to go on from a token.
+  struct Choice {
+    uint32_t cost = 0;      // The size of all that follows.
+    uint32_t distance = 0;  // 0: as a literal.
+    uint32_t size = 0;
+    bool is_short = false;  // The copy takes two bytes.
+  };
+
+  void add_varint(size_t value);
+  void add_symbol(uint32_t symbol);
+  void add_series(const Series& series, size_t description_size);
+  size_t add_description(uint32_t family);
+  Pair& find_pair(LabelId id, size_t index);
+  void note_last_series(Pair& pair);
+  void find_sources();
+  void add_source(uint32_t series);
+  uint32_t cut(size_t begin, uint32_t size, size_t end) const;
+  Choice choose_copy(size_t token, size_t begin, size_t end);
+  void choose(size_t begin, size_t end);
+  bool write_step(size_t begin, size_t end);
+  void write_copy(const Choice& choice);
+  void write_literal(size_t begin, size_t end, size_t step_begin);
+
+  const LabelPool& pool_;
+  SeriesRun* run_ = nullptr;
+  std::vector<Token> tokens_;
+  std::vector<LabelId> labels_;  // Room for those of the current series.
+  std::vector<Symbol> symbols_;
+  std::unordered_map<std::string_view, uint32_t> names_;  // The numbers of symbols.
+  std::unordered_map<LabelId, Pair> pairs_;
+  std::vector<KnownPair> last_pairs_;  // Those of the last series.
+  std::vector<size_t> begins_;         // Where each step begins, in tokens.
+  std::vector<size_t> values_;         // Where each value begins.
+  uint32_t series_ = 0;                // The number of the current one.
+  uint32_t oldest_ = 0;                // The series that had one of its pairs and is furthest back.
+  uint32_t newest_ = 0;
+  uint32_t before_oldest_ = 0;  // `oldest_` of the series before.
+  std::vector<Source> sources_;
+  // The index is that of the token in the step.
+  std::vector<Choice> choices_;
+  std::vector<Choice> choices_in_literal_;
+  bool ends_in_copy_ = false;  // The last step does.
+};
+
+}  // namespace alloy::prometheus::remote_write

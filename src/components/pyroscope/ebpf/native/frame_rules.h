@@ -1,0 +1,76 @@
+// Says how to get from a function to its caller in programs without frame pointers: the section
+// .eh_frame, which compilers write for exceptions (DWARF 5, section 6.4, and the Linux Standard
+// Base, "Exception Frames"). Only what programs for x86-64 need.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "components/pyroscope/ebpf/native/file_view.h"
+
+namespace alloy::pyroscope::ebpf {
+
+// The way from one frame to the next. The frame's base is the value that the stack pointer has in
+// the caller; the return address lies right below it.
+struct FrameRule {
+  enum class Base : uint8_t {
+    unknown,
+    stack_pointer,  // Plus `base_offset`.
+    frame_pointer,  // The same.
+    // The word at that place: functions that align their stack remember it there.
+    at_stack_pointer,
+    at_frame_pointer,
+    // As in the entries through which programs call libraries: the stack pointer plus 8, and from
+    // this byte of an entry on plus 16.
+    jump_table,
+    signal,     // A signal interrupted the caller: the kernel has left all registers.
+    outermost,  // There is no caller.
+  };
+  // Where the frame pointer of the caller is.
+  enum class FramePointer : uint8_t {
+    kept,      // In its register.
+    at_base,   // Plus `saved_offset`.
+    at_itself  // The same.
+  };
+  Base base = Base::unknown;
+  FramePointer frame_pointer = FramePointer::kept;
+  int32_t base_offset = 0;
+  int32_t saved_offset = 0;
+  bool operator==(const FrameRule&) const = default;
+};
+
+// Keeps a copy of the section, as the file may change.
+class FrameRules {
+ public:
+  // None if the file has no such section with an index, or the copy would be larger than this.
+  static std::optional<FrameRules> read(const FileView& file, size_t bytes_max = SIZE_MAX);
+
+  size_t bytes() const { return copy_.size(); }
+
+  // For an instruction, by its offset in the file.
+  FrameRule find(uint64_t offset);
+
+ private:
+  struct Segment {
+    uint64_t offset = 0;
+    uint64_t address = 0;
+    uint64_t size = 0;
+  };
+  FrameRule look_up(uint64_t offset) const;
+  // What lies at an address, as far as it was copied.
+  std::string_view at(uint64_t address) const;
+  // Pairs of where a function begins and where its description is.
+  std::string_view index() const;
+
+  std::vector<Segment> segments_;
+  std::string copy_;  // The index, the descriptions, and what follows them in their segment.
+  uint64_t copy_address_ = 0;
+  uint64_t index_address_ = 0;
+  std::unordered_map<uint64_t, FrameRule> known_;
+};
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,59 @@
+// Walks the stack of a program from a copy of its innermost part and the registers, as the kernel
+// hands them over with a sample. Only for x86-64.
+#pragma once
+
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "components/pyroscope/ebpf/native/frame_rules.h"
+
+namespace alloy::pyroscope::ebpf {
+
+// In the program, also while it waits for the kernel.
+struct Registers {
+  uint64_t frame_pointer = 0;
+  uint64_t stack_pointer = 0;
+  uint64_t instruction = 0;
+};
+
+struct CopiedStack {
+  uint64_t address = 0;         // Where it begins: the stack pointer.
+  std::span<const char> bytes;  // Borrowed.
+
+  std::optional<uint64_t> word(uint64_t at) const {
+    uint64_t value = 0;
+    if (bytes.size() < sizeof value || at < address || at - address > bytes.size() - sizeof value)
+      return std::nullopt;
+    std::memcpy(&value, bytes.data() + (at - address), sizeof value);
+    return value;
+  }
+};
+
+enum class WalkEnd : uint8_t {
+  outermost,  // The stack is complete.
+  lost,       // There is no rule for a function, and its frame pointer leads nowhere.
+};
+
+struct StackWalk {
+  WalkEnd end = WalkEnd::lost;
+  Registers last = {};  // In the last function that was found.
+};
+
+// Says why a function stands still.
+enum class Halt : uint8_t {
+  call,       // Its instruction is the one behind a call.
+  interrupt,  // Its instruction is any, and its frame may be incomplete.
+};
+// Returns the caller of a function that has no rule, or nothing to follow the frame pointer.
+using FindCaller = std::function<std::optional<Registers>(const Registers&, Halt)>;
+
+// Appends the instruction, and where each caller goes on. `find` returns the rule for an address.
+StackWalk walk_stack(Registers registers, const CopiedStack& stack,
+                     const std::function<FrameRule(uint64_t)>& find,
+                     std::vector<uint64_t>& addresses, const FindCaller& find_caller = {});
+
+}  // namespace alloy::pyroscope::ebpf

@@ -1,0 +1,225 @@
+#include "components/shared/file_tail/rotation/archives.h"
+
+#include <algorithm>
+#include <array>
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace alloy::file_tail {
+namespace {
+
+struct Ending {
+  std::string_view text;
+  Compression compression;
+};
+constexpr std::array endings = {Ending{".gz", Compression::gz}, Ending{".bz2", Compression::bz2}};
+
+bool has_name(const Listing& listing, std::string_view name) {
+  return std::ranges::binary_search(listing, name, {}, &DirectoryEntry::name);
+}
+
+// Returns files that may have been rotated away from this name.
+std::span<const DirectoryEntry> candidates(const Listing& listing, std::string_view name) {
+  return with_prefix(listing, name.substr(0, name.rfind('.')));
+}
+
+// The name without what tells how the file is compressed.
+std::pair<std::string_view, Compression> split_ending(std::string_view name) {
+  for (const auto& [ending, compression] : endings)
+    if (name.ends_with(ending)) return {name.substr(0, name.size() - ending.size()), compression};
+  return {name, Compression::none};
+}
+
+// Tells whether rotated files are in this folder. logrotate's copies are beside the original
+// anyway.
+bool has_rotated(const Listing& listing, std::string_view name) {
+  return std::ranges::any_of(candidates(listing, name), [&](const DirectoryEntry& entry) {
+    return is_rotated_name(name, split_ending(entry.name).first) &&
+           !entry.name.ends_with(".backup");
+  });
+}
+
+// Returns the latest time at which the content may have changed, because some programs store only
+// seconds or microseconds.
+int64_t latest_change(const FileInfo& info) {
+  int64_t time = info.modified_ns;
+  for (const int64_t kept : {second_ns, second_ns / 1'000'000})
+    if (time % kept == 0) time += kept - 1;
+  return time;
+}
+
+Result<> write_at(int descriptor, std::string_view text, int64_t position) {
+  while (!text.empty()) {
+    const ssize_t size = ::pwrite(descriptor, text.data(), text.size(), position);
+    if (size < 0) return std::unexpected(Error::from_errno("write"));
+    text.remove_prefix(static_cast<size_t>(size));
+    position += size;
+  }
+  return {};
+}
+
+// A file that goes away with its descriptor.
+Result<Descriptor> make_nameless(const std::string& folder) {
+  Descriptor file(open_nameless_file(folder));
+  if (file) return file;
+  std::string path = folder + "/unpacked.XXXXXX";
+  file = Descriptor(::mkostemp(path.data(), O_CLOEXEC));
+  if (!file) return std::unexpected(Error::from_errno("make a file in " + folder));
+  ::unlink(path.c_str());
+  return file;
+}
+
+}  // namespace
+
+std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns) {
+  std::vector<Archive> found;
+  for (const std::string& path : around.paths) {
+    const std::string folder = folder_of(path);
+    const std::string name = path.substr(folder.size());
+    const auto pick = [&](const Listing& listing) {
+      Listing archives;
+      for (const DirectoryEntry& entry : candidates(listing, name)) {
+        const auto [original, compression] = split_ending(entry.name);
+        const bool is_made = compression != Compression::none && !has_name(listing, original);
+        if (is_made && is_rotated_name(name, original)) archives.push_back(entry);
+      }
+      return archives;
+    };
+    const auto is_wanted = [&](const FoundFile& file) {
+      return latest_change(file.info) > written_after_ns;
+    };
+    for (FoundFile& file : open_all(around.directories, folder, pick, is_wanted)) {
+      file.info.modified_ns = latest_change(file.info);
+      const Compression compression = split_ending(file.path).second;
+      found.push_back({std::move(file), compression});
+    }
+  }
+  std::ranges::sort(found, {},
+                    [](const Archive& archive) { return archive.file.info.modified_ns; });
+  return found;
+}
+
+RotationContext find_context(Directories& directories, const std::string& path) {
+  constexpr int folders_max = 100;
+  const std::string folder = folder_of(path);
+  const std::string name = path.substr(folder.size());
+  RotationContext around{directories, {path}};
+  const auto beside = directories.list(folder);
+  if (has_rotated(*beside, name)) return around;
+  int count = 0;
+  for (const DirectoryEntry& entry : *beside) {
+    if (!entry.is_folder || ++count > folders_max) continue;
+    const auto listing = directories.list(folder + entry.name);
+    // If a log with the same name exists there, the rotated files belong to it.
+    if (has_name(*listing, name) || !has_rotated(*listing, name)) continue;
+    around.paths.push_back(folder + entry.name + "/" + name);
+    break;
+  }
+  return around;
+}
+
+bool is_archive(int descriptor) {
+  using namespace std::string_view_literals;
+  constexpr std::array beginnings = {"\x1f\x8b\x08"sv, "\xfd\x37zXZ\0"sv, "\x28\xb5\x2f\xfd"sv,
+                                     "PK\x03\x04"sv};
+  char bytes[10];
+  const ssize_t size = ::pread(descriptor, bytes, sizeof bytes, 0);
+  if (size <= 0) return false;
+  const std::string_view text(bytes, static_cast<size_t>(size));
+  if (text.starts_with("BZh") && text.substr(4) == "1AY&SY") return true;
+  return std::ranges::any_of(beginnings,
+                             [&](auto beginning) { return text.starts_with(beginning); });
+}
+
+ArchiveReader::ArchiveReader(Archive archive)
+    : archive_(std::move(archive)),
+      source_(ByteSource::create(archive_.file.file.get(), archive_.compression)) {}
+
+// Returns the available data. It is shorter at the end of the file or if it is damaged.
+std::string ArchiveReader::read(int64_t position, size_t size) {
+  std::string text(size, '\0');
+  text.resize(source_->read(position, text).value_or(0));
+  return text;
+}
+
+bool ArchiveReader::has_content_of(const Identity& content) {
+  const auto size = static_cast<size_t>(content.head.size());
+  if (content.head.empty() || Head::of(read(0, size)) != content.head) return false;
+  const Print print = content.print;
+  if (print.bits() == 0) return true;
+  const int64_t compared = Head(print.bits()).size();
+  return Print::of(read(print.end() - compared, static_cast<size_t>(compared)), print.end()) ==
+         print;
+}
+
+// gzip writes the size behind everything, as 32 bits.
+std::optional<uint32_t> ArchiveReader::size_written() const {
+  std::array<unsigned char, 4> bytes = {};
+  if (archive_.compression != Compression::gz ||
+      ::pread(archive_.file.file.get(), bytes.data(), bytes.size(), archive_.file.info.size - 4) !=
+          4)
+    return std::nullopt;
+  uint32_t size = 0;
+  for (const unsigned char byte : std::views::reverse(bytes)) size = size << 8 | byte;
+  return size;
+}
+
+bool ArchiveReader::is_made_of(int descriptor) {
+  const auto info = inspect(descriptor);
+  if (!info) return false;
+  const std::string beginning = read(0, Head::size_max);
+  if (Head::of(beginning) != Head::of_file(descriptor, static_cast<int64_t>(beginning.size())))
+    return false;
+  const bool is_removed = info->links == 0;
+  const int64_t written = archive_.file.info.modified_ns;
+  const auto size = size_written();
+  const auto has_at_most = [&](int64_t end) {
+    return size ? *size <= static_cast<uint32_t>(end) : !has_more_than(end);
+  };
+  if (!has_at_most(info->size)) return false;
+  // Compression deletes the original. A process may still write to it, unless it was a copy. The
+  // archive may have the time of the file that was copied.
+  if (is_removed) return written >= info->born_ns || !has_at_most(info->size - 1);
+  // The original still exists, so the archive contains a copy if it was made after the last change.
+  return written >= info->modified_ns;
+}
+
+bool ArchiveReader::has_more_than(int64_t position) { return !read(position, 1).empty(); }
+
+Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& folder,
+                                        const std::function<bool()>& is_stopped) {
+  constexpr size_t step = size_t{256} << 10;
+  TRY(Descriptor out, make_nameless(folder));
+  TRY(write_at(out.get(), read(0, Head::size_max), 0));
+  const int64_t begin = std::max<int64_t>(position - int64_t{Print::size_max}, 0);
+  // A full disk is to be noticed before all the work.
+  const int64_t size_min = size_written().value_or(0);
+  if (size_min > begin && ::posix_fallocate(out.get(), begin, size_min - begin) != 0)
+    return fail("no room to unpack " + archive_.file.path, ErrorKind::full);
+  std::string piece(step, '\0');
+  // Earlier data is only decompressed, in steps, because it can be large.
+  for (int64_t at = 0;;) {
+    if (is_stopped()) return fail("stopped", ErrorKind::stopped);
+    const int64_t end = at < begin ? std::min(at + int64_t{step}, begin) : at + int64_t{step};
+    const auto wanted = static_cast<size_t>(end - at);
+    TRY(const size_t size, source_->read(at, std::span(piece).first(wanted)));
+    if (at >= begin) TRY(write_at(out.get(), {piece.data(), size}, at));
+    at += static_cast<int64_t>(size);
+    if (size < wanted) {
+      if (::ftruncate(out.get(), at) != 0) return std::unexpected(Error::from_errno("truncate"));
+      break;
+    }
+  }
+  // The marks get the inode and the birth of the original file; no other file has both.
+  const int64_t written = archive_.file.info.modified_ns;
+  const timespec time{.tv_sec = written / second_ns, .tv_nsec = written % second_ns};
+  const std::array times = {time, time};
+  if (::futimens(out.get(), times.data()) != 0)
+    return std::unexpected(Error::from_errno("set the time of a file"));
+  TRY(FileInfo info, inspect(out.get()));
+  info.born_ns = written;
+  info.is_birth_known = true;
+  return FoundFile{archive_.file.path, std::move(out), info};
+}
+
+}  // namespace alloy::file_tail

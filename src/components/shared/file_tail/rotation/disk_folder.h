@@ -1,0 +1,50 @@
+// The folder of a target's path on disk, with the one below it that has its rotated files.
+// Everything blocks.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/folder.h"
+#include "components/shared/file_tail/turn.h"
+
+namespace alloy::file_tail {
+
+class DiskFolder final : public Folder {
+ public:
+  // `turn` outlives it.
+  explicit DiskFolder(Turn& turn) : turn_(turn), paths_{turn.key.path} {}
+
+  // Tells whether files can be opened and marked for a search. Otherwise, missing files would count
+  // as gone, so the search has to wait.
+  bool prepare_search();
+  // Looks for the folder with rotated files again: the first rotation may make it.
+  void find_paths();
+  // Between these two calls, find_renamed() needs no new listing for files that are still there.
+  void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
+  void drop_listing() { neighbours_.reset(); }
+
+  std::string_view own_name() const override;
+  std::optional<FoundFile> find_renamed(const Identity& identity) override;
+  std::optional<FoundFile> find_copy(
+      const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
+  std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) override;
+  bool is_read_elsewhere(const FoundFile& found) override;
+  bool has_archives(int64_t written_after_ns) override;
+  std::optional<FoundFile> unpack_rest(const KnownFile& file) override;
+  std::vector<Unread> unpack_unread(const ReadHistory& history, const Window& window,
+                                    std::span<const Bytes> taken) override;
+  std::optional<int64_t> changed_ns() override;
+  int64_t now_ns() override { return file_time_now(); }
+  bool is_cut_short() const override { return turn_.is_hindered; }
+
+ private:
+  RotationContext around() const { return {turn_.environment.directories, paths_}; }
+
+  Turn& turn_;
+  std::vector<std::string> paths_;  // As in RotationContext.
+  std::unique_ptr<Neighbours> neighbours_;
+};
+
+}  // namespace alloy::file_tail

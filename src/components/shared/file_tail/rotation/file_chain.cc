@@ -1,0 +1,249 @@
+#include "components/shared/file_tail/rotation/file_chain.h"
+
+#include <algorithm>
+
+#include "components/shared/file_tail/start_position.h"
+#include "components/shared/file_tail/tail.h"
+
+namespace alloy::file_tail {
+namespace {
+
+// The number of finished files to remember. Before a target for the rotated name is found, a file
+// may be rotated several times.
+constexpr size_t finished_max = 16;
+
+}  // namespace
+
+FileChain::~FileChain() {
+  for (const auto& file : files_) turn_.environment.open_files.remove(file->mark());
+}
+
+bool FileChain::has(ReadMark mark) const {
+  return std::ranges::any_of(files_, [&](const auto& file) { return file->mark() == mark; });
+}
+
+ReadHistory FileChain::history() const {
+  ReadHistory history{.is_compressed = turn_.is_compressed()};
+  for (const auto& file : files_) history.files.push_back(file->known());
+  for (const ReadMark mark : finished_) history.finished.push_back(mark.identity());
+  return history;
+}
+
+void FileChain::append(ReadMark mark) {
+  const std::weak_ptr<Tail> tail = turn_.tail.weak_from_this();
+  const TailEnvironment& environment = turn_.environment;
+  files_.push_back(std::make_unique<LogFile>(environment.read, mark, [tail, &environment] {
+    if (auto alive = tail.lock()) environment.wake(std::move(alive));
+  }));
+  environment.open_files.add(mark, tail);
+}
+
+bool FileChain::load() {
+  ReadMarks& marks = turn_.marks();
+  const std::vector<ReadMark> known = marks.find(turn_.key);
+  if (known.empty()) return false;
+  if (!marks.agree(known.back(), published_position(turn_.environment.positions, turn_.key))) {
+    turn_.logger().info("positions.yml was changed by somebody else", {{"path", turn_.key.path}});
+    for (const ReadMark mark : known) marks.free(mark);
+    return false;
+  }
+  for (const ReadMark mark : known) {
+    if (mark.is_finished())
+      finished_.push_back(mark);
+    else
+      append(mark);
+  }
+  turn_.state.set_current(known.back());
+  turn_.state.set_moving(true);  // Until the files have been found.
+  return true;
+}
+
+bool FileChain::load_from_other_labels() {
+  ReadMarks& marks = turn_.marks();
+  PositionsFile& positions = turn_.environment.positions;
+  for (const auto& [other, position] : positions.all_of(turn_.key.path)) {
+    if (other.labels == turn_.key.labels || turn_.environment.is_target_key(other)) continue;
+    const std::vector<ReadMark> known = marks.find(other);
+    if (known.empty() || !marks.agree(known.back(), published_position(positions, other))) continue;
+    for (const ReadMark mark : known) marks.move(mark, turn_.key);
+    positions.remove(other);
+    return load();
+  }
+  return false;
+}
+
+void FileChain::move_to(const PositionKey& key) {
+  for (const auto& file : files_) turn_.marks().move(file->mark(), key);
+  for (const ReadMark mark : finished_) turn_.marks().move(mark, key);
+}
+
+bool FileChain::open(LogFile& file, FoundFile found) {
+  if (const auto opened = file.open(std::move(found.file), turn_.settings->read); !opened) {
+    turn_.report_once("failed to run tailer", opened.error().message());
+    turn_.failed = found.info;
+    return false;
+  }
+  turn_.environment.open_files.set_open(file.mark(), true);
+  // Nothing reports changes of the path before the file was watched.
+  if (found.path == turn_.key.path && !turn_.state.is_at_path(found.info.inode))
+    turn_.has_news = true;
+  turn_.logger().debug("start tailing file", {{"path", turn_.key.path},
+                                              {"found_at", found.path},
+                                              {"inode", found.info.inode.number},
+                                              {"position", file.position()},
+                                              {"size", found.info.size}});
+  return true;
+}
+
+bool FileChain::add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content) {
+  // positions.yml still says of the target what it said of the file before.
+  const std::optional<ReadMark> current = turn_.state.current();
+  const int64_t published =
+      current ? current->published() : published_position(turn_.environment.positions, turn_.key);
+  const bool is_content_there = content.print.end() <= found.info.size;
+  auto mark = turn_.marks().add(turn_.key, found.info.inode,
+                                is_content_there ? content.head : Head(), offset,
+                                {.begun_ns = begun_ns,
+                                 .born_ns = found.info.is_birth_known ? found.info.born_ns : 0,
+                                 .publishing = current ? current->publishing() : published,
+                                 .published = published});
+  if (!mark) {
+    turn_.report_once("failed to tail file", mark.error().message());
+    return false;
+  }
+  if (is_content_there) mark->set_print(content.print);
+  mark->set_modified_ns(found.info.modified_ns);
+  append(*mark);
+  if (!open(last(), std::move(found))) {
+    turn_.environment.open_files.remove(*mark);
+    last().ledger()->abandon();
+    files_.pop_back();
+    turn_.marks().free(*mark);
+    return false;
+  }
+  show();
+  return true;
+}
+
+void FileChain::add_all(std::vector<Unread> unread) {
+  OpenFiles& open_files = turn_.environment.open_files;
+  for (auto& [file, offset] : unread) {
+    const auto taking = open_files.lock_taking();
+    // It has become a target since. Its path tells nothing: that of an archive may be a target,
+    // too, which leaves it alone, and another file may be there by now.
+    if (open_files.find_other(file, turn_.tail) != nullptr) continue;
+    const int64_t born = file.info.born_ns;
+    // The file has to be recognised later, whatever happens to it.
+    if (add(std::move(file), offset, born)) last().learn_beginning();
+  }
+}
+
+// The last file gets a new mark, because it has to come after them in the order of the marks too.
+void FileChain::insert_before_last(std::vector<Unread> unread, FoundFile at_path) {
+  ASSERT(!unread.empty());
+  const std::unique_ptr<LogFile> before = std::move(files_.back());
+  files_.pop_back();
+  const int64_t begun = unread.back().file.info.born_ns;
+  add_all(std::move(unread));
+  turn_.environment.open_files.remove(before->mark());
+  add(std::move(at_path), 0, begun);
+  before->ledger()->abandon();
+  turn_.marks().free(before->mark());
+}
+
+void FileChain::make_last(size_t index) {
+  const auto file = files_.begin() + static_cast<std::ptrdiff_t>(index);
+  turn_.marks().set_newest((*file)->mark());
+  std::rotate(file, file + 1, files_.end());
+}
+
+void FileChain::continue_in(LogFile& file, FoundFile copy) {
+  turn_.logger().debug(
+      "going on in a copy",
+      {{"path", turn_.key.path}, {"copy", copy.path}, {"position", file.position()}});
+  file.continue_in(std::move(copy.file));
+}
+
+void FileChain::set_inode(LogFile& file, const FileInfo& info) {
+  OpenFiles& open_files = turn_.environment.open_files;
+  open_files.remove(file.mark());
+  turn_.marks().set_inode(file.mark(), info);
+  open_files.add(file.mark(), turn_.tail.weak_from_this());
+  open_files.set_open(file.mark(), file.is_open());
+}
+
+void FileChain::let_go(LogFile& file) {
+  file.let_go();
+  turn_.environment.open_files.set_open(file.mark(), false);
+}
+
+void FileChain::finish(LogFile& file) {
+  turn_.logger().debug(
+      "stopped tailing file",
+      {{"path", turn_.key.path}, {"inode", file.inode().number}, {"position", file.position()}});
+  if (file.failed_since())
+    count_lost(file, file.size() - file.position(), "gave up a file that can't be read");
+  turn_.environment.open_files.remove(file.mark());
+  // The new file contains everything that the old one had.
+  if (file.is_handed_over()) {
+    file.ledger()->abandon();
+    turn_.marks().free(file.mark());
+  } else {
+    remember(file.mark());
+  }
+  std::erase_if(files_, [&](const auto& other) { return other.get() == &file; });
+}
+
+void FileChain::drop(LogFile& file, std::string_view why) {
+  turn_.logger().warn(
+      why,
+      {{"path", turn_.key.path}, {"inode", file.inode().number}, {"position", file.position()}});
+  finish(file);
+}
+
+void FileChain::remember(ReadMark finished) {
+  finished.set_finished();
+  finished_.push_back(finished);
+  if (finished_.size() <= finished_max) return;
+  const std::optional<ReadMark> current = turn_.state.current();
+  if (current && finished_.front().sequence() == current->sequence()) return;
+  turn_.marks().free(finished_.front());
+  finished_.erase(finished_.begin());
+}
+
+void FileChain::mark_as_read(const FoundFile& copy) {
+  const FileInfo& info = copy.info;
+  const bool is_marked =
+      std::ranges::any_of(turn_.marks().find_inode(info.inode, turn_.key.labels),
+                          [&](ReadMark other) { return is_same_file(copy, other); });
+  if (is_marked) return;
+  auto read = turn_.marks().add(
+      turn_.key, info.inode, Head::of_file(copy.bytes(), info.size), info.size,
+      {.begun_ns = info.born_ns, .born_ns = info.is_birth_known ? info.born_ns : 0});
+  if (!read) return;
+  read->set_print(Print::of_file(copy.bytes(), info.size));
+  remember(*read);
+}
+
+void FileChain::count_lost(const LogFile& file, int64_t bytes, std::string_view why) {
+  if (bytes <= 0) return;
+  turn_.counters.lost_bytes += static_cast<uint64_t>(bytes);
+  turn_.logger().error(why, {{"path", turn_.key.path},
+                             {"inode", file.inode().number},
+                             {"position", file.position()},
+                             {"bytes", bytes}});
+}
+
+void FileChain::forget_everything() {
+  using Position = TargetState::Position;
+  turn_.state.forget(turn_.is_compressed() ? Position::stays : Position::goes);
+  if (!turn_.is_compressed())
+    for (const ReadMark mark : finished_) turn_.marks().free(mark);
+  finished_.clear();
+}
+
+void FileChain::show() {
+  turn_.state.show(empty() ? nullptr : &last(), turn_.is_missing, turn_.is_compressed());
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,78 @@
+// The files of a target in the order in which they are read, with their marks: the one under its
+// path, and those that were there before and aren't finished yet.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/folder.h"
+#include "components/shared/file_tail/turn.h"
+
+namespace alloy::file_tail {
+
+// Everything blocks.
+class FileChain {
+ public:
+  // `turn` outlives it.
+  explicit FileChain(Turn& turn) : turn_(turn) {}
+  ~FileChain();
+  FileChain(const FileChain&) = delete;
+  FileChain& operator=(const FileChain&) = delete;
+
+  bool empty() const { return files_.empty(); }
+  size_t size() const { return files_.size(); }
+  LogFile& operator[](size_t index) const { return *files_[index]; }
+  // The one that is under the path, or was there last.
+  LogFile& last() const { return *files_.back(); }
+  bool has_finished_files() const { return !finished_.empty(); }
+  bool has(ReadMark mark) const;
+  ReadHistory history() const;
+
+  // Takes the marks of earlier runs, and returns whether there are any. The files aren't open yet.
+  bool load();
+  // The same with those of a target that had this path and other labels.
+  bool load_from_other_labels();
+  // Gives the marks to another key.
+  void move_to(const PositionKey& key);
+
+  // Opens the file that a mark refers to.
+  bool open(LogFile& file, FoundFile found);
+  // Appends a file. `content` is what is known of it up to the offset, in case it changes before it
+  // is opened.
+  bool add(FoundFile found, int64_t offset, int64_t begun_ns, const Identity& content = {});
+  // Appends those that no other target has begun meanwhile.
+  void add_all(std::vector<Unread> unread);
+  // Puts files in front of the last one, of which nothing has been read and which is `at_path`.
+  void insert_before_last(std::vector<Unread> unread, FoundFile at_path);
+  void make_last(size_t index);
+  // Goes on in a copy, at the same position. The mark names the original until set_inode().
+  void continue_in(LogFile& file, FoundFile copy);
+  void set_inode(LogFile& file, const FileInfo& info);
+
+  // Closes a file that will get no more lines.
+  void let_go(LogFile& file);
+  // Takes a file out of the chain. Its mark stays for a while, to recognise it.
+  void finish(LogFile& file);
+  // The same for a file that can't be found.
+  void drop(LogFile& file, std::string_view why);
+  // Marks a copy as read, since a target of its own may be found for it.
+  void mark_as_read(const FoundFile& copy);
+  // Says and counts that bytes of a file were never read.
+  void count_lost(const LogFile& file, int64_t bytes, std::string_view why);
+  // The target is gone, and with it its position; except that of a compressed file, which is read
+  // only once.
+  void forget_everything();
+  // Lets other threads see how far the last file has been read.
+  void show();
+
+ private:
+  void append(ReadMark mark);
+  void remember(ReadMark finished);
+
+  Turn& turn_;
+  std::deque<std::unique_ptr<LogFile>> files_;
+  std::vector<ReadMark> finished_;
+};
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,56 @@
+// What lies around the path of a target, as far as it matters for finding out what has happened
+// there. The one on disk is in disk_folder.h; tests have one in memory.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/read_history.h"
+
+namespace alloy::file_tail {
+
+// The time range in which files may have been created that nobody has read.
+struct Window {
+  int64_t begun_ns = 0;  // Files created between then and `after_ns` may continue another file.
+  int64_t after_ns = 0;
+  int64_t before_ns = 0;
+  int64_t written_ns = 0;  // Archives whose content was last changed until then have been read.
+};
+
+struct Unread {
+  FoundFile file;
+  int64_t offset = 0;  // Earlier data was read from another file.
+};
+
+class Folder {
+ public:
+  virtual ~Folder() = default;
+
+  // The name of the file under the path.
+  virtual std::string_view own_name() const = 0;
+  // These three are as in rotated_files.h.
+  virtual std::optional<FoundFile> find_renamed(const Identity& identity) = 0;
+  virtual std::optional<FoundFile> find_copy(
+      const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
+  virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
+  // Tells whether the file is a target of its own, or another target reads it.
+  virtual bool is_read_elsewhere(const FoundFile& found) = 0;
+
+  virtual bool has_archives(int64_t written_after_ns) = 0;
+  // Returns the rest of a file that has been compressed since.
+  virtual std::optional<FoundFile> unpack_rest(const KnownFile& file) = 0;
+  // Returns the files that were rotated and compressed before anybody saw them. `taken` are those
+  // that another search has found.
+  virtual std::vector<Unread> unpack_unread(const ReadHistory& history, const Window& window,
+                                            std::span<const Bytes> taken) = 0;
+
+  // The time of its last change, if it can be looked at, and the time that files would get now.
+  virtual std::optional<int64_t> changed_ns() = 0;
+  virtual int64_t now_ns() = 0;
+  // Tells whether a search couldn't be completed. Nothing follows from what it has found then.
+  virtual bool is_cut_short() const = 0;
+};
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,420 @@
+#include "components/shared/file_tail/rotation/path_follower.h"
+
+#include <algorithm>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "components/shared/file_tail/start_position.h"
+
+namespace alloy::file_tail {
+namespace {
+
+// A copy counts as complete once it hasn't grown for this long.
+constexpr Duration growing_timeout = 1s;
+
+// Returns the position up to which both files are equal, starting at a position where they are.
+int64_t common_end(int left, int right, int64_t from) {
+  constexpr size_t step = size_t{64} << 10;
+  std::vector<char> a(step);
+  std::vector<char> b(step);
+  while (true) {
+    const ssize_t size = ::pread(left, a.data(), step, from);
+    const ssize_t other = size > 0 ? ::pread(right, b.data(), static_cast<size_t>(size), from) : 0;
+    if (other <= 0) return from;
+    const auto end = std::mismatch(a.begin(), a.begin() + other, b.begin()).first;
+    from += end - a.begin();
+    if (end - a.begin() < static_cast<ssize_t>(step)) return from;
+  }
+}
+
+}  // namespace
+
+bool PathFollower::start() {
+  turn_.is_hindered = false;
+  if (!files_.empty() && !folder_.prepare_search()) return false;
+  if (files_.empty() && !files_.has_finished_files() && files_.load_from_other_labels())
+    folder_.find_paths();
+  struct stat link = {};
+  is_link_ = ::lstat(turn_.key.path.c_str(), &link) == 0 && S_ISLNK(link.st_mode);
+  auto found = open_at_path();
+  const int64_t born = found ? found->info.born_ns : 0;
+  if (!files_.empty())
+    resume(std::move(found));
+  else if (found && files_.has_finished_files())
+    begin_next(*std::move(found), born);
+  else if (found)
+    begin_first(*std::move(found));
+  if (turn_.is_hindered) return false;
+  files_.show();
+  turn_.state.set_moving(false);
+  return true;
+}
+
+void PathFollower::follow() {
+  if (is_skipped_) return;
+  check_content(WaitMode::wait);
+  const auto info = inspect(turn_.key.path);
+  turn_.is_missing = !info && info.error().kind() == ErrorKind::not_found;
+  was_missing_ |= turn_.is_missing;
+  is_locked_out_ = !info && !turn_.is_missing;
+  if (is_locked_out_) turn_.report_once("failed to tail file", info.error().message());
+  if (!info) return;
+  const std::optional<FileInfo>& failed = turn_.failed;
+  if (failed && failed->inode == info->inode && failed->size == info->size &&
+      failed->modified_ns == info->modified_ns)
+    return;
+  turn_.failed.reset();
+  const LogFile* last = files_.empty() ? nullptr : &files_.last();
+  if (last != nullptr && !last->is_let_go() && last->inode() == info->inode) {
+    is_waiting_ = was_missing_ = false;
+    return;
+  }
+  if (turn_.state.is_retired()) return;
+  auto found = open_at_path();
+  if (!found) return;
+  turn_.reported.clear();
+  const int64_t born = found->info.born_ns;
+  if (last != nullptr && (last->is_open() || last->is_let_go()))
+    rotate(*std::move(found));
+  else if (last != nullptr || turn_.state.current())
+    begin_next(*std::move(found), born);
+  else
+    begin_first(*std::move(found));
+}
+
+void PathFollower::look_back() {
+  find_continuations();
+  note_folder();
+}
+
+std::optional<FoundFile> PathFollower::open_at_path() {
+  const std::string& path = turn_.key.path;
+  auto file = open_file(path);
+  turn_.is_missing = !file && file.error().kind() == ErrorKind::not_found;
+  is_locked_out_ = !file && !turn_.is_missing;
+  if (!file) {
+    turn_.report_once("failed to tail file", file.error().message());
+    return std::nullopt;
+  }
+  const auto info = inspect(file->get());
+  if (!info) return std::nullopt;
+  if (!info->is_regular) {
+    turn_.report_once("failed to tail file",
+                      info->is_directory ? "is directory" : "is no regular file");
+    turn_.failed = *info;
+    return std::nullopt;
+  }
+  return FoundFile{path, *std::move(file), *info};
+}
+
+// Returns the last file as it is now, wherever it is.
+std::optional<FoundFile> PathFollower::reopen_last() const {
+  Descriptor same(::dup(files_.last().descriptor()));
+  const auto info = inspect(same.get());
+  if (!same || !info) return std::nullopt;
+  return FoundFile{turn_.key.path, std::move(same), *info};
+}
+
+void PathFollower::begin_first(FoundFile found) {
+  const auto taking = turn_.environment.open_files.lock_taking();
+  if (is_taken_over(found)) return;
+  const auto start = find_start_position(turn_, found.info.size);
+  is_skipped_ = !start;
+  if (is_skipped_) return;
+  // Files that were rotated before now are ignored. The time comes from the folder, because file
+  // times use its clock.
+  int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
+  if (begun < folder_.now_ns()) ++begun;  // Nothing can be made with that time any more.
+  if (!files_.add(std::move(found), start->offset, begun) || !start->skips_lines) return;
+  if (const auto skipped = files_.last().skip_lines(); !skipped)
+    turn_.report_once("failed to find the last line", skipped.error().message());
+}
+
+// Begins a file that has come under the path after another one.
+void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
+  if (go_back_to(found)) return;
+  auto taking = turn_.environment.open_files.lock_taking();
+  if (is_taken_over(found) || !files_.add(std::move(found), 0, begun_ns)) return;
+  taking.unlock();
+  was_missing_ = false;
+  if (!turn_.is_compressed()) add_unseen();
+}
+
+// Goes on with the file, or waits for it, if it has been read under this path or another one.
+bool PathFollower::is_taken_over(FoundFile& found) {
+  const Takeover takeover = take_over(found, turn_, files_, growth_);
+  is_waiting_ = takeover.has_to_wait;
+  if (!takeover.read) return is_waiting_;
+  const FileInfo info = found.info;
+  const int64_t read = takeover.read->offset();
+  files_.add(std::move(found), turn_.is_compressed() ? read : std::min(read, info.size),
+             info.born_ns, takeover.read->identity());
+  return true;
+}
+
+// Tells whether the file was under the path before and is still known. Links and names may be
+// swapped and swapped back.
+bool PathFollower::go_back_to(FoundFile& found) {
+  for (size_t i = 0; i < files_.size(); ++i) {
+    LogFile& file = files_[i];
+    if ((!file.is_open() && !file.is_let_go()) || file.has_ended() || !file.known().is(found))
+      continue;
+    if (!file.is_open() && !files_.open(file, std::move(found))) return true;
+    files_.make_last(i);
+    is_waiting_ = was_missing_ = false;
+    files_.show();
+    return true;
+  }
+  return false;
+}
+
+// Nothing has been read of the last file yet: it may have had other content before, which is now in
+// copies that were made since.
+void PathFollower::add_unseen() {
+  auto at_path = reopen_last();
+  if (!at_path) return;
+  folder_.find_paths();
+  const ReadHistory history = files_.history();
+  const Window window = window_after(history.last(), files_.last().modified_ns(), folder_);
+  std::vector<Unread> unread = find_all_unread(history, window, &*at_path, {}, folder_);
+  if (unread.empty() || turn_.is_hindered) return;
+  files_.insert_before_last(std::move(unread), *std::move(at_path));
+}
+
+// Goes on where an earlier run has stopped.
+void PathFollower::resume(std::optional<FoundFile> found) {
+  std::vector<FoundFile> rewritten;
+  Copies copies;
+  resume_rotated(rewritten, copies);
+  if (turn_.is_hindered) return;
+  Finding finding =
+      after_restart(files_.history(), found ? &*found : nullptr, std::move(rewritten), folder_);
+  if (finding.kind == Finding::Kind::new_content) {
+    resume_new_content(std::move(finding), std::move(found), copies);
+  } else if (finding.kind == Finding::Kind::same_file) {
+    LogFile& last = files_.last();
+    const FileInfo info = found->info;
+    // If that fails, it will be tried again.
+    const bool is_open = files_.open(last, *std::move(found));
+    // A file of which nothing was read has no copy and may have been replaced.
+    if (is_open && last.is_untouched())
+      add_unseen();
+    else if (is_open)
+      copies.emplace_back(&last, info);
+  }
+  if (turn_.is_hindered) return;
+  // This comes last, when what the originals have now has marks of its own. Until then, after a
+  // kill, the marks still lead to the originals, and from them to the copies.
+  for (const auto& [file, copy] : copies) {
+    ReadMark mark = file->mark();
+    if (mark.inode() == copy.inode && !is_other_file(copy, mark.identity())) continue;
+    // It is identified by the inode of the copy from now on, so it can't be older than that.
+    mark.set_begun_ns(std::max(mark.begun_ns(), copy.born_ns));
+    files_.set_inode(*file, copy);
+  }
+}
+
+// Resumes the files that an earlier run had not finished when another file replaced them.
+void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies) {
+  if (files_.size() < 2) return;
+  folder_.keep_listing();
+  for (size_t i = 0; i + 1 < files_.size();) {
+    const ReadHistory history = files_.history();
+    auto there = find_rotated_file(history, history.files[i], rewritten, folder_);
+    if (turn_.is_hindered) break;
+    if (there && resume_in(files_[i], *std::move(there), copies))
+      ++i;
+    else
+      files_.drop(files_[i], "a rotated file is gone before it was read to its end");
+  }
+  folder_.drop_listing();
+}
+
+bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
+  const FileInfo info = found.info;
+  if (!files_.open(file, std::move(found))) return false;
+  file.learn_beginning();  // It may be compressed before it is read.
+  copies.emplace_back(&file, info);
+  return true;
+}
+
+void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> found,
+                                      Copies& copies) {
+  LogFile& last = files_.last();
+  const bool is_gone = !finding.rest;
+  if (finding.rest) resume_in(last, *std::move(finding.rest), copies);
+  for (FoundFile& anew : finding.rewritten) {
+    const int64_t begun = anew.info.modified_ns;
+    files_.add(std::move(anew), 0, begun);
+  }
+  files_.add_all(std::move(finding.unread));
+  // Not before: until the others have marks, only this one leads to them.
+  if (is_gone) {
+    mark_copies_as_read(last, finding.copies_read_until_ns);
+    files_.drop(last, "the file is gone before it was read to its end");
+  }
+  if (!found) return;
+  const Inode at_path = found->info.inode;
+  begin_next(*std::move(found), finding.begun_ns);
+  const bool is_begun = !files_.empty() && files_.last().inode() == at_path;
+  if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
+}
+
+// Checks whether the last file, wherever it is, still contains the data that was read.
+void PathFollower::check_content(WaitMode wait_mode) {
+  if (files_.empty() || !files_.last().is_open()) return;
+  LogFile& last = files_.last();
+  if (last.has_ended() && !turn_.is_compressed() && !last.is_doubtful()) return;
+  const int64_t modified_before = last.modified_ns();
+  if (last.check() == LogFile::Check::other) return begin_content_anew(wait_mode);
+  const bool is_modified = last.modified_ns() != modified_before;
+  if (turn_.is_compressed()) return;
+  if (last.is_untouched()) {
+    // It may have had other content.
+    if (last.size() > last.position() || is_modified) add_unseen();
+  } else if (is_modified && !last.is_distinctive()) {
+    const auto now = reopen_last();
+    folder_.find_paths();
+    if (now && has_begun_alike(files_.history(), *now, folder_)) begin_content_anew(wait_mode);
+  }
+}
+
+// The file was truncated, and maybe written to since.
+void PathFollower::begin_content_anew(WaitMode wait_mode) {
+  LogFile& last = files_.last();
+  last.doubt();  // Unless all of the following succeeds.
+  if (!folder_.prepare_search()) return;
+  auto found = reopen_last();
+  if (!found) return;
+  if (!last.is_being_rewritten()) wait_mode = WaitMode::none;
+  Finding finding = after_truncation(files_.history(), *found, wait_mode, folder_);
+  if (finding.kind == Finding::Kind::unknown) return;
+  turn_.state.set_moving(true);
+  const auto copy = finding.rest ? std::optional(finding.rest->info) : std::nullopt;
+  if (copy)
+    files_.continue_in(last, *std::move(finding.rest));
+  else
+    end_without_copy(last, finding);
+  files_.add_all(std::move(finding.unread));
+  const int64_t modified = found->info.modified_ns;
+  const bool is_begun = files_.add(*std::move(found), 0, finding.begun_ns);
+  // After a kill before this, the mark still leads to the truncated file and to the copy.
+  if (copy) files_.set_inode(last, *copy);
+  if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
+  turn_.state.set_moving(false);
+  // Modified since it was looked at, it may have had other content meanwhile.
+  if (is_begun && files_.last().modified_ns() != modified) add_unseen();
+}
+
+// Data without a copy is lost, but there may be copies of later data.
+void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) {
+  if (truncated.unread_before() > 0) {
+    files_.count_lost(truncated, truncated.unread_before(),
+                      "a file was truncated before it was read to its end");
+  } else if (!finding.has_copies) {
+    // Lines may have arrived just before the truncation, and nobody can tell.
+    ++turn_.counters.uncopied;
+    turn_.logger().warn(
+        "a file was truncated, and there is no copy of it: lines that came just before that are "
+        "lost",
+        {{"path", turn_.key.path}, {"position", truncated.position()}});
+  }
+  truncated.end_here();
+  mark_copies_as_read(truncated, finding.copies_read_until_ns);
+}
+
+void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
+  for (const FoundFile& copy : find_read_copies(files_.history(), file.known(), before_ns, folder_))
+    files_.mark_as_read(copy);
+}
+
+// Another file is under the path.
+void PathFollower::rotate(FoundFile found) {
+  if (go_back_to(found) || !folder_.prepare_search()) return;
+  // Only now it stays what it is: it may have been truncated and written to just before.
+  check_content(WaitMode::none);
+  if (turn_.is_hindered) return;
+  LogFile& last = files_.last();
+  if (last.is_open()) last.look();
+  ReadHistory history = files_.history();
+  history.was_missing = was_missing_;
+  Finding finding = after_replacement(history, found, WaitMode::wait, folder_);
+  if (finding.kind == Finding::Kind::unfinished_copy) {
+    if (growth_.is_growing(found.info, growing_timeout, turn_.now())) {
+      is_waiting_ = true;
+      return;
+    }
+    finding = after_replacement(history, found, WaitMode::none, folder_);
+  }
+  if (finding.kind == Finding::Kind::copy) {
+    // A kill must not lose what is still on its way, so that comes first.
+    is_waiting_ = !last.is_settled();
+    if (!is_waiting_) go_on_in_successor(std::move(found));
+  } else if (finding.kind == Finding::Kind::new_content) {
+    if (finding.rest) move_to_copy(last, *std::move(finding.rest));
+    // The file has to be recognised later, whatever happens to it now.
+    if (last.is_open()) last.learn_beginning();
+    files_.add_all(std::move(finding.unread));
+    begin_next(std::move(found), finding.begun_ns);
+  }
+}
+
+// Continues in the copy where the last file stopped. The last file stays open in case it is still
+// written to.
+void PathFollower::go_on_in_successor(FoundFile found) {
+  LogFile& last = files_.last();
+  const int64_t position = std::min(last.position(), found.info.size);
+  Identity content = last.content();
+  if (last.is_open()) {
+    const int64_t common = common_end(last.descriptor(), found.file.get(), last.position());
+    content.head = Head::of_file(last.descriptor(), common);
+    content.print = Print::of_file(last.descriptor(), common);
+    // If it has been truncated since it was compared, even other lines may begin alike.
+    is_waiting_ = found.info.size >= last.position() && !is_continued_by(last.known(), found);
+    if (is_waiting_) return;
+    last.skip_to(common);
+  }
+  last.hand_over();
+  growth_.reset();
+  was_missing_ = false;
+  const int64_t born = found.info.born_ns;
+  files_.add(std::move(found), position, born, content);
+}
+
+void PathFollower::move_to_copy(LogFile& file, FoundFile copy) {
+  const FileInfo info = copy.info;
+  files_.continue_in(file, std::move(copy));
+  files_.set_inode(file, info);
+}
+
+// The copy of a deleted file may come a while after the file that replaces it.
+void PathFollower::find_continuations() {
+  std::vector<LogFile*> deleted;
+  for (size_t i = 0; i + 1 < files_.size(); ++i)
+    if (files_[i].is_let_go() && files_[i].links() == 0) deleted.push_back(&files_[i]);
+  if (deleted.empty()) return;
+  const auto changed = folder_.changed_ns();
+  if (!changed || std::exchange(folder_changed_ns_, *changed) == *changed) return;
+  for (LogFile* file : deleted) {
+    auto copy = find_continuation(files_.history(), file->known(), files_.last().inode(), folder_);
+    if (copy) move_to_copy(*file, *std::move(copy));
+  }
+}
+
+// While the last file is under the path, and whole, nothing else is read from there. So whatever
+// has been made beside it by now is a copy of it, or has never been under the path: an old log that
+// was unpacked, restored or edited.
+void PathFollower::note_folder() {
+  if (files_.empty() || turn_.is_missing || is_waiting_ || turn_.is_hindered ||
+      turn_.state.is_retired())
+    return;
+  const LogFile& last = files_.last();
+  if (!last.is_open() || last.has_ended() || last.is_doubtful()) return;
+  const auto seen = later_seen_time(last.mark().seen_ns(), folder_);
+  if (!seen) return;
+  const auto there = inspect(turn_.key.path);
+  if (there && there->inode == last.open_inode() && last.is_whole(*there))
+    last.mark().set_seen_ns(*seen);
+}
+
+}  // namespace alloy::file_tail

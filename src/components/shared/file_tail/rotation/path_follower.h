@@ -1,0 +1,75 @@
+// Watches the path of a target, and keeps the chain of its files in step with it. It notices that
+// something has happened, asks rotation_detector.h what it was, and changes the files and marks in
+// an order that survives a kill at any point.
+#pragma once
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/disk_folder.h"
+#include "components/shared/file_tail/rotation/rotation_detector.h"
+#include "components/shared/file_tail/rotation/takeover.h"
+
+namespace alloy::file_tail {
+
+// Everything blocks.
+class PathFollower {
+ public:
+  // Both outlive it.
+  PathFollower(Turn& turn, FileChain& files) : turn_(turn), files_(files), folder_(turn) {}
+
+  // Opens the files at the start, those of an earlier run too. False if it has to be tried again.
+  bool start();
+  // These come before and after the files are read in a turn.
+  void follow();
+  void look_back();
+
+  // Tells whether the file under the path has to wait: for another target, or to be completed.
+  bool is_waiting() const { return is_waiting_; }
+  // Tells whether the target is left alone for good, because its position can't be understood.
+  bool is_skipped() const { return is_skipped_; }
+  bool is_link() const { return is_link_; }
+  // Tells whether there may be a file under the path that can't be opened.
+  bool is_locked_out() const { return is_locked_out_; }
+
+ private:
+  // Files of an earlier run with the copies in which they were opened.
+  using Copies = std::vector<std::pair<LogFile*, FileInfo>>;
+
+  std::optional<FoundFile> open_at_path();
+  std::optional<FoundFile> reopen_last() const;
+  void begin_first(FoundFile found);
+  void begin_next(FoundFile found, int64_t begun_ns);
+  bool is_taken_over(FoundFile& found);
+  bool go_back_to(FoundFile& found);
+  void add_unseen();
+
+  void resume(std::optional<FoundFile> found);
+  void resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies);
+  void resume_new_content(Finding finding, std::optional<FoundFile> found, Copies& copies);
+  bool resume_in(LogFile& file, FoundFile found, Copies& copies);
+
+  void check_content(WaitMode wait_mode);
+  void begin_content_anew(WaitMode wait_mode);
+  void end_without_copy(LogFile& truncated, const Finding& finding);
+  void mark_copies_as_read(const LogFile& file, int64_t before_ns);
+  void rotate(FoundFile found);
+  void go_on_in_successor(FoundFile found);
+  void move_to_copy(LogFile& file, FoundFile copy);
+  void find_continuations();
+  void note_folder();
+
+  Turn& turn_;
+  FileChain& files_;
+  DiskFolder folder_;
+  GrowthWatch growth_;
+  int64_t folder_changed_ns_ = 0;  // When continuations were last looked for.
+  bool was_missing_ = false;       // As in ReadHistory.
+  bool is_waiting_ = false;
+  bool is_skipped_ = false;
+  bool is_link_ = false;
+  bool is_locked_out_ = false;
+};
+
+}  // namespace alloy::file_tail

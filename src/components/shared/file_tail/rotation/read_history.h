@@ -1,0 +1,64 @@
+// What is known about the files of a target at one moment, as plain values: mostly their marks.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "components/shared/file_tail/rotation/rotated_files.h"
+
+namespace alloy::file_tail {
+
+// A file that is being read, or that an earlier run had not finished.
+struct KnownFile {
+  // These are as in ReadMark.
+  Identity identity;
+  int64_t seen_ns = 0;
+  int64_t modified_ns = 0;
+
+  int64_t position = 0;
+  int64_t first_read_ns = 0;  // 0 means that an earlier run began it.
+  bool has_ended = false;
+  bool is_handed_over = false;
+  // These say how it was when it was last open. It may be open in a copy that has no mark yet.
+  Inode open_inode = {};
+  int64_t size = 0;
+  uint64_t links = 1;
+  std::optional<Bytes> bytes = std::nullopt;  // Only while it is open.
+
+  // The earliest time at which its content can have been written.
+  int64_t begun_ns() const { return identity.born_max_ns; }
+  // Tells whether nothing has been read, so that it could be any file.
+  bool is_untouched() const { return identity.head.empty(); }
+  // Tells whether so much has been read that no other file is likely to have the same beginning.
+  bool is_distinctive() const { return position >= int64_t{Head::size_max}; }
+  // Tells whether the other file, which may be a copy, has everything that was read from this one.
+  bool is_content_of(const FoundFile& other) const {
+    return identity.head.matches(other.bytes()) && identity.print.agrees(other.bytes());
+  }
+  // Tells whether it is the found file. Inodes are reused, but not those of open files.
+  bool is(const FoundFile& found) const {
+    if (bytes) return open_inode == found.info.inode;
+    return identity.inode == found.info.inode && is_same_file(found, identity);
+  }
+};
+
+struct ReadHistory {
+  std::vector<KnownFile> files;  // The last one is under the path, or was.
+  std::vector<Identity> finished = {};
+  bool is_compressed = false;
+  bool was_missing = false;  // The path has had no file since the last one was there.
+
+  const KnownFile& last() const { return files.back(); }
+  bool is_reading(const FoundFile& found) const {
+    return std::ranges::any_of(files, [&](const KnownFile& file) { return file.is(found); });
+  }
+  // Tells whether the file is being read, or has been.
+  bool knows(const FoundFile& found) const {
+    return is_reading(found) || std::ranges::any_of(finished, [&](const Identity& identity) {
+             return !identity.head.empty() && is_same_file(found, identity);
+           });
+  }
+};
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,240 @@
+#include "components/shared/file_tail/rotation/rotated_files.h"
+
+#include <algorithm>
+#include <cstring>
+
+namespace alloy::file_tail {
+namespace {
+
+struct PathParts {
+  std::string directory;  // With a slash at its end.
+  std::string name;
+};
+
+PathParts split_path(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  if (slash == std::string::npos) return {"./", path};
+  return {path.substr(0, slash + 1), path.substr(slash + 1)};
+}
+
+std::optional<FoundFile> open_found(const std::string& path) {
+  auto file = open_file(path);
+  if (!file) return std::nullopt;
+  const auto info = inspect(file->get());
+  if (!info || !info->is_regular) return std::nullopt;
+  return FoundFile{path, *std::move(file), *info};
+}
+
+// Digits as in a number or a date, or what some call the last one.
+bool is_rotation_mark(std::string_view text) {
+  if (text == "old" || text == "prev") return true;
+  // logrotate gives this suffix to a file that a writer has created under the new name meanwhile.
+  if (text.ends_with(".backup")) text.remove_suffix(std::string_view(".backup").size());
+  bool has_digit = false;
+  for (const char c : text) {
+    if (c >= '0' && c <= '9')
+      has_digit = true;
+    else if (std::string_view("-_.:+TZ").find(c) == std::string_view::npos)
+      return false;
+  }
+  return has_digit;
+}
+
+bool is_separator(char c) { return c == '.' || c == '-' || c == '_'; }
+
+// Returns the original name in logback's name for a file that is about to be compressed: the name,
+// a time in nanoseconds and ".tmp". Returns an empty text for other names.
+std::string_view without_draft_mark(std::string_view name) {
+  constexpr size_t digits_min = 10;
+  if (!name.ends_with(".tmp")) return {};
+  name.remove_suffix(std::string_view(".tmp").size());
+  const size_t end = name.find_last_not_of("0123456789") + 1;
+  return name.size() - end < digits_min ? std::string_view() : name.substr(0, end);
+}
+
+template <class Range, class IsCandidate>
+Listing pick(const Range& entries, IsCandidate is_candidate) {
+  Listing picked;
+  std::ranges::copy_if(entries, std::back_inserter(picked), is_candidate);
+  return picked;
+}
+
+// Returns the common prefix of a file's name and the names of its rotated files.
+std::string_view common_prefix(std::string_view name) {
+  const size_t dot = name.rfind('.');
+  return dot == 0 ? name : name.substr(0, dot);
+}
+
+// Every rotated file that `wanted` agrees to.
+template <class Wanted>
+std::vector<FoundFile> find_rotated(const RotationContext& around, Wanted wanted) {
+  std::vector<FoundFile> found;
+  for (const std::string& path : around.paths) {
+    const PathParts parts = split_path(path);
+    const auto is_rotated = [&](const DirectoryEntry& entry) {
+      return is_rotated_name(parts.name, entry.name);
+    };
+    std::ranges::move(open_all(
+                          around.directories, parts.directory,
+                          [&](const Listing& listing) {
+                            return pick(with_prefix(listing, common_prefix(parts.name)),
+                                        is_rotated);
+                          },
+                          wanted),
+                      std::back_inserter(found));
+  }
+  std::ranges::sort(found, {}, [](const FoundFile& file) { return file.info.born_ns; });
+  return found;
+}
+
+}  // namespace
+
+std::string folder_of(const std::string& path) { return split_path(path).directory; }
+
+std::vector<FoundFile> open_all(Directories& directories, const std::string& folder,
+                                const std::function<Listing(const Listing&)>& candidates,
+                                const std::function<bool(const FoundFile&)>& is_wanted) {
+  constexpr int attempts_max = 20;
+  Listing listing = candidates(*directories.list(folder));
+  for (int attempt = 1;; ++attempt) {
+    std::vector<FoundFile> found;
+    for (const DirectoryEntry& entry : listing)
+      if (auto file = open_found(folder + entry.name); file && is_wanted(*file))
+        found.push_back(*std::move(file));
+    Listing now = candidates(*directories.list(folder));
+    if (now == listing || attempt == attempts_max) return found;
+    listing = std::move(now);
+  }
+}
+
+bool is_rotated_name(std::string_view original, std::string_view name) {
+  if (const std::string_view draft = without_draft_mark(name); !draft.empty()) {
+    // app.log.1 and the time are one number.
+    const bool is_number = is_separator(draft.back());
+    return is_rotated_name(original, is_number ? name.substr(0, draft.size() + 1) : draft);
+  }
+  if (name.size() <= original.size()) return false;
+  if (name.starts_with(original) && is_separator(name[original.size()]))
+    return is_rotation_mark(name.substr(original.size() + 1));
+  const size_t dot = original.rfind('.');
+  if (dot == std::string_view::npos || dot == 0) return false;
+  const std::string_view stem = original.substr(0, dot);
+  const std::string_view extension = original.substr(dot);
+  if (!name.starts_with(stem) || !name.ends_with(extension)) return false;
+  name.remove_prefix(stem.size());
+  name.remove_suffix(extension.size());
+  return name.size() > 1 && is_separator(name.front()) && is_rotation_mark(name.substr(1));
+}
+
+std::vector<std::string> original_names(std::string_view rotated) {
+  std::vector<std::string> names;
+  const auto add = [&](std::string name) {
+    if (is_rotated_name(name, rotated)) names.push_back(std::move(name));
+  };
+  const size_t dot = rotated.rfind('.');
+  for (size_t i = 1; i < rotated.size(); ++i) {
+    if (!is_separator(rotated[i])) continue;
+    const std::string stem(rotated.substr(0, i));
+    add(stem);
+    if (dot != std::string_view::npos && i < dot) add(stem + std::string(rotated.substr(dot)));
+  }
+  return names;
+}
+
+std::optional<FoundFile> find_renamed(const RotationContext& around, const Identity& identity) {
+  const auto is_it = [&](const DirectoryEntry& entry) {
+    return entry.inode == identity.inode.number;
+  };
+  for (const std::string& path : around.paths) {
+    std::vector<FoundFile> found = open_all(
+        around.directories, folder_of(path),
+        [&](const Listing& listing) { return pick(listing, is_it); },
+        [&](const FoundFile& file) { return is_same_file(file, identity); });
+    if (!found.empty()) return std::move(found.front());
+  }
+  return std::nullopt;
+}
+
+Neighbours::Neighbours(RotationContext around) : around_(std::move(around)) {
+  for (const std::string& path : around_.paths) {
+    const std::string folder = folder_of(path);
+    for (const DirectoryEntry& entry : *around_.directories.list(folder))
+      paths_.emplace(entry.inode, folder + entry.name);
+  }
+}
+
+std::optional<FoundFile> Neighbours::find(const Identity& identity) const {
+  const auto known = paths_.find(identity.inode.number);
+  if (known != paths_.end()) {
+    auto found = open_found(known->second);
+    if (found && is_same_file(*found, identity)) return found;
+  }
+  return find_renamed(around_, identity);
+}
+
+bool is_same_file(const FoundFile& found, const Identity& identity) {
+  const FileInfo& info = found.info;
+  if (info.inode.number != identity.inode.number) return false;
+  // Numbers of devices change with a restart of the machine; then the beginning has to do.
+  const bool is_same_inode = info.inode == identity.inode;
+  const bool is_birth_known = info.is_birth_known && identity.born_ns != 0;
+  if (is_same_inode && is_birth_known && info.born_ns != identity.born_ns) return false;
+  if (identity.head.empty())
+    return is_same_inode && (is_birth_known || info.born_ns <= identity.born_max_ns);
+  // One that is shorter now was truncated.
+  if (info.size < identity.print.end()) return false;
+  return identity.head.matches(found.bytes()) && identity.print.agrees(found.bytes());
+}
+
+std::optional<FoundFile> choose_copy(std::vector<FoundFile> copies, const CopyWanted& wanted) {
+  if (copies.empty()) return std::nullopt;
+  const auto first = std::ranges::find_if(
+      copies, [&](const FoundFile& file) { return file.info.born_ns >= wanted.since_ns; });
+  return std::move(first == copies.end() ? copies.back() : *first);
+}
+
+std::optional<FoundFile> find_copy(const RotationContext& around, const CopyWanted& wanted,
+                                   const std::function<bool(const FoundFile&)>& is_alike) {
+  const auto is_copy = [&](const FoundFile& file) {
+    return file.info.inode != wanted.except && file.info.size >= wanted.size_min && is_alike(file);
+  };
+  return choose_copy(find_rotated(around, is_copy), wanted);
+}
+
+std::vector<FoundFile> find_between(const RotationContext& around, int64_t after_ns,
+                                    int64_t before_ns) {
+  return find_rotated(around, [&](const FoundFile& file) {
+    return file.info.born_ns >= after_ns && file.info.born_ns <= before_ns;
+  });
+}
+
+bool begin_alike(Bytes left, Bytes right, int64_t size) {
+  constexpr int64_t compared_max = int64_t{1} << 20;
+  constexpr size_t step = size_t{64} << 10;
+  const int64_t compared = std::min(size, compared_max);
+  std::vector<char> a(step);
+  std::vector<char> b(step);
+  for (int64_t at = 0; at < compared;) {
+    const size_t wanted = std::min(step, static_cast<size_t>(compared - at));
+    const ssize_t got = left.read(a.data(), wanted, at);
+    if (got <= 0 || right.read(b.data(), static_cast<size_t>(got), at) != got) return false;
+    if (std::memcmp(a.data(), b.data(), static_cast<size_t>(got)) != 0) return false;
+    at += got;
+  }
+  return compared == size || Print::of_file(left, size) == Print::of_file(right, size);
+}
+
+bool may_be_copy_of(const FileInfo& copy, const FileInfo& original) {
+  return !copy.is_birth_known || copy.born_ns >= original.born_ns;
+}
+
+bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size) {
+  return part.info.size <= whole_size && begin_alike(part.bytes(), whole, part.info.size);
+}
+
+bool has_content_of(const FoundFile& found, const Identity& identity) {
+  return !identity.head.empty() && found.info.size >= identity.print.end() &&
+         identity.head.matches(found.bytes()) && identity.print.agrees(found.bytes());
+}
+
+}  // namespace alloy::file_tail

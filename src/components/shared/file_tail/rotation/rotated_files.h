@@ -1,0 +1,103 @@
+// Finds a file that is no longer under its path, and other files that were there before the current
+// one. All functions block.
+#pragma once
+
+#include <functional>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "components/shared/file_tail/directories.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
+
+namespace alloy::file_tail {
+
+// The places in which to search for rotated files of a path.
+struct RotationContext {
+  Directories& directories;
+  std::vector<std::string> paths;  // The file's own, and its name in a folder that has some.
+};
+
+struct FoundFile {
+  std::string path;
+  Descriptor file;
+  FileInfo info;
+  // The content of a file that exists only in memory, in place of `file`. Its folder owns it.
+  std::optional<std::string_view> text = std::nullopt;
+
+  Bytes bytes() const { return text ? Bytes(*text) : Bytes(file.get()); }
+};
+
+// Tells whether `name` is a rotated name of `original`: app.log.1, app.log-20240131, app-2.log,
+// app.log.old, app.log-2024013106.backup. Compressed files don't count, but those that wait for
+// compression under a special name do.
+bool is_rotated_name(std::string_view original, std::string_view name);
+// The names that a file may have been rotated away from.
+std::vector<std::string> original_names(std::string_view rotated);
+
+// The file with this identity, under whatever name.
+std::optional<FoundFile> find_renamed(const RotationContext& around, const Identity& identity);
+
+// All files there at one moment, to look for many: while files come and go, each listing
+// is a new one.
+class Neighbours {
+ public:
+  explicit Neighbours(RotationContext around);
+  // Finds a file at its last path, or by find_renamed() if it isn't there any more.
+  std::optional<FoundFile> find(const Identity& identity) const;
+
+ private:
+  const RotationContext around_;
+  std::unordered_map<uint64_t, std::string> paths_;  // The key is the inode.
+};
+
+// Opens what `candidates` picks from a folder's listing, and keeps what `is_wanted`. A rotation
+// renames one file after another, and one that gets the next one's name meanwhile would be missed:
+// then all is looked at again.
+std::vector<FoundFile> open_all(Directories& directories, const std::string& folder,
+                                const std::function<Listing(const Listing&)>& candidates,
+                                const std::function<bool(const FoundFile&)>& is_wanted);
+
+// Tells whether it is the file that an earlier run knew by this identity.
+bool is_same_file(const FoundFile& found, const Identity& identity);
+
+// A copy that was made before the original was truncated.
+struct CopyWanted {
+  int64_t size_min = 0;
+  Inode except = {};  // The original.
+  // If there are several, the oldest one since this time is returned, because the others contain
+  // later data. Without a time, the newest one is returned.
+  int64_t since_ns = std::numeric_limits<int64_t>::max();
+};
+
+// Picks the wanted one of copies that are sorted by their age, older ones first.
+std::optional<FoundFile> choose_copy(std::vector<FoundFile> copies, const CopyWanted& wanted);
+// The rotated file that is wanted and that `is_alike` agrees to.
+std::optional<FoundFile> find_copy(const RotationContext& around, const CopyWanted& wanted,
+                                   const std::function<bool(const FoundFile&)>& is_alike);
+
+// The rotated files that were made between two moments, older ones first. Those whose
+// time of making equals one of the moments are among them.
+std::vector<FoundFile> find_between(const RotationContext& around, int64_t after_ns,
+                                    int64_t before_ns);
+
+// Tells whether the first `size` bytes of two files are equal. For large sizes, only the first
+// megabyte and the last bytes are compared.
+bool begin_alike(Bytes left, Bytes right, int64_t size);
+// Tells whether a file was created late enough to be a copy of the other one.
+bool may_be_copy_of(const FileInfo& copy, const FileInfo& original);
+// Tells whether the other file, which is as large as this one, begins with everything in `part`. If
+// so, `part` is an incomplete copy.
+bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size);
+
+// Tells whether the file contains everything that was read from another one. A short text is only
+// proof if nothing contradicts it, because files may begin in the same way.
+bool has_content_of(const FoundFile& found, const Identity& identity);
+
+// The folder that a path leads to.
+std::string folder_of(const std::string& path);
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,259 @@
+#include "components/shared/file_tail/rotation/rotation_detector.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace alloy::file_tail {
+namespace {
+
+using Kind = Finding::Kind;
+
+// Tells whether the file now has a rotated name. It is then no backup, and the file with its old
+// name is new.
+bool is_rotated_away(const KnownFile& file, Folder& folder) {
+  const auto there = folder.find_renamed(file.identity);
+  if (!there) return false;
+  const std::string name = there->path.substr(there->path.rfind('/') + 1);
+  std::vector<std::string> originals = original_names(folder.own_name());
+  originals.emplace_back(folder.own_name());
+  return std::ranges::any_of(
+      originals, [&](const std::string& original) { return is_rotated_name(original, name); });
+}
+
+// Tells whether the new file is a rewritten version of the last one.
+Kind compare_with_last(const ReadHistory& history, const FoundFile& found, WaitMode wait_mode,
+                       Folder& folder) {
+  const KnownFile& last = history.last();
+  if (last.has_ended || history.is_compressed) return Kind::new_content;
+  // A replacement leaves no moment without a file. Otherwise, a new file may begin with the same
+  // lines if there are only a few.
+  const bool is_replaced = last.links == 0 && !history.was_missing;
+  if (!is_replaced && !last.is_distinctive()) return Kind::new_content;
+  if (last.links > 0 && is_rotated_away(last, folder)) return Kind::new_content;
+  if (is_continued_by(last, found)) return Kind::copy;
+  const int64_t size = found.info.size;
+  if (!last.is_distinctive() || size >= last.position) return Kind::new_content;
+  const Head head = last.identity.head;
+  const bool may_become_copy = last.bytes ? is_beginning_of(found, *last.bytes, last.position)
+                                          : size < head.size() || head.matches(found.bytes());
+  if (!may_become_copy) return Kind::new_content;
+  if (wait_mode == WaitMode::wait) return Kind::unfinished_copy;
+  // The copy was truncated.
+  return last.bytes && size >= int64_t{Head::size_max} ? Kind::copy : Kind::new_content;
+}
+
+// The searches that follow must take the file as being read from there.
+void assume_open_in(KnownFile& file, const FoundFile& found) {
+  file.bytes = found.bytes();
+  file.open_inode = found.info.inode;
+  file.size = found.info.size;
+  file.links = found.info.links;
+}
+
+// Finds the file itself with other content than what was read of it. Its number must not be that
+// of a younger one.
+std::optional<FoundFile> find_rewritten(const KnownFile& file, Folder& folder) {
+  Identity identity = file.identity;
+  identity.head = {};
+  auto found = folder.find_renamed(identity);
+  if (found && (file.is_untouched() || is_same_file(*found, file.identity))) found.reset();
+  return found;
+}
+
+// Returns whether there is such a file, even if it is being read already.
+bool add_rewritten(const ReadHistory& history, const KnownFile& file,
+                   std::vector<FoundFile>& rewritten, Folder& folder) {
+  auto anew = find_rewritten(file, folder);
+  if (!anew) return false;
+  const auto is_it = [&](const FoundFile& other) { return other.info.inode == anew->info.inode; };
+  if (is_unread(history, *anew, folder) && std::ranges::none_of(rewritten, is_it))
+    rewritten.push_back(*std::move(anew));
+  return true;
+}
+
+std::optional<FoundFile> find_copy_of(const KnownFile& file, Inode except, int64_t since_ns,
+                                      Folder& folder) {
+  return folder.find_copy({.size_min = file.position, .except = except, .since_ns = since_ns},
+                          [&](const FoundFile& other) { return file.is_content_of(other); });
+}
+
+std::optional<FoundFile> find_in_archives(const ReadHistory& history, const KnownFile& file,
+                                          Folder& folder) {
+  if (history.is_compressed || file.is_untouched()) return std::nullopt;
+  return folder.unpack_rest(file);
+}
+
+// Tells whether it may be a copy of the file. A new file with the inode of a removed one may begin
+// in the same way, so a few lines prove nothing.
+bool may_be_copy(const FileInfo& info, const KnownFile& file) {
+  if (info.inode.number != file.identity.inode.number) return true;
+  return is_other_file(info, file.identity) && file.is_distinctive();
+}
+
+// Tells whether the last file of an earlier run goes on in the one under the path.
+bool is_still_at_path(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
+  const KnownFile& last = history.last();
+  if (!is_same_file(at_path, last.identity)) {
+    // It is truncated, or another file. That may be a copy that was put back, unless the file was
+    // moved away: then it is a new one.
+    const bool is_moved = folder.find_renamed(last.identity).has_value();
+    const bool is_copy = !last.is_untouched() && may_be_copy(at_path.info, last) &&
+                         last.is_content_of(at_path) &&
+                         (!is_moved || (last.is_distinctive() && !is_rotated_away(last, folder)));
+    if (!is_copy) return false;
+  }
+  return history.is_compressed || at_path.info.size >= last.position;
+}
+
+}  // namespace
+
+Finding after_truncation(const ReadHistory& history, const FoundFile& at_path, WaitMode wait_mode,
+                         Folder& folder) {
+  const KnownFile& last = history.last();
+  const FileInfo& now = at_path.info;
+  Window window = window_after_truncation(last, now, now.modified_ns, folder);
+  Finding finding{.kind = Kind::new_content,
+                  .rest = find_copy_of(last, now.inode, window.after_ns, folder)};
+  std::optional<FoundFile>& copy = finding.rest;
+  if (!copy && wait_mode == WaitMode::wait) return {};
+  if (!copy) copy = find_in_archives(history, last, folder);
+  if (folder.is_cut_short()) return {};
+  finding.has_copies = copy || !folder.find_between(window.begun_ns, no_time_limit).empty() ||
+                       folder.has_archives(window.begun_ns);
+  // Further copies have what it had since. What came later is no copy of it; with the time of the
+  // folder's last change there may be a copy of what was read.
+  window.begun_ns = window.after_ns = copy ? copy->info.born_ns : window.after_ns + 1;
+  window.written_ns = std::max(window.written_ns, window.after_ns);
+  const auto taken = copy ? std::span<const FoundFile>(&*copy, 1) : std::span<const FoundFile>();
+  finding.unread = find_all_unread(history, window, &at_path, taken, folder);
+  if (folder.is_cut_short()) return {};
+  finding.begun_ns = copy ? now.modified_ns : std::max(now.modified_ns, window.after_ns);
+  // Copies since then have what the file has now. If it is truncated before that is read, they are
+  // all there is.
+  finding.seen_ns = finding.copies_read_until_ns = window.after_ns;
+  return finding;
+}
+
+Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
+                          Folder& folder) {
+  Finding finding{.kind = compare_with_last(history, at_path, wait_mode, folder),
+                  .begun_ns = at_path.info.born_ns};
+  if (finding.kind != Kind::new_content) return finding;
+  KnownFile& last = history.files.back();
+  finding.rest = find_continuation(history, last, at_path.info.inode, folder);
+  if (finding.rest) assume_open_in(last, *finding.rest);
+  const Window window = window_after(last, at_path.info.born_ns, folder);
+  finding.unread = find_all_unread(history, window, &at_path, {}, folder);
+  if (folder.is_cut_short()) return {};
+  return finding;
+}
+
+Finding after_restart(ReadHistory history, const FoundFile* at_path,
+                      std::vector<FoundFile> rewritten, Folder& folder) {
+  KnownFile& last = history.files.back();
+  const bool is_begun_alike = at_path != nullptr && has_begun_alike(history, *at_path, folder);
+  if (at_path != nullptr && !is_begun_alike && is_still_at_path(history, *at_path, folder))
+    return {.kind = Kind::same_file};
+  const Inode inode = at_path != nullptr ? at_path->info.inode : Inode();
+  const int64_t born = at_path != nullptr ? at_path->info.born_ns : no_time_limit;
+  const bool is_truncated = at_path != nullptr && !is_other_file(at_path->info, last.identity);
+  Window window = is_truncated ? window_after_truncation(last, at_path->info, no_time_limit, folder)
+                               : window_after(last, born, folder);
+  Finding finding{.kind = Kind::new_content, .copies_read_until_ns = window.after_ns};
+  // Copies that had been made when the file was last seen have been read with it.
+  if (is_truncated) window.begun_ns = ++window.after_ns;
+  std::optional<FoundFile>& rest = finding.rest;
+  if (!is_begun_alike) rest = folder.find_renamed(last.identity);
+  if (!rest && !last.is_untouched()) {
+    // The file may have been truncated, written to and then moved away, so it is older than its
+    // copy. If it is gone, the file that replaced it may be in the same situation, and its inode is
+    // unknown.
+    const bool is_there = add_rewritten(history, last, rewritten, folder) || is_begun_alike;
+    rest = find_copy_of(last, inode, window.after_ns, folder);
+    if (!rest) rest = find_in_archives(history, last, folder);
+    if (folder.is_cut_short()) return {};
+    if (rest && is_there) {
+      window.after_ns = rest->info.born_ns;
+      window.written_ns = std::max(window.written_ns, window.after_ns);
+    }
+  }
+  if (rest) {
+    assume_open_in(last, *rest);
+    if (last.is_untouched()) last.identity.head = Head::of_file(rest->bytes(), rest->info.size);
+  }
+  finding.unread = find_all_unread(history, window, at_path, rewritten, folder);
+  if (folder.is_cut_short()) return {};
+  std::erase_if(rewritten, [&](const FoundFile& file) { return file.info.inode == inode; });
+  finding.rewritten = std::move(rewritten);
+  finding.begun_ns = is_truncated ? std::max(born, window.after_ns) : born;
+  if (is_truncated) finding.seen_ns = window.after_ns;
+  return finding;
+}
+
+std::optional<FoundFile> find_rotated_file(const ReadHistory& history, const KnownFile& file,
+                                           std::vector<FoundFile>& rewritten, Folder& folder) {
+  auto there = folder.find_renamed(file.identity);
+  if (there || file.is_untouched()) return there;
+  // If it was truncated since, the rest is in a copy.
+  add_rewritten(history, file, rewritten, folder);
+  there = folder.find_copy({.size_min = file.position}, [&](const FoundFile& other) {
+    return !history.is_reading(other) && file.is_content_of(other);
+  });
+  if (there) return there;
+  return find_in_archives(history, file, folder);
+}
+
+std::optional<FoundFile> find_continuation(const ReadHistory& history, const KnownFile& file,
+                                           Inode at_path, Folder& folder) {
+  if (file.has_ended || file.is_handed_over || file.links > 0 || history.is_compressed)
+    return std::nullopt;
+  return folder.find_copy(
+      {.size_min = file.position, .except = at_path},
+      [&](const FoundFile& copy) { return !history.knows(copy) && is_continued_by(file, copy); });
+}
+
+std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownFile& file,
+                                        int64_t before_ns, Folder& folder) {
+  std::vector<FoundFile> copies = folder.find_between(file.begun_ns(), before_ns);
+  const Head head = file.identity.head;
+  std::erase_if(copies, [&](const FoundFile& copy) {
+    const FileInfo& info = copy.info;
+    if (info.inode == file.identity.inode || history.knows(copy) || info.size > file.position)
+      return true;
+    // For a short one, the time has to decide: a file that was made before anything was read may be
+    // a copy of earlier content.
+    return info.size >= head.size() ? !head.matches(copy.bytes())
+                                    : info.born_ns < file.first_read_ns;
+  });
+  return copies;
+}
+
+bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
+  const KnownFile& last = history.last();
+  if (last.is_untouched() || last.is_distinctive() || !is_same_file(at_path, last.identity))
+    return false;
+  const auto changed = folder.changed_ns();
+  if (!changed || *changed < last.seen_ns) return false;
+  const std::vector<Unread> unread =
+      find_unread(history, window_after(last, *changed, folder), &at_path, folder);
+  return std::ranges::any_of(unread, [&](const Unread& other) {
+    return other.file.info.size > last.position && last.is_content_of(other.file);
+  });
+}
+
+bool is_continued_by(const KnownFile& file, const FoundFile& found) {
+  // For a small file, its unread part must match as well, because a new file may begin with the
+  // same lines.
+  const int64_t compared =
+      file.bytes && !file.is_distinctive() ? std::max(file.size, file.position) : file.position;
+  if (compared == 0 || found.info.size < compared || !file.is_content_of(found)) return false;
+  return !file.bytes || begin_alike(*file.bytes, found.bytes(), compared);
+}
+
+bool is_other_file(const FileInfo& info, const Identity& identity) {
+  const bool has_other_birth =
+      info.is_birth_known && identity.born_ns != 0 && info.born_ns != identity.born_ns;
+  return info.inode.number != identity.inode.number || has_other_birth;
+}
+
+}  // namespace alloy::file_tail

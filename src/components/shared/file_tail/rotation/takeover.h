@@ -1,0 +1,38 @@
+// Finds out whether another target has read, or still reads, a file that has come under a path.
+#pragma once
+
+#include <optional>
+
+#include "components/shared/file_tail/rotation/file_chain.h"
+
+namespace alloy::file_tail {
+
+// Watches a file that may be becoming the copy of another one.
+class GrowthWatch {
+ public:
+  // The wait ends after this time, even if the file keeps growing.
+  static constexpr Duration wait_max = 10s;
+
+  // Tells whether to keep waiting for the file: it has grown within `timeout`.
+  bool is_growing(const FileInfo& file, Duration timeout, SteadyTime now);
+  void reset() { watched_.reset(); }
+
+ private:
+  struct Watched {
+    Inode inode;
+    int64_t size = 0;
+    SteadyTime found_at;
+    SteadyTime grown_at;
+  };
+  std::optional<Watched> watched_;
+};
+
+struct Takeover {
+  bool has_to_wait = false;  // Another target has to finish the file first, and has been asked to.
+  std::optional<ReadMark> read = std::nullopt;  // It has been read up to this mark.
+};
+
+// The caller holds OpenFiles::lock_taking() until it has added the file. Blocks.
+Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth);
+
+}  // namespace alloy::file_tail

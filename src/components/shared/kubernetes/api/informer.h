@@ -1,0 +1,122 @@
+// Follows the objects of one kind: it lists them, watches for changes, and starts again if the
+// server no longer knows the last version. It uses streamed lists if the server supports them
+// (Kubernetes 1.32), and bookmarks, so that an interrupted watch continues where it was.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "base/backoff.h"
+#include "base/clock.h"
+#include "components/shared/kubernetes/api/api_health.h"
+#include "components/shared/kubernetes/api/list_reader.h"
+#include "components/shared/kubernetes/objects.h"
+#include "net/http/client/http_client.h"
+
+namespace alloy::kubernetes {
+
+// News about a kind of object.
+struct ObjectChange {
+  std::string key;
+  ClusterObjectPointer object;  // Null: it is gone.
+  // Only a watch tells these two.
+  bool is_new = false;
+  ClusterObjectPointer last_state = nullptr;  // It is set if the object is gone.
+};
+struct ObjectChanges {
+  bool is_complete = false;  // These are all that there are; what isn't among them is gone.
+  std::vector<ObjectChange> changes;
+  std::string version = {};  // A watch from this version brings what follows these changes.
+};
+
+struct Selectors {
+  std::string label;
+  std::string field;
+  bool operator==(const Selectors&) const = default;
+};
+
+// How long the server may stay silent.
+struct Timeouts {
+  Duration streamed_list = 20s;
+  Duration list = 70s;  // The server gives up after a minute.
+  // Without pings, only the end of a watch shows that its connection is alive.
+  std::chrono::seconds short_watch = 30s;
+  Duration end_of_watch = 10s;  // Adds to the time after which the server was asked to end it.
+};
+
+class Informer {
+ public:
+  struct Options {
+    net::HttpClient& client;
+    std::string url;  // The URL of the API server.
+    const ObjectType& type;
+    std::string name_space;  // Empty: all.
+    Selectors selectors;
+    Clock& clock;
+    // Both are called from any thread and must be quick. Kind invalid means "forbidden".
+    std::function<void(ObjectChanges)> on_changes;
+    std::function<void(const Error&)> on_failure;
+    // Decides when to accept more changes; null means always.
+    std::shared_ptr<net::Throttle> throttle = nullptr;
+    // Has the failure until the next watch begins; may be null.
+    ApiHealth* health = nullptr;
+    Timeouts timeouts = {};
+  };
+  explicit Informer(Options options);
+
+  // Follows until asked to stop, whatever happens on the way.
+  Task<> run(StopToken stop);
+
+  // The two halves of run(), for readers that keep no objects and so must not hold a whole list.
+  // Only one may be in progress. This one watches from a version, and returns once the server can't
+  // continue from where it is. A bookmark is reported too, without any changes.
+  Task<> watch_from(std::string version, StopToken stop);
+  // `query` selects the page, as in "limit=500". Kind not_found means that it has expired.
+  Task<Result<ObjectList>> read_page(std::string query, StopToken stop);
+
+ private:
+  class Answer;
+  class ListAnswer;
+  class WatchAnswer;
+  // How the last watch went, which decides about the pause before the next one.
+  enum class Watched : unsigned char { briefly, until_cut, to_its_end };
+
+  std::string url_with(std::string query) const;
+  Task<Result<>> step(StopToken stop);
+  Task<Result<>> list(StopToken stop);
+  Task<Result<>> watch(std::string query, WatchAnswer* answer, StopToken stop);
+  Task<Result<>> fetch(std::string query, Answer* answer, StopToken stop);
+  void recover();
+
+  Options options_;
+  bool can_stream_lists_ = true;
+  bool has_pings_ = true;  // Only HTTP/2 has them; the last answer tells.
+  // The version from which to watch; nothing if it is unknown.
+  std::optional<std::string> version_;
+  std::optional<std::string> failed_version_;  // The last one whose watch has reported an error.
+  bool only_watches_ = false;
+  Backoff backoff_;
+  Watched watched_ = Watched::briefly;
+  std::minstd_rand random_{std::random_device{}()};
+};
+
+// A watch's line: what happened to which object. For Informer and for fuzzing.
+struct WatchEvent {
+  enum class Kind : unsigned char { added, changed, deleted, bookmark, other };
+  Kind kind = Kind::other;
+  ClusterObjectPointer object;
+  std::string version;
+  bool ends_initial_list = false;
+};
+// Fails with what the server reports; kind not_found where it has forgotten the version (410).
+Result<WatchEvent> parse_watch_event(std::string_view line, const ObjectType& type);
+
+// Returns the error of a failed request: "pods is forbidden: …", or its status and body.
+Error status_error(int status, std::string_view status_line, std::string_view body);
+// Tells whether a request has failed because neither it nor a ping got an answer.
+bool is_silence(const Error& error);
+
+}  // namespace alloy::kubernetes

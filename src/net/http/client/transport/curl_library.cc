@@ -1,0 +1,48 @@
+#include "net/http/client/transport/curl_library.h"
+
+#include <csignal>
+#include <mutex>
+
+#include <curl/curl.h>
+#include <fmt/format.h>
+
+#include "base/system/dynamic_library.h"
+
+namespace alloy::net {
+namespace {
+
+// The soname of libcurl 7 and 8 on Debian and Red Hat families; the ABI has not changed since 2006.
+DynamicLibrary& library() {
+  static DynamicLibrary file("libcurl.so.4");
+  return file;
+}
+
+Result<> initialise() {
+  TRY(library().load());
+  decltype(&curl_global_init) init = nullptr;
+  library().bind(init, "curl_global_init");
+  // A peer that closes while we write must be an error, not the end of the program: libcurl with
+  // CURLOPT_NOSIGNAL leaves this to us.
+  std::signal(SIGPIPE, SIG_IGN);
+  const CURLcode code = init(CURL_GLOBAL_ALL);
+  if (code != CURLE_OK)
+    return fail(fmt::format("initialising libcurl: error {}", static_cast<int>(code)));
+  return {};
+}
+
+}  // namespace
+
+Result<> load_curl() {
+  static std::mutex mutex;
+  static bool is_ready = false;  // Guarded by the mutex.
+  std::lock_guard lock(mutex);
+  if (!is_ready) {
+    TRY(initialise());
+  }
+  is_ready = true;
+  return {};
+}
+
+void* curl_symbol(const char* name) { return library().symbol(name); }
+
+}  // namespace alloy::net

@@ -1,0 +1,251 @@
+// Editors that replace and cut texts.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "ottl/function.h"
+#include "ottl/output_limit.h"
+#include "signals/otlp/attributes_filler.h"
+#include "text/patterns/regular_expression.h"
+#include "text/patterns/value_glob.h"
+
+namespace alloy::ottl {
+namespace {
+
+Result<std::shared_ptr<const SearchExpression>> compile_glob(const Call& call,
+                                                             std::string_view glob) {
+  auto expression = SearchExpression::create(expression_of_glob(glob));
+  if (!expression) {
+    return fail(fmt::format("the pattern supplied to {} {} is not a valid pattern: {}", call.name(),
+                            quote(glob), expression.error().message()));
+  }
+  return std::make_shared<const SearchExpression>(*std::move(expression));
+}
+
+Result<std::shared_ptr<const void>> prepare_glob(const Call& call) {
+  const auto glob = call.constant_text(1);
+  // Others are compiled for each item.
+  if (!glob) return nullptr;
+  return compile_glob(call, *glob);
+}
+
+std::string warn_of_glob(const Call& call) {
+  const std::string_view glob = call.constant_text(1).value_or("");
+  for (size_t at = 0; at < glob.size(); ++at) {
+    if (glob[at] == '\\') {
+      ++at;
+    } else if (glob[at] == '[') {
+      at = glob.find(']', at + 2);
+      if (at != std::string_view::npos) continue;
+      return fmt::format("the pattern {} has a [ without a ], which only matches a [", quote(glob));
+    }
+  }
+  return {};
+}
+
+// The pattern of a call; `made` keeps one that is no literal.
+Result<const SearchExpression*> glob_of(const Call& call, Context& context,
+                                        std::shared_ptr<const SearchExpression>& made) {
+  if (call.constant_text(1)) return &call.prepared<SearchExpression>();
+  TRY(const std::string_view glob, call.text(1, context));
+  TRY(made, compile_glob(call, glob));
+  return made.get();
+}
+
+// Returns the result of a replacement: it applies the function at `index`, if there is one, and
+// then the format after it.
+Result<std::string> finished(const Call& call, size_t index, std::string_view text,
+                             Context& context) {
+  if (!call.has(index)) return std::string(text);
+  TRY(const Value applied, call.apply(index, made_text(text, context), context));
+  if (!applied.is(AnyKind::text)) return fail("the replacement must be a string");
+  std::string result(applied.any().as_text());
+  if (!call.has(index + 1)) return result;
+  TRY(const std::string_view format, call.text(index + 1, context));
+  const size_t place = format.find("%s");
+  if (place == std::string_view::npos ||
+      std::ranges::count(format.substr(0, format.size() - 1), '%') != 1) {
+    return fail(
+        "replacementFormat must be format string containing a single %s and no other format "
+        "specifiers");
+  }
+  return fmt::format("{}{}{}", format.substr(0, place), result, format.substr(place + 2));
+}
+
+Result<Value> replace_match(const Call& call, Context& context) {
+  std::shared_ptr<const SearchExpression> made;
+  TRY(const SearchExpression* glob, glob_of(call, context, made));
+  TRY(const Value target, call.path(0).evaluate(context));
+  TRY(const std::string_view replacement, call.text(2, context));
+  TRY(const std::string text, finished(call, 3, replacement, context));
+  if (!target.is(AnyKind::text) || !glob->matches(target.any().as_text())) return unchanged();
+  TRY(call.path(0).set(context, made_text(text, context)));
+  return Value();
+}
+
+Result<Value> replace_all_matches(const Call& call, Context& context) {
+  std::shared_ptr<const SearchExpression> made;
+  TRY(const SearchExpression* glob, glob_of(call, context, made));
+  TRY(const std::string_view replacement, call.text(2, context));
+  TRY(const Attributes* found, call.map(0, context));
+  TRY(const std::string text, finished(call, 3, replacement, context));
+  const auto is_match = [&](const otlp::KeyValue& pair) {
+    return pair.value.is(AnyKind::text) && glob->matches(pair.value.as_text());
+  };
+  if (std::ranges::none_of(*found, is_match)) return unchanged();
+  TRY(Attributes * map, call.edit_map(0, context));
+  const AnyValue value = made_text(text, context).any();
+  for (otlp::KeyValue& pair : *map) {
+    if (is_match(pair)) pair.value = value;
+  }
+  return Value();
+}
+
+// The text with what matches replaced; `function` is the place of the optional function.
+Result<std::string> replaced(const Call& call, size_t function, const SearchExpression& pattern,
+                             std::string_view text, std::string_view replacement,
+                             Context& context) {
+  const OutputLimit limit(text.size() + replacement.size());
+  // There can be a match at each byte, and each `$` can stand for all that matched.
+  const bool is_small = limit.allows((text.size() + 1) * (replacement.size() + 1));
+  if (!call.has(function) && is_small) return pattern.replace_all(text, replacement);
+  const auto references = static_cast<size_t>(std::ranges::count(replacement, '$'));
+  if (text.data() == nullptr) text = "";
+  const Template expanded(replacement, pattern.expression());
+  std::string result;
+  size_t copied = 0;
+  Result<> outcome;
+  pattern.for_each_match(text, -1, [&](std::span<const std::string_view> groups) {
+    if (outcome) outcome = limit.check(result.size() + references * groups[0].size());
+    if (!outcome) return;
+    std::string with;
+    expanded.expand(groups, with);
+    auto done = finished(call, function, with, context);
+    if (!done) {
+      outcome = std::unexpected(done.error());
+      return;
+    }
+    const auto at = static_cast<size_t>(groups[0].data() - text.data());
+    result += text.substr(copied, at - copied);
+    result += *done;
+    copied = at + groups[0].size();
+  });
+  TRY(std::move(outcome));
+  result += text.substr(copied);
+  return result;
+}
+
+Result<Value> replace_pattern(const Call& call, Context& context) {
+  TRY(const auto pattern, call.pattern(1, context));
+  TRY(const Value target, call.path(0).evaluate(context));
+  TRY(const std::string_view replacement, call.text(2, context));
+  if (!target.is(AnyKind::text)) return unchanged();
+  const std::string_view text = target.any().as_text();
+  if (!pattern->matches(text)) return unchanged();
+  TRY(const std::string result, replaced(call, 3, *pattern, text, replacement, context));
+  TRY(call.path(0).set(context, made_text(result, context)));
+  return Value();
+}
+
+// Values that the function doesn't accept stay unchanged.
+Result<Value> replace_all_patterns(const Call& call, Context& context) {
+  TRY(const auto pattern, call.pattern(2, context));
+  TRY(const std::string_view replacement, call.text(3, context));
+  TRY(const Attributes* found, call.map(0, context));
+  const bool is_about_values = call.literal_text(1) == "value";
+  const auto is_match = [&](const otlp::KeyValue& pair) {
+    if (!is_about_values) return pattern->matches(pair.key);
+    return pair.value.is(AnyKind::text) && pattern->matches(pair.value.as_text());
+  };
+  if (std::ranges::none_of(*found, is_match)) return unchanged();
+  TRY(Attributes * map, call.edit_map(0, context));
+  const auto result_of = [&](std::string_view text) -> Result<std::string_view> {
+    if (!pattern->matches(text)) return text;
+    const auto result = replaced(call, 4, *pattern, text, replacement, context);
+    if (result) return context.scratch.keep(std::string_view(*result));
+    if (result.error().kind() == ErrorKind::full) return std::unexpected(result.error());
+    return text;
+  };
+  if (is_about_values) {
+    for (otlp::KeyValue& pair : *map) {
+      if (!pair.value.is(AnyKind::text)) continue;
+      TRY(const std::string_view text, result_of(pair.value.as_text()));
+      pair.value = AnyValue::text(text);
+    }
+    return Value();
+  }
+  Attributes renamed;
+  otlp::AttributesFiller filler(renamed, context.scratch);
+  for (const otlp::KeyValue& pair : *map) {
+    TRY(const std::string_view key, result_of(pair.key));
+    filler.set(key, pair.value);
+  }
+  *map = renamed;
+  return Value();
+}
+
+Result<std::shared_ptr<const void>> check_mode(const Call& call) {
+  const std::string_view mode = call.literal_text(1);
+  if (mode == "key" || mode == "value") return nullptr;
+  return fail(fmt::format("invalid mode {}, must be either 'key' or 'value'", mode));
+}
+
+Result<Value> truncate_all(const Call& call, Context& context) {
+  TRY(const Attributes* found, call.map(0, context));
+  const auto size_max = static_cast<size_t>(call.literal_integer(1));
+  const auto is_long = [size_max](const otlp::KeyValue& pair) {
+    return pair.value.is(AnyKind::text) && pair.value.as_text().size() > size_max;
+  };
+  if (std::ranges::none_of(*found, is_long)) return unchanged();
+  TRY(Attributes * map, call.edit_map(0, context));
+  const bool keeps_characters = call.literal_boolean(2, true);
+  const std::string_view marker = call.literal_text(3);
+  for (otlp::KeyValue& pair : *map) {
+    if (!is_long(pair)) continue;
+    const std::string_view text = pair.value.as_text();
+    size_t size = size_max - marker.size();
+    while (keeps_characters && size > 0 &&
+           (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) {
+      --size;
+    }
+    const std::string cut = std::string(text.substr(0, size)) + std::string(marker);
+    pair.value = AnyValue::text(context.scratch.keep(std::string_view(cut)));
+  }
+  return Value();
+}
+
+Result<std::shared_ptr<const void>> check_truncate(const Call& call) {
+  const auto limit = static_cast<size_t>(call.literal_integer(1));
+  const size_t marker = call.literal_text(3).size();
+  if (marker <= limit) return nullptr;
+  return fail(
+      fmt::format("invalid truncation marker for truncate_all function, length of marker "
+                  "{} cannot be greater than limit {}",
+                  marker, limit));
+}
+
+}  // namespace
+
+std::span<const Function> text_editors() {
+  static constexpr Function functions[] = {
+      {"replace_match",
+       "target:path pattern:text replacement:text function?:function replacement_format?:text",
+       replace_match, prepare_glob, every_level, std::nullopt, warn_of_glob},
+      {"replace_all_matches",
+       "target:path pattern:text replacement:text function?:function replacement_format?:text",
+       replace_all_matches, prepare_glob, every_level, std::nullopt, warn_of_glob},
+      {"replace_pattern",
+       "target:path regex_pattern:pattern replacement:text function?:function "
+       "replacement_format?:text",
+       replace_pattern},
+      {"replace_all_patterns",
+       "target:path mode:\"text\" regex_pattern:pattern replacement:text function?:function "
+       "replacement_format?:text",
+       replace_all_patterns, check_mode},
+      {"truncate_all", "target:path limit:\"int\" utf8_safe?:\"bool\" truncation_marker?:\"text\"",
+       truncate_all, check_truncate}};
+  return functions;
+}
+
+}  // namespace alloy::ottl

@@ -1,0 +1,310 @@
+#include "runtime/imports/component_import.h"
+
+#include "base/backoff.h"
+#include "base/formats/url_credentials.h"
+#include "runtime/async_lock.h"
+#include "runtime/imports/module_lock.h"
+#include "runtime/module_copies.h"
+#include "schema/decode.h"
+#include "schema/encode.h"
+
+namespace alloy::runtime {
+namespace {
+
+// A text member of an encoded struct.
+std::string text_of(const Value& object, std::string_view name) {
+  const Value* member = object.is_object() ? object.as_object()->find(name) : nullptr;
+  if (member == nullptr) return "";
+  if (member->is_string()) return member->as_string();
+  const SecretText* secret = member->secret();
+  return secret != nullptr ? secret->text() : "";
+}
+
+// Returns the folder of a URL, so that a module can refer to files beside it: `module_path +
+// "hosts.json"`.
+std::string folder_of(const std::string& url) {
+  const std::string path = url.substr(0, url.find_first_of("?#"));
+  const size_t slash = path.rfind('/');
+  return slash == std::string::npos ? path : path.substr(0, slash + 1);
+}
+
+// An import that runs from its copy asks the server again after these pauses.
+constexpr Duration ask_again_min = 1s;
+constexpr Duration ask_again_max = 1min;
+
+// The arguments of an import, and what follows from them.
+struct ModuleRequest {
+  std::shared_ptr<const void> arguments;
+  std::string id;  // "import.http.m"
+  std::string label;
+  std::string module_path;
+  ModuleOrigin origin;
+  std::string copy_key;
+
+  ConfigSource content(std::string text) const {
+    return config_from_text(label, std::move(text), module_path);
+  }
+};
+using ModuleRequestPointer = std::shared_ptr<const ModuleRequest>;
+
+class ComponentImport final : public ImportSource, private ComponentHost {
+ public:
+  ComponentImport(const std::string& id, Environment& environment, const ComponentType& type)
+      : environment_(environment),
+        type_(type),
+        lock_(environment.options.module_lock),
+        folder_(fmt::format("{}/{}", environment.options.storage_path, id)),
+        strand_(environment.options.executor.strand()) {}
+
+  Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override;
+  Task<> run(std::function<Task<>(ConfigSource)> on_content,
+             std::function<void(const Error&)> on_error, StopToken stop) override;
+  Task<Result<>> keep_copy(ConfigSource content) override;
+
+ private:
+  struct Progress {
+    ModuleRequestPointer wanted;
+    // It differs from `wanted` while a copy stands in for a server that hasn't answered.
+    ModuleRequestPointer applied;
+  };
+
+  std::expected<ModuleRequestPointer, Failure> decode_request(const BlockContext& context) const;
+  bool is_same(const ModuleRequestPointer& left, const ModuleRequestPointer& right) const;
+  Task<Result<>> apply(ModuleRequestPointer request);
+  Task<> catch_up();
+  Task<std::optional<ConfigSource>> find_copy(ModuleRequestPointer request);
+  Result<ConfigSource> admitted_content();
+  Progress progress();
+  Options make_options(std::string id);
+  void set_exports(std::shared_ptr<const void> exports) override;
+  void set_health(HealthState state, std::string message) override;
+  static Task<> run_component(Component* component, StopToken stop);
+
+  Environment& environment_;
+  const ComponentType& type_;
+  ModuleLock* const lock_;  // Null: there are no copies either.
+  const std::string folder_;
+  AnyExecutor strand_;
+  Event changed_;
+  AsyncLock applying_;  // Evaluations and catch_up() take turns.
+
+  std::mutex mutex_;  // Guards everything below.
+  Progress progress_;
+  std::shared_ptr<const void> exports_;
+  std::string trouble_;
+  bool was_unhealthy_ = false;
+
+  MetricRegistry metrics_;
+  std::unique_ptr<Component> component_;  // Set once, before `applied`. Last: goes first.
+};
+
+std::expected<ModuleRequestPointer, Failure> ComponentImport::decode_request(
+    const BlockContext& context) const {
+  // An import may poll more often than an answer may take: the component's own check is not made.
+  Schema schema = *type_.arguments;
+  schema.validate = nullptr;
+  auto decoded = decode(schema, context.block->body,
+                        Evaluation{.scope = *context.scope, .file = context.file->name()});
+  if (!decoded) return std::unexpected(Failure::decoding(decoded.error()));
+  const Value values = encode(*type_.arguments, decoded->get());
+  const std::string url = text_of(values, "url");
+  const std::string shown = hide_url_credentials(url);
+  return std::make_shared<const ModuleRequest>(ModuleRequest{
+      .arguments = *std::move(decoded),
+      .id = fmt::format("{}.{}", context.block->name, context.block->label),
+      .label = std::string(context.block->label),
+      .module_path = folder_of(url),
+      .origin = {.url = shown},
+      .copy_key =
+          fmt::format("{} {} {}", text_of(values, "method"), shown, text_of(values, "body"))});
+}
+
+bool ComponentImport::is_same(const ModuleRequestPointer& left,
+                              const ModuleRequestPointer& right) const {
+  return left != nullptr && right != nullptr &&
+         equal(*type_.arguments, left->arguments.get(), right->arguments.get());
+}
+
+Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContext context) {
+  auto decoded = decode_request(context);
+  if (!decoded) co_return std::unexpected(std::move(decoded).error());
+  const ModuleRequestPointer request = *std::move(decoded);
+  if (lock_ != nullptr) {
+    if (const auto locked = lock_->find(request->origin); !locked)
+      co_return failed(locked.error().message());
+  }
+  const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
+  const ModuleRequestPointer former = progress().wanted;
+  const Result<> applied = co_await apply(request);
+  Result<ConfigSource> content = applied ? admitted_content() : std::unexpected(applied.error());
+  if (content) co_return *std::move(content);
+
+  // New arguments that don't work are an error, which a copy must not hide.
+  const bool may_use_copy = applied || former == nullptr || is_same(former, request) ||
+                            environment_.tentative.is_restoring();
+  std::optional<ConfigSource> copy;
+  if (may_use_copy) copy = co_await find_copy(request);
+  if (!copy) {
+    Failure failure = Failure::whole(content.error().message());
+    failure.may_pass = true;
+    co_return std::unexpected(std::move(failure));
+  }
+  {
+    std::lock_guard lock(mutex_);
+    if (!applied) progress_.wanted = request;
+    trouble_ = "using the last good copy: " + content.error().message();
+  }
+  changed_.notify();
+  co_return *std::move(copy);
+}
+
+// Has the component ask for the module. The caller holds `applying_`.
+Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
+  const Progress before = progress();
+  if (before.wanted == before.applied && is_same(before.applied, request)) co_return Result<>();
+  if (!is_same(before.applied, request)) {
+    const bool is_first = component_ == nullptr;
+    std::unique_ptr<Component> first = is_first ? type_.create(make_options(request->id)) : nullptr;
+    Component* const component = is_first ? first.get() : component_.get();
+    const Result<> applied = co_await boost::asio::co_spawn(
+        strand_, component->apply(request->arguments), boost::asio::use_awaitable);
+    if (!applied) {
+      co_return fail(fmt::format("{}: {}",
+                                 is_first ? "creating http component" : "updating component",
+                                 applied.error().message()));
+    }
+    if (is_first) component_ = std::move(first);
+  }
+  std::lock_guard lock(mutex_);
+  progress_ = {.wanted = request, .applied = request};
+  changed_.notify();
+  co_return Result<>();
+}
+
+Task<> ComponentImport::catch_up() {
+  const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
+  const Result<> applied = co_await apply(progress().wanted);
+  if (applied) co_return;
+  std::lock_guard lock(mutex_);
+  trouble_ = "using the last good copy: " + applied.error().message();
+}
+
+Task<std::optional<ConfigSource>> ComponentImport::find_copy(ModuleRequestPointer request) {
+  if (lock_ == nullptr) co_return std::nullopt;
+  const std::vector<std::string> texts =
+      co_await run_blocking(environment_.options.executor.blocking(),
+                            [&] { return read_module_copies(folder_, request->copy_key); });
+  for (const std::string& text : texts) {
+    ConfigSource copy = request->content(text);
+    if (lock_->admit(request->origin, copy)) co_return copy;
+  }
+  co_return std::nullopt;
+}
+
+Task<Result<>> ComponentImport::keep_copy(ConfigSource content) {
+  if (lock_ == nullptr) co_return Result<>();
+  const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
+  const Progress now = progress();
+  if (now.wanted != now.applied) co_return Result<>();
+  // The content may be a copy itself, or belong to arguments that have been replaced.
+  const Result<ConfigSource> fetched = admitted_content();
+  const std::string& text = content.files.front()->text;
+  if (!fetched || fetched->files.front()->text != text) co_return Result<>();
+  co_return co_await run_blocking(environment_.options.executor.blocking(), [&] {
+    return keep_module_copy(folder_, now.applied->copy_key, text);
+  });
+}
+
+ComponentImport::Progress ComponentImport::progress() {
+  std::lock_guard lock(mutex_);
+  return progress_;
+}
+
+Options ComponentImport::make_options(std::string id) {
+  const auto& options = environment_.options;
+  return {.id = id,
+          .label = "",
+          .module_path = "",
+          .data_path = fmt::format("{}/{}", options.storage_path, id),
+          .logger = Logger(options.log_sink).with({{"config_path", "/"}, {"config_id", id}}),
+          .metrics = metrics_,
+          .executor = options.executor,
+          .strand = strand_,
+          .clock = options.clock,
+          .services = options.services,
+          .stability_min = options.stability_min,
+          .host = *this};
+}
+
+// Returns what the server has answered last. Some arguments must have been applied.
+Result<ConfigSource> ComponentImport::admitted_content() {
+  std::lock_guard lock(mutex_);
+  ConfigSource content =
+      progress_.applied->content(text_of(encode(*type_.exports, exports_.get()), "content"));
+  if (lock_ != nullptr) TRY(lock_->admit(progress_.applied->origin, content));
+  return content;
+}
+
+void ComponentImport::set_exports(std::shared_ptr<const void> exports) {
+  std::lock_guard lock(mutex_);
+  exports_ = std::move(exports);
+  trouble_.clear();
+  changed_.notify();
+}
+
+void ComponentImport::set_health(HealthState state, std::string message) {
+  std::lock_guard lock(mutex_);
+  const bool is_unhealthy = state == HealthState::unhealthy;
+  // A recovery is worth a look even if there is nothing new.
+  if (!is_unhealthy && !std::exchange(was_unhealthy_, false)) return;
+  was_unhealthy_ = is_unhealthy;
+  trouble_ = is_unhealthy ? std::move(message) : std::string();
+  changed_.notify();
+}
+
+Task<> ComponentImport::run_component(Component* component, StopToken stop) {
+  co_await component->run(std::move(stop));
+}
+
+Task<> ComponentImport::run(std::function<Task<>(ConfigSource)> on_content,
+                            std::function<void(const Error&)> on_error, StopToken stop) {
+  TaskGroup group(strand_, TaskGroup::Strands::shared);
+  bool is_polling = false;
+  Backoff backoff(ask_again_min, ask_again_max);
+  while (true) {
+    Progress now = progress();
+    if (now.applied != nullptr && !std::exchange(is_polling, true))
+      group.spawn(run_component(component_.get(), stop));
+    if (now.wanted == now.applied) backoff.reset();
+    const Wake wake =
+        co_await changed_.wait(stop, now.wanted == now.applied ? Duration::max() : backoff.next());
+    if (wake == Wake::stopped) break;
+    if (wake == Wake::elapsed) co_await catch_up();
+    std::string trouble;
+    Result<ConfigSource> content = fail("");
+    {
+      // During an evaluation, the exports may already belong to the next arguments.
+      const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
+      now = progress();
+      if (now.wanted == now.applied) content = admitted_content();
+      std::lock_guard lock(mutex_);
+      trouble = std::exchange(trouble_, {});
+    }
+    if (!trouble.empty())
+      on_error(Error(std::move(trouble)));
+    else if (content)
+      co_await on_content(*std::move(content));
+    else if (now.wanted == now.applied)
+      on_error(content.error());
+  }
+  co_await group.join();
+}
+
+}  // namespace
+
+std::unique_ptr<ImportSource> make_component_import(const std::string& id, Environment& environment,
+                                                    const ComponentType& type) {
+  return std::make_unique<ComponentImport>(id, environment, type);
+}
+
+}  // namespace alloy::runtime

@@ -1,0 +1,147 @@
+#include "runtime/imports/import_source.h"
+
+#include "base/text.h"
+#include "runtime/graph/blocks.h"
+#include "runtime/imports/component_import.h"
+#include "runtime/reload/config_watch.h"
+
+namespace alloy::runtime {
+namespace {
+
+Task<> wait_for_stop(StopToken stop) {
+  Event never;
+  while (co_await never.wait(stop) != Wake::stopped) continue;
+}
+
+struct StringArguments {
+  OptionalSecret content;
+
+  static constexpr auto schema() {
+    return fields(required<&StringArguments::content>("content", "Text of the module."));
+  }
+};
+
+// import.string "m" { content = ... }
+class StringSource final : public ImportSource {
+ public:
+  Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
+    auto arguments = decode_import<StringArguments>(context);
+    if (!arguments) co_return std::unexpected(std::move(arguments).error());
+    co_return config_from_text(std::string(context.block->label), arguments->content.value, "");
+  }
+  Task<> run(std::function<Task<>(ConfigSource)>, std::function<void(const Error&)>,
+             StopToken stop) override {
+    co_await wait_for_stop(std::move(stop));
+  }
+};
+
+enum class Detector : unsigned char { fsnotify, poll };
+
+constexpr auto enum_names(Detector) {
+  return std::array{EnumName{Detector::fsnotify, "fsnotify"}, EnumName{Detector::poll, "poll"},
+                    EnumName{Detector::fsnotify, ""}};
+}
+std::string enum_error(Detector, std::string_view text) {
+  return fmt::format("unrecognized detector {}, expected fsnotify or poll", quote(text));
+}
+
+struct FileArguments {
+  std::string filename;
+  Detector detector = Detector::fsnotify;
+  Duration poll_frequency = 1min;
+
+  static constexpr auto schema() {
+    return fields(required<&FileArguments::filename>("filename",
+                                                     "Path of the file or folder with the module."),
+                  optional<&FileArguments::detector>("detector", "How to detect changes."),
+                  optional<&FileArguments::poll_frequency>("poll_frequency",
+                                                           "How often to look for changes."));
+  }
+};
+
+// import.file "m" { filename = ... }
+class FileSource final : public ImportSource {
+ public:
+  explicit FileSource(Environment& environment) : environment_(environment) {}
+
+  Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
+    auto arguments = decode_import<FileArguments>(context);
+    if (!arguments) co_return std::unexpected(std::move(arguments).error());
+    const std::string& around = context.declares->module_path();
+    if (around.starts_with("http://") || around.starts_with("https://"))
+      co_return failed("import.file is not allowed in a module that came over HTTP");
+    if (arguments->poll_frequency <= Duration::zero())
+      co_return failed("poll_frequency must be greater than 0");
+    auto content = co_await read(arguments->filename);
+    if (!content) {
+      Failure failure = Failure::whole("failed to read file: " + content.error().message());
+      failure.may_pass = true;
+      co_return std::unexpected(std::move(failure));
+    }
+    {
+      std::lock_guard lock(mutex_);
+      arguments_ = *std::move(arguments);
+      ++updates_;
+    }
+    changed_->notify();
+    co_return *std::move(content);
+  }
+
+  Task<> run(std::function<Task<>(ConfigSource)> on_content,
+             std::function<void(const Error&)> on_error, StopToken stop) override {
+    while (!stop.stop_requested()) {
+      const auto [arguments, updates] = current();
+      ConfigWatch watch({.path = arguments.filename,
+                         .poll_frequency = arguments.poll_frequency,
+                         .uses_inotify = arguments.detector == Detector::fsnotify},
+                        environment_.options.executor, environment_.options.clock, changed_);
+      while (co_await watch.wait(stop)) {
+        if (updates != current().second) break;
+        auto content = co_await read(arguments.filename);
+        if (updates != current().second) break;
+        if (content)
+          co_await on_content(*std::move(content));
+        else
+          on_error(content.error());
+      }
+      co_await watch.end();
+    }
+  }
+
+ private:
+  std::pair<FileArguments, int> current() {
+    std::lock_guard lock(mutex_);
+    return {arguments_, updates_};
+  }
+
+  Task<Result<ConfigSource>> read(std::string filename) {
+    return run_blocking(environment_.options.executor.blocking(),
+                        [name = std::move(filename)] { return read_config(name); });
+  }
+
+  Environment& environment_;
+  std::shared_ptr<Event> changed_ = std::make_shared<Event>();
+  std::mutex mutex_;  // Guards everything below.
+  FileArguments arguments_;
+  int updates_ = 0;
+};
+
+}  // namespace
+
+const Schema& import_string_schema() { return schema_of<StringArguments>; }
+const Schema& import_file_schema() { return schema_of<FileArguments>; }
+
+std::unique_ptr<ImportSource> make_import_source(std::string_view name, const std::string& id,
+                                                 Environment& environment) {
+  if (name == "import.string") return std::make_unique<StringSource>();
+  if (name == "import.file") return std::make_unique<FileSource>(environment);
+  // In `alloy test`, a component called import.git takes the place of git.
+  const std::string_view component = name == "import.http" ? "remote.http" : name;
+  if (const auto type = environment.components.find(component);
+      type != environment.components.end())
+    return make_component_import(id, environment, *type->second);
+  if (name == "import.git") return make_git_import(id, environment);
+  return nullptr;
+}
+
+}  // namespace alloy::runtime

@@ -1,0 +1,337 @@
+#include "runtime/nodes/component_node.h"
+
+#include "base/formats/url_credentials.h"
+#include "component/start_failures.h"
+#include "runtime/component_roles.h"
+#include "runtime/reload/rehearsal.h"
+#include "schema/decode.h"
+#include "schema/encode.h"
+#include "schema/guards.h"
+#include "schema/json.h"
+#include "schema/warnings.h"
+
+namespace alloy::runtime {
+namespace {
+
+// Lets no exception of a component or of a library below it out.
+Task<Result<>> apply(Component* component, std::shared_ptr<const void> arguments) {
+  try {
+    co_return co_await component->apply(std::move(arguments));
+  } catch (const std::exception& thrown) {
+    co_return fail(thrown.what());
+  }
+}
+
+// Returns the JSON of a struct, or of the error if there is none.
+std::string json_of(const Schema* schema, const void* object, syntax::Body written = {}) {
+  std::string json;
+  if (schema == nullptr || object == nullptr || !append_body_json(json, *schema, object, written))
+    return "[]";
+  return json;
+}
+
+// Labels metrics while they are collected: registries don't keep what the node knows.
+class LabellingSink final : public MetricSink {
+ public:
+  LabellingSink(MetricSink& out, MetricLabels labels) : out_(out), labels_(std::move(labels)) {}
+  using MetricSink::add;
+  void add(const MetricView& metric) override {
+    MetricView labelled = metric;
+    labelled.constant = labels_;
+    out_.add(labelled);
+  }
+
+ private:
+  MetricSink& out_;
+  const MetricLabels labels_;
+};
+
+}  // namespace
+
+ComponentNode::ComponentNode(Environment& environment, const ComponentType& type,
+                             std::string_view label, std::string module_id,
+                             std::weak_ptr<NodeOwner> owner)
+    : Node(Kind::component, type.name, label, std::move(owner)),
+      environment_(environment),
+      type_(type),
+      module_id_(std::move(module_id)),
+      strand_(environment.options.executor.strand()),
+      health_(component_words, environment.options.clock.wall()) {}
+
+ComponentNode::~ComponentNode() = default;
+
+Task<Outcome> ComponentNode::evaluate(BlockContext context) {
+  auto decoded = decode(*type_.arguments, context.block->body,
+                        {.scope = *context.scope, .file = context.file->name()});
+  if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
+  std::shared_ptr<Instance> instance;
+  Arguments running;
+  TentativeLoad& tentative = environment_.tentative;
+  const bool is_completion_due = has_postponed_loss_ && !tentative.is_judging();
+  {
+    std::lock_guard lock(mutex_);
+    instance = instance_;
+    running = arguments_;
+    // A failed update may have left a partial state, which only another update can repair.
+    if (instance != nullptr && !update_failed_ && !is_completion_due &&
+        equal(*type_.arguments, arguments_.get(), decoded->get()))
+      co_return Outcome();
+  }
+  if (tentative.has_port_wish(*this)) co_return Outcome();
+  if (tentative.is_judging()) {
+    if (const auto guarded = check_guards(*type_.arguments, decoded->get()); !guarded)
+      co_return failed(guarded.error().message());
+  }
+  if (instance != nullptr && tentative.is_rehearsing() && !provides_values(type_))
+    co_return co_await rehearse(std::move(instance), *std::move(decoded), std::move(context));
+  if (instance == nullptr || context.occasion == Occasion::load)
+    log_warnings(*type_.arguments, context.block->body, context.file->name(), make_logger());
+  if (instance == nullptr) co_return co_await build(*std::move(decoded));
+  if (tentative.is_judging() && loses_output(type_, running.get(), decoded->get()) &&
+      postpones_loss())
+    co_return Outcome();
+  co_return co_await update(std::move(instance), *std::move(decoded));
+}
+
+// Checks the arguments and leaves the component as it is.
+Task<Outcome> ComponentNode::rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
+                                      BlockContext context) {
+  TentativeLoad& tentative = environment_.tentative;
+  if (tentative.is_restoring()) co_return Outcome();
+  const Result<> accepted = co_await rehearse_update(&type_, make_options(*instance), arguments);
+  if (!accepted)
+    co_return failed("updating component: " + hide_url_secrets(accepted.error().message()));
+  Arguments running;
+  {
+    std::lock_guard lock(mutex_);
+    running = arguments_;
+  }
+  if (!listens_differently(type_, running.get(), arguments.get())) co_return Outcome();
+  // Structs of arguments can't be copied, so the block is decoded once more.
+  const auto moved = decode(*type_.arguments, context.block->body,
+                            {.scope = *context.scope, .file = context.file->name()});
+  if (!moved) co_return std::unexpected(Failure::decoding(moved.error()));
+  copy_outputs(type_, running.get(), moved->get());
+  tentative.add_move(
+      join_path(module_id_, id()),
+      [self = std::static_pointer_cast<ComponentNode>(shared_from_this()), instance,
+       with_old_outputs = *moved] { return self->update(instance, with_old_outputs); });
+  co_return Outcome();
+}
+
+Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
+  Component* const component = instance->component.get();
+  has_postponed_loss_ = false;
+  // A running component may be in the middle of something on its strand.
+  Result<> applied = is_running_
+                         ? co_await boost::asio::co_spawn(strand_, apply(component, arguments),
+                                                          boost::asio::use_awaitable)
+                         : co_await apply(component, arguments);
+  auto* const start_failures = environment_.options.services.find<StartFailures>();
+  if (start_failures == nullptr) co_return applied;
+  Result<> started = start_failures->take(join_path(module_id_, id()));
+  co_return applied&& environment_.tentative.is_judging() ? std::move(started) : std::move(applied);
+}
+
+// A port that is in use may become free in the same load, so only the whole rehearsal can tell.
+Outcome ComponentNode::failure_or_port_wish(std::string_view doing, const Error& error) {
+  Failure failure =
+      Failure::whole(fmt::format("{} component: {}", doing, hide_url_secrets(error.message())));
+  failure.may_pass = true;
+  TentativeLoad& tentative = environment_.tentative;
+  const std::optional<int> port = port_in_use(error.message());
+  if (!port || !tentative.is_judging() || !tentative.is_rehearsing())
+    return std::unexpected(std::move(failure));
+  tentative.add_port_wish({shared_from_this(), *port,
+                           fmt::format("{}: {}", join_path(module_id_, id()), failure.message)});
+  return {};
+}
+
+Task<Outcome> ComponentNode::build(Arguments arguments) {
+  health_.forget_report();
+  auto instance = std::make_shared<Instance>();
+  instance->component = type_.create(make_options(*instance));
+  const auto built = co_await apply_to(instance.get(), arguments);
+  if (!built) co_return failure_or_port_wish("building", built.error());
+  {
+    std::lock_guard lock(mutex_);
+    instance_ = std::move(instance);
+    arguments_ = std::move(arguments);
+  }
+  // Others may be waiting, even if it hasn't exported anything yet.
+  if (type_.exports != nullptr) notify_changed();
+  co_return Outcome();
+}
+
+Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Arguments arguments) {
+  const Result<> updated = co_await apply_to(instance.get(), arguments);
+  std::lock_guard lock(mutex_);
+  update_failed_ = !updated;
+  if (!updated) co_return failure_or_port_wish("updating", updated.error());
+  arguments_ = std::move(arguments);
+  co_return Outcome();
+}
+
+// Nothing runs after a first load that fails, so empty exports can open no guard there. The others
+// are then evaluated with them and report their own errors, as in Grafana Alloy.
+bool ComponentNode::lacks_export(std::string_view) const {
+  return instance() == nullptr && !environment_.is_first_load_of_program;
+}
+
+// A component whose guard is empty runs, but refuses everybody.
+void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
+  Arguments arguments;
+  {
+    std::lock_guard lock(mutex_);
+    arguments = arguments_;
+  }
+  const Result<> guarded = outcome && arguments != nullptr
+                               ? check_guards(*type_.arguments, arguments.get())
+                               : Result<>();
+  if (guarded) return health_.evaluated(outcome, now);
+  make_logger().warn(guarded.error().message());
+  health_.evaluated(failed(guarded.error().message()), now);
+}
+
+Logger ComponentNode::make_logger() const {
+  return Logger(environment_.options.log_sink)
+      .with({{"component_path", fmt::format("/{}", module_id_)}, {"component_id", id()}});
+}
+
+Options ComponentNode::make_options(Instance& instance) {
+  const auto& options = environment_.options;
+  const std::string path = join_path(module_id_, id());
+  return {.id = id(),
+          .label = std::string(label()),
+          .module_path = module_id_,
+          .data_path = fmt::format("{}{}{}", options.storage_path,
+                                   options.storage_path.ends_with('/') ? "" : "/", path),
+          .logger = make_logger(),
+          .metrics = instance.metrics,
+          .executor = options.executor,
+          .strand = strand_,
+          .clock = options.clock,
+          .services = options.services,
+          .stability_min = options.stability_min,
+          .host = *this};
+}
+
+std::shared_ptr<ComponentNode::Instance> ComponentNode::instance() const {
+  std::lock_guard lock(mutex_);
+  return instance_;
+}
+
+bool ComponentNode::has_task() const {
+  const auto built = instance();
+  return built != nullptr && built->component->is_running_kind();
+}
+
+void ComponentNode::started(WallTime now) {
+  is_running_ = has_task();
+  health_.started(now);
+}
+
+// No coroutine of its own: what has been built stays as long as the node.
+Task<> ComponentNode::run(StopToken stop) {
+  const auto built = instance();
+  ASSERT(built != nullptr);
+  return built->component->run(std::move(stop));
+}
+
+void ComponentNode::ended(std::string_view error, WallTime now) {
+  is_running_ = false;
+  health_.ended(error, now);
+}
+
+void ComponentNode::discard(WallTime now) {
+  {
+    // These end outside of the lock, because a component may report while it ends.
+    std::shared_ptr<Instance> instance;
+    Arguments arguments;
+    std::shared_ptr<const void> exports;
+    std::optional<Value> exports_value;
+    std::lock_guard lock(mutex_);
+    instance.swap(instance_);
+    arguments.swap(arguments_);
+    exports.swap(exports_);
+    exports_value.swap(exports_value_);
+    update_failed_ = false;
+  }
+  health_.switched_off(now);
+}
+
+void ComponentNode::set_exports(std::shared_ptr<const void> exports) {
+  {
+    std::lock_guard lock(mutex_);
+    if (exports_ != nullptr && equal(*type_.exports, exports_.get(), exports.get())) return;
+    exports_ = std::move(exports);
+    exports_value_.reset();
+  }
+  notify_changed();
+}
+
+std::optional<Value> ComponentNode::value() const {
+  std::lock_guard lock(mutex_);
+  if (!exports_value_) {
+    if (type_.exports == nullptr) {
+      exports_value_ = Value::object(Object::sorted({}));
+    } else {
+      const auto exports = exports_ != nullptr ? exports_ : type_.exports->create();
+      exports_value_ = encode(*type_.exports, exports.get());
+    }
+  }
+  return exports_value_;
+}
+
+std::optional<ComponentValues> ComponentNode::values() const {
+  Arguments arguments;
+  {
+    std::lock_guard lock(mutex_);
+    arguments = arguments_;
+  }
+  if (arguments == nullptr) return std::nullopt;
+  return ComponentValues{.arguments = encode(*type_.arguments, arguments.get()),
+                         .exports = *value()};
+}
+
+void ComponentNode::set_health(HealthState state, std::string message) {
+  health_.report(state, hide_url_secrets(std::move(message)), environment_.options.clock.wall());
+}
+
+bool ComponentNode::postpones_loss() {
+  const bool is_postponed = environment_.tentative.postpone_update(
+      join_path(module_id_, id()),
+      [self = shared_from_this()] { return evaluate_in_module(self); });
+  if (is_postponed) has_postponed_loss_ = true;
+  return is_postponed;
+}
+
+void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {
+  std::shared_ptr<Instance> built;
+  Arguments arguments;
+  std::shared_ptr<const void> exports;
+  {
+    std::lock_guard lock(mutex_);
+    built = instance_;
+    arguments = arguments_;
+    exports = exports_;
+  }
+  if (built != nullptr && arguments != nullptr)
+    arguments = built->component->shown(std::move(arguments));
+  info.arguments = json_of(type_.arguments, arguments.get(), written);
+  if (type_.exports != nullptr && exports == nullptr) exports = type_.exports->create();
+  info.exports = json_of(type_.exports, exports.get());
+  if (built == nullptr) return;
+  if (const auto debug_info = built->component->debug_info())
+    info.debug_info = json_of(debug_info->schema, debug_info->value.get());
+}
+
+void ComponentNode::collect_metrics(MetricSink& out) const {
+  const auto built = instance();
+  if (built == nullptr) return;
+  LabellingSink labelled(
+      out, {{"component_id", id()}, {"component_path", fmt::format("/{}", module_id_)}});
+  built->metrics.collect(labelled);
+}
+
+}  // namespace alloy::runtime

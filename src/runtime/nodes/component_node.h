@@ -1,0 +1,84 @@
+// A built-in component in the graph: builds it, updates it when its arguments change, and keeps
+// what it exports and says about its health.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "component/tentative_host.h"
+#include "runtime/environment.h"
+#include "runtime/nodes/node.h"
+#include "runtime/nodes/node_health.h"
+
+namespace alloy::runtime {
+
+class ComponentNode final : public Node, private TentativeHost {
+ public:
+  ComponentNode(Environment& environment, const ComponentType& type, std::string_view label,
+                std::string module_id, std::weak_ptr<NodeOwner> owner);
+  ~ComponentNode() override;
+
+  const ComponentType& type() const { return type_; }
+  // Nothing before it has been built.
+  std::optional<ComponentValues> values() const;
+
+  Task<Outcome> evaluate(BlockContext context) override;
+  std::optional<Value> value() const override;
+  bool lacks_export(std::string_view) const override;
+  bool is_visible() const override { return true; }
+  bool is_started() const override { return true; }
+  bool is_component() const override { return true; }
+  bool is_ready() const override { return instance() != nullptr; }
+  bool has_task() const override;
+  Task<> run(StopToken stop) override;
+  void discard(WallTime now) override;
+  AnyExecutor strand() const override { return strand_; }
+
+  Health health() const override { return health_.get(); }
+  std::vector<Health> health_history() const override { return health_.history(); }
+  HealthState health_state() const override { return health_.state(); }
+  void evaluated(const Outcome& outcome, WallTime now) override;
+  void started(WallTime now) override;
+  void ended(std::string_view error, WallTime now) override;
+  void describe(ComponentInfo& info, syntax::Body written) const override;
+  void collect_metrics(MetricSink& out) const override;
+
+ private:
+  // A built component with its metrics, which it may refer to until its end.
+  struct Instance {
+    MetricRegistry metrics;
+    std::unique_ptr<Component> component;
+  };
+  using Arguments = std::shared_ptr<const void>;
+
+  Task<Outcome> rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
+                         BlockContext context);
+  Task<Result<>> apply_to(Instance* instance, Arguments arguments);
+  Outcome failure_or_port_wish(std::string_view doing, const Error& error);
+  Task<Outcome> build(Arguments arguments);
+  Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);
+  Logger make_logger() const;
+  Options make_options(Instance& instance);
+  std::shared_ptr<Instance> instance() const;
+  void set_exports(std::shared_ptr<const void> exports) override;
+  void set_health(HealthState state, std::string message) override;
+  bool postpones_loss() override;
+
+  Environment& environment_;
+  const ComponentType& type_;
+  std::string module_id_;
+  AnyExecutor strand_;
+  NodeHealth health_;
+  std::atomic<bool> is_running_ = false;
+  std::atomic<bool> has_postponed_loss_ = false;  // So the last update is incomplete.
+
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::shared_ptr<Instance> instance_;
+  Arguments arguments_;  // The last ones that were applied.
+  bool update_failed_ = false;
+  std::shared_ptr<const void> exports_;
+  mutable std::optional<Value> exports_value_;
+};
+
+}  // namespace alloy::runtime

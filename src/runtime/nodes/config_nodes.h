@@ -1,0 +1,63 @@
+// The nodes of blocks that configure the program itself: logging, tracing, and its services.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "runtime/environment.h"
+#include "runtime/nodes/value_nodes.h"
+#include "services/own_logs.h"
+#include "services/tracer.h"
+
+namespace alloy::runtime {
+
+// logging { level = "info"  format = "logfmt" }
+class LoggingNode final : public PassiveNode {
+ public:
+  LoggingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)
+      : PassiveNode(environment, "logging", "", std::move(owner)),
+        sink_(environment.options.log_sink),
+        own_logs_(environment.options.services.find<OwnLogs>()),
+        tentative_(environment.tentative) {}
+  Task<Outcome> evaluate(BlockContext context) override;
+
+ private:
+  std::shared_ptr<LogSink> sink_;
+  OwnLogs* own_logs_;  // Null where the program runs without.
+  const TentativeLoad& tentative_;
+};
+
+// tracing { sampling_fraction = 0.1  write_to = [...] }
+class TracingNode final : public PassiveNode {
+ public:
+  TracingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)
+      : PassiveNode(environment, "tracing", "", std::move(owner)),
+        tracer_(environment.options.services.find<Tracer>()),
+        tentative_(environment.tentative) {}
+  Task<Outcome> evaluate(BlockContext context) override;
+  Task<> close() override;
+
+ private:
+  Tracer* tracer_;  // Null where the program runs without.
+  const TentativeLoad& tentative_;
+};
+
+// The block of a service, such as http.
+class ServiceNode final : public Node {
+ public:
+  ServiceNode(Environment& environment, ConfiguredService& service, std::weak_ptr<NodeOwner> owner)
+      : Node(Kind::service, service.block_name(), "", std::move(owner)),
+        executor_(environment.options.executor),
+        service_(service),
+        tentative_(environment.tentative) {}
+  AnyExecutor strand() const override { return executor_.any(); }
+  Task<Outcome> evaluate(BlockContext context) override;
+
+ private:
+  Executor& executor_;
+  ConfiguredService& service_;
+  const TentativeLoad& tentative_;
+  std::shared_ptr<const void> arguments_;  // The last ones applied.
+};
+
+}  // namespace alloy::runtime

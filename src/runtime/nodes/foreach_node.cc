@@ -1,0 +1,220 @@
+#include "runtime/nodes/foreach_node.h"
+
+#include "base/text.h"
+#include "runtime/graph/blocks.h"
+#include "runtime/nodes/custom_node.h"
+#include "schema/decode.h"
+#include "schema/json.h"
+#include "syntax/literal.h"
+
+namespace alloy::runtime {
+
+struct ForeachArguments {
+  std::vector<Value> collection;
+  std::string var;
+  std::string id;
+  bool hash_string_id = false;
+  bool enable_metrics = false;
+
+  static constexpr auto schema() {
+    return fields(
+        required<&ForeachArguments::collection>("collection", "Items to go through."),
+        required<&ForeachArguments::var>("var", "Name of the item inside the template."),
+        optional<&ForeachArguments::id>("id", "Field that identifies an item."),
+        optional<&ForeachArguments::hash_string_id>(
+            "hash_string_id", "Whether to hash texts to create the names of the children."),
+        optional<&ForeachArguments::enable_metrics>(
+            "enable_metrics", "Whether to export the metrics of the children."));
+  }
+};
+
+namespace {
+
+// Returns the value that identifies an item: the item itself, or one of its fields.
+Value identity_of(const Value& item, std::string_view field, const Logger& logger) {
+  if (field.empty()) return item;
+  const ObjectPointer object = item.to_object();
+  const Value* found = object != nullptr ? object->find(field) : nullptr;
+  if (found == nullptr) logger.warn("specified id not found in collection item", {{"id", field}});
+  return found != nullptr ? *found : item;
+}
+
+}  // namespace
+
+const Schema& foreach_block_schema() { return schema_of<ForeachArguments>; }
+
+ForeachNode::ForeachNode(Environment& environment, std::string_view label, std::string module_id,
+                         std::weak_ptr<NodeOwner> owner)
+    : Node(Kind::component, "foreach", label, std::move(owner)),
+      environment_(environment),
+      module_id_(join_path(module_id, id())),
+      logger_(
+          Logger(environment.options.log_sink)
+              .with({{"component_path", fmt::format("/{}", module_id)}, {"component_id", id()}})),
+      health_(foreach_words, environment.options.clock.wall()) {}
+
+Task<Outcome> ForeachNode::evaluate(BlockContext context) {
+  std::vector<const syntax::Statement*> statements;
+  const syntax::BlockStatement* block = nullptr;
+  for (const auto* statement : context.block->body) {
+    const auto* inner = syntax::as<syntax::BlockStatement>(*statement);
+    if (inner != nullptr && inner->name == "template")
+      block = inner;  // If there are several, the last one counts.
+    else
+      statements.push_back(statement);
+  }
+  if (block == nullptr) co_return failed("the block template is missing in the foreach block");
+  auto decoded = decode(schema_of<ForeachArguments>, syntax::Body(statements),
+                        Evaluation{.scope = *context.scope, .file = context.file->name()});
+  if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
+  co_return co_await load_children(
+      std::move(context), block,
+      std::static_pointer_cast<const ForeachArguments>(*std::move(decoded)));
+}
+
+Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::BlockStatement* block,
+                                         std::shared_ptr<const ForeachArguments> arguments) {
+  Modules next;
+  Modules previous;
+  {
+    std::lock_guard lock(mutex_);
+    children_.merge(set_aside_);
+    previous = children_;
+  }
+
+  Outcome outcome;
+  std::vector<std::string> fingerprints;
+  for (const Value& item : arguments->collection)
+    fingerprints.push_back(
+        item_fingerprint(identity_of(item, arguments->id, logger_), arguments->hash_string_id));
+  take_over_former_folders(environment_.options.storage_path + "/" + module_id_, fingerprints,
+                           logger_);
+  const std::vector<std::string> names = child_names(fingerprints);
+  std::vector<std::shared_ptr<Module>> added;
+  for (size_t i = 0; i < names.size(); ++i) {
+    const Value& item = arguments->collection[i];
+    const std::string& name = names[i];
+    if (!syntax::is_identifier(name)) {
+      outcome = failed(fmt::format(
+          "creating custom component: customComponent ID \"{}\" is not a valid identifier", name));
+      continue;
+    }
+    const auto found = previous.find(name);
+    auto module = found != previous.end()
+                      ? found->second
+                      : Module::create(environment_, {.id = join_path(module_id_, name),
+                                                      .kind = ModuleKind::foreach});
+    module->show_metrics(arguments->enable_metrics);
+    if (found == previous.end()) {
+      added.push_back(module);
+      logger_.debug("a new foreach pipeline was created", {{"fingerprint", name}});
+    }
+    next.emplace(name, module);
+    const auto variables = std::make_shared<ModuleVariables>(context.scope);
+    variables->set(arguments->var, item);
+    auto loaded = co_await module->load({.statements = statements_of(block->body, context.file),
+                                         .outer_declares = context.declares,
+                                         .module_path = context.declares->module_path(),
+                                         .variables = variables,
+                                         .occasion = context.occasion});
+    if (!loaded && outcome)
+      outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));
+  }
+
+  std::vector<std::shared_ptr<Module>> removed;
+  bool is_running = false;
+  {
+    std::lock_guard lock(mutex_);
+    set_aside_or_remove(next, removed);
+    children_ = std::move(next);
+    arguments_ = std::move(arguments);
+    is_running = is_running_ && !is_stopping_;
+  }
+  co_await stop_all(&environment_.options.executor, std::move(removed));
+  if (is_running) {
+    for (const auto& module : added) co_await module->start();
+    if (outcome)
+      health_.report(HealthState::healthy, "foreach children updated successfully",
+                     environment_.options.clock.wall());
+  }
+  co_return outcome;
+}
+
+// Handles the children that `next` lacks. The caller holds the mutex.
+void ForeachNode::set_aside_or_remove(const Modules& next,
+                                      std::vector<std::shared_ptr<Module>>& removed) {
+  const bool is_postponed = environment_.tentative.postpone_stop(
+      [self = std::static_pointer_cast<ForeachNode>(shared_from_this())] {
+        return stop_set_aside(self);
+      });
+  for (const auto& [name, module] : children_) {
+    if (next.contains(name)) continue;
+    if (is_postponed)
+      set_aside_.emplace(name, module);
+    else
+      removed.push_back(module);
+  }
+}
+
+Task<> ForeachNode::stop_set_aside(std::shared_ptr<ForeachNode> self) {
+  std::vector<std::shared_ptr<Module>> removed;
+  {
+    std::lock_guard lock(self->mutex_);
+    for (const auto& [name, module] : self->set_aside_) removed.push_back(module);
+    self->set_aside_.clear();
+  }
+  co_await stop_all(&self->environment_.options.executor, std::move(removed));
+}
+
+Task<> ForeachNode::stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules) {
+  TaskGroup group(executor->any());
+  for (const auto& module : modules) group.spawn(module->stop());
+  co_await group.join();
+}
+
+Task<> ForeachNode::run(StopToken stop) {
+  std::vector<std::shared_ptr<Module>> children;
+  {
+    std::lock_guard lock(mutex_);
+    is_running_ = true;
+    for (const auto& [name, module] : children_) children.push_back(module);
+  }
+  for (const auto& module : children) co_await module->start();
+  Event never;
+  while (co_await never.wait(stop) != Wake::stopped) continue;
+  co_await close();
+}
+
+Task<> ForeachNode::close() {
+  {
+    std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+  }
+  co_await stop_all(&environment_.options.executor, modules());
+}
+
+void ForeachNode::discard(WallTime now) {
+  const auto ended = modules();  // They are destroyed outside of the lock.
+  health_.switched_off(now);
+  std::lock_guard lock(mutex_);
+  children_.clear();
+  arguments_.reset();
+  is_running_ = is_stopping_ = false;
+}
+
+void ForeachNode::describe(ComponentInfo& info, syntax::Body written) const {
+  std::lock_guard lock(mutex_);
+  std::string json;
+  if (arguments_ != nullptr &&
+      append_body_json(json, schema_of<ForeachArguments>, arguments_.get(), written))
+    info.arguments = std::move(json);
+}
+
+std::vector<std::shared_ptr<Module>> ForeachNode::modules() const {
+  std::lock_guard lock(mutex_);
+  std::vector<std::shared_ptr<Module>> list;
+  for (const auto& [name, module] : children_) list.push_back(module);
+  return list;
+}
+
+}  // namespace alloy::runtime

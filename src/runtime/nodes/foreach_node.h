@@ -1,0 +1,77 @@
+// A foreach block: one module for each item of a collection, all made from the same template.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "runtime/environment.h"
+#include "runtime/module.h"
+#include "runtime/nodes/node.h"
+#include "runtime/nodes/node_health.h"
+
+namespace alloy::runtime {
+
+struct ForeachArguments;
+
+class ForeachNode final : public Node {
+ public:
+  ForeachNode(Environment& environment, std::string_view label, std::string module_id,
+              std::weak_ptr<NodeOwner> owner);
+
+  Task<Outcome> evaluate(BlockContext context) override;
+  bool is_component() const override { return true; }
+  // It can be named, but exports nothing.
+  bool is_visible() const override { return true; }
+  std::optional<Value> value() const override { return Value::object(Object::sorted({})); }
+  bool is_started() const override { return true; }
+  bool has_task() const override { return true; }
+  Task<> run(StopToken stop) override;
+  Task<> close() override;
+  void discard(WallTime now) override;
+  AnyExecutor strand() const override { return environment_.options.executor.strand(); }
+
+  Health health() const override { return health_.get(); }
+  std::vector<Health> health_history() const override { return health_.history(); }
+  HealthState health_state() const override { return health_.state(); }
+  void evaluated(const Outcome& outcome, WallTime now) override { health_.evaluated(outcome, now); }
+  void started(WallTime now) override { health_.started(now); }
+  void ended(std::string_view error, WallTime now) override { health_.ended(error, now); }
+  void describe(ComponentInfo& info, syntax::Body written) const override;
+  std::vector<std::shared_ptr<Module>> modules() const override;
+
+ private:
+  using Modules = std::map<std::string, std::shared_ptr<Module>, std::less<>>;
+
+  Task<Outcome> load_children(BlockContext context, const syntax::BlockStatement* block,
+                              std::shared_ptr<const ForeachArguments> arguments);
+  void set_aside_or_remove(const Modules& next, std::vector<std::shared_ptr<Module>>& removed);
+  static Task<> stop_set_aside(std::shared_ptr<ForeachNode> self);
+  static Task<> stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules);
+
+  Environment& environment_;
+  std::string module_id_;
+  Logger logger_;
+  NodeHealth health_;
+
+  mutable std::mutex mutex_;  // Guards everything below.
+  Modules children_;          // The key is the name that distinguishes the children: "foreach_a_1".
+  Modules set_aside_;         // A tentative load has removed them, and they go on meanwhile.
+  bool is_running_ = false;
+  bool is_stopping_ = false;
+  std::shared_ptr<const ForeachArguments> arguments_;
+};
+
+// Returns the part of a child's name that represents its item. Equal items have equal parts.
+std::string item_fingerprint(const Value& item, bool hash_strings);
+// Numbers the items that have the same fingerprint: "foreach_a_1", "foreach_a_2".
+std::vector<std::string> child_names(std::span<const std::string> fingerprints);
+
+// Format 1 of the stored data named a child's folder without the letters outside of ASCII. This
+// renames such folders below `folder`, given the fingerprints of the items in their order.
+void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
+                              const Logger& logger);
+
+}  // namespace alloy::runtime

@@ -1,0 +1,29 @@
+#include "runtime/nodes/node.h"
+
+#include "base/text.h"
+
+namespace alloy::runtime {
+
+Node::Node(Kind kind, std::string_view name, std::string_view label, std::weak_ptr<NodeOwner> owner)
+    : kind_(kind),
+      id_(label.empty() ? std::string(name) : fmt::format("{}.{}", name, label)),
+      name_size_(name.size()),
+      owner_(std::move(owner)) {}
+
+std::vector<std::string_view> Node::path() const { return split(id_, '.'); }
+
+Task<> Node::run(StopToken) { co_return; }
+
+Task<> Node::close() { co_return; }
+
+void Node::notify_changed() {
+  if (const auto owner = owner_.lock()) owner->node_changed(*this);
+}
+
+Task<Outcome> Node::evaluate_in_module(NodePointer self) {
+  const auto owner = self->owner_.lock();
+  if (owner == nullptr) co_return Outcome();
+  co_return co_await owner->evaluate_alone(std::move(self));
+}
+
+}  // namespace alloy::runtime

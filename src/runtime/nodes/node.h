@@ -1,0 +1,164 @@
+// A node of the graph: a block of the configuration that is evaluated, and what came out of it.
+//
+// A node lives as long as reloads keep a block of its name and kind; what changes with each load
+// (its text, its references) is its Binding.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/executor.h"
+#include "base/metrics.h"
+#include "component/directory.h"
+#include "component/health.h"
+#include "runtime/graph/declares.h"
+#include "runtime/graph/searchable_scope.h"
+#include "runtime/outcome.h"
+#include "syntax/ast.h"
+#include "values/value.h"
+
+namespace alloy::runtime {
+
+class Module;
+class Node;
+using NodePointer = std::shared_ptr<Node>;
+
+// The module a node is in, as the node sees it. From any thread.
+class NodeOwner {
+ public:
+  virtual ~NodeOwner() = default;
+  // Called when the node's value, or the components that can be declared with it, have changed.
+  virtual void node_changed(Node& node) = 0;
+  // Evaluates the node while no other one of the module is evaluated.
+  virtual Task<Outcome> evaluate_alone(NodePointer node) = 0;
+};
+
+// The context of an evaluation.
+struct BlockContext {
+  const syntax::BlockStatement* block;  // Null: the configuration has none, defaults apply.
+  const syntax::AttributeStatement* attribute = nullptr;  // A local value has this instead.
+  syntax::FilePointer file;
+  std::shared_ptr<const SearchableScope> scope;
+  DeclareScopePointer declares;
+  ObjectPointer arguments;  // The arguments from the user of the module; null at the root.
+  Occasion occasion = Occasion::load;
+};
+
+// A running node.
+struct NodeTask {
+  StopSource stop;
+  // Set when the node reports its end, so that it can start again. Guarded by the module's mutex.
+  bool has_ended = false;
+  std::atomic<bool> is_done = false;  // And there are no other references to it.
+  Event done;
+};
+
+// The module's information about a node. Guarded by the module's mutex.
+struct NodeSchedule {
+  uint64_t changed_at = 0;    // When value() last changed, in the module's own time.
+  uint64_t evaluated_at = 0;  // When the last evaluation began.
+  SteadyTime requested_at{};  // When a change of a dependency last asked for one.
+  bool is_busy = false;       // An evaluation outside of a load is under way,
+  bool is_pending = false;    // and another one is needed after it.
+  Duration retry_delay{};     // Until a failed evaluation that may pass is tried again.
+  bool is_retrying = false;
+  bool is_waiting = false;           // Its last evaluation needed an export that is lacking.
+  bool is_retried_at_start = false;  // It failed like that before the module ran.
+  std::shared_ptr<NodeTask> task;    // Null: not started.
+};
+
+class Node : public std::enable_shared_from_this<Node> {
+ public:
+  // Determines the words in which a failure is reported.
+  enum class Kind : unsigned char { component, config_block, service, local };
+
+  Node(Kind kind, std::string_view name, std::string_view label, std::weak_ptr<NodeOwner> owner);
+  virtual ~Node() = default;
+  Node(const Node&) = delete;
+  Node& operator=(const Node&) = delete;
+
+  Kind kind() const { return kind_; }
+  // "prometheus.scrape"
+  std::string_view name() const { return std::string_view(id_).substr(0, name_size_); }
+  // "a"; may be empty.
+  std::string_view label() const {
+    return std::string_view(id_).substr(std::min(name_size_ + 1, id_.size()));
+  }
+  const std::string& id() const { return id_; }  // "prometheus.scrape.a"
+  // The names of the id, by which expressions find it.
+  std::vector<std::string_view> path() const;
+
+  // Brings the node up to date with its block. Never side by side with itself.
+  virtual Task<Outcome> evaluate(BlockContext context) = 0;
+  // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.
+  virtual std::optional<Value> value() const { return std::nullopt; }
+  // Tells whether an export (empty: any) has never been had because the node has failed. It is not
+  // the same as an empty one, so nothing is evaluated with it. Thread-safe.
+  virtual bool lacks_export(std::string_view) const { return false; }
+
+  // Tells whether expressions can refer to it.
+  virtual bool is_visible() const { return false; }
+  // Tells whether the API lists it.
+  virtual bool is_component() const { return false; }
+  // Tells whether it is started and stopped, and counted by
+  // alloy_component_controller_running_components.
+  virtual bool is_started() const { return false; }
+  // Tells whether it only represents its dependencies, so that their changes are its own.
+  virtual bool is_transparent() const { return false; }
+
+  // Tells whether it can be started: evaluating it has succeeded at least once.
+  virtual bool is_ready() const { return true; }
+  // Works until asked to stop. Only called if is_started(), after the first load has succeeded.
+  virtual Task<> run(StopToken stop);
+  // Tells whether run() has anything to do.
+  virtual bool has_task() const { return false; }
+  // Ends what evaluations have left behind; called after run() has ended if it began.
+  virtual Task<> close();
+  // Tells whether its lifecycle block says that it mustn't run. Thread-safe.
+  bool is_switched_off() const { return is_switched_off_; }
+  void toggle_switch() {
+    is_switched_off_ = !is_switched_off_;
+    notify_changed();
+  }
+  // Forgets what evaluations have built, because it is switched off and has been closed.
+  virtual void discard(WallTime) {}
+  // Returns the strand on which run() is started.
+  virtual AnyExecutor strand() const = 0;
+
+  // The worst of what is known. From any thread, as everything below.
+  virtual Health health() const { return {}; }
+  virtual std::vector<Health> health_history() const { return {}; }
+  virtual HealthState health_state() const { return HealthState::unknown; }
+  virtual void evaluated(const Outcome&, WallTime) {}
+  virtual void started(WallTime) {}
+  // `error` is empty if it ended on its own accord or was asked to.
+  virtual void ended(std::string_view, WallTime) {}
+  // `written` are the statements of its block.
+  virtual void describe(ComponentInfo&, syntax::Body) const {}
+  virtual void collect_metrics(MetricSink&) const {}
+  // Returns the slot for the content of an import; null for all other nodes.
+  virtual std::shared_ptr<ImportSlot> import_slot() const { return nullptr; }
+  // The modules it contains.
+  virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
+
+  NodeSchedule schedule;
+
+ protected:
+  // Tells the module that value() or the declares behind it have changed.
+  void notify_changed();
+  // Has the module evaluate the node once more, and waits for that.
+  static Task<Outcome> evaluate_in_module(NodePointer self);
+
+ private:
+  const Kind kind_;
+  std::atomic<bool> is_switched_off_ = false;
+  const std::string id_;  // There may be tens of thousands: its parts are not kept besides.
+  const size_t name_size_;
+  std::weak_ptr<NodeOwner> owner_;
+};
+
+}  // namespace alloy::runtime

@@ -1,0 +1,125 @@
+#include "runtime/nodes/node_scope.h"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "runtime/graph/blocks.h"
+
+namespace alloy::runtime {
+namespace {
+
+// Compares an id with names joined by dots: less than 0, 0, or more, as the texts would.
+int compare(std::string_view id, Path names) {
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (i > 0) {
+      if (const int order = id.substr(0, 1).compare("."); order != 0) return order;
+      id.remove_prefix(1);
+    }
+    if (const int order = id.substr(0, names[i].size()).compare(names[i]); order != 0) return order;
+    id.remove_prefix(names[i].size());
+  }
+  return id.empty() ? 0 : 1;
+}
+
+// The object that leads to `value` by the names of `path`, merged into `object`.
+Value insert(const Value& object, Path path, Value value) {
+  if (path.empty()) return value;
+  std::vector<Object::Member> members;
+  Value inner;
+  if (object.is_object()) {
+    for (const auto& member : object.as_object()->members()) {
+      if (member.key == path.front())
+        inner = member.value;
+      else
+        members.push_back(member);
+    }
+  }
+  members.push_back({std::string(path.front()), insert(inner, path.subspan(1), std::move(value))});
+  return Value::object(Object::sorted(std::move(members)));
+}
+
+}  // namespace
+
+void ModuleVariables::set(std::string name, Value value) {
+  values_.emplace_back(std::move(name), std::move(value));
+}
+
+Scope::Found ModuleVariables::resolve(Path path) const {
+  for (const auto& [name, value] : values_)
+    if (name == path.front()) return {value, 1};
+  return outer_ != nullptr ? outer_->resolve(path) : Found{};
+}
+
+bool ModuleVariables::knows(Path path) const {
+  for (const auto& [name, value] : values_)
+    if (name == path.front()) return true;
+  return outer_ != nullptr && outer_->knows(path);
+}
+
+NodeScope::Match NodeScope::find(Path path) const {
+  const std::vector<NodePointer>& nodes = binding_->references;
+  for (size_t size = path.size(); size > 0; --size) {
+    const Path names = path.first(size);
+    const auto found = std::ranges::partition_point(
+        nodes, [&](const NodePointer& node) { return compare(node->id(), names) < 0; });
+    if (found == nodes.end() || compare((*found)->id(), names) != 0) continue;
+    // Names that an expression gives as texts may have dots in them.
+    const auto dots = static_cast<size_t>(std::ranges::count((*found)->id(), '.'));
+    if (dots + 1 == size) return {found->get(), size};
+  }
+  return {};
+}
+
+Scope::Found NodeScope::resolve(Path path) const {
+  if (const Match match = find(path); match.node != nullptr) {
+    if (match.node->is_switched_off() ||
+        match.node->lacks_export(match.size < path.size() ? path[match.size] : ""))
+      return lacking(path);
+    if (auto value = match.node->value()) return {*std::move(value), match.size};
+  } else if (path.front() == locals_name && outer_ != nullptr && outer_->knows(path)) {
+    // The local values of a template don't hide those around it that have other names.
+  } else if (Value value = siblings(path.front()); !value.is_null()) {
+    // A component's namespace hides what else has its name, such as functions.
+    return {std::move(value), 1};
+  }
+  if (outer_ == nullptr) return {};
+  Found found = outer_->resolve(path);
+  return found.names == 0 && outer_->knows(path) ? lacking(path) : std::move(found);
+}
+
+Scope::Found NodeScope::lacking(Path path) const {
+  const MutexLock lock(mutex_);
+  lacking_path_ = fmt::format("{}", fmt::join(path, "."));
+  return {};
+}
+
+std::string NodeScope::lacking_path() const {
+  const MutexLock lock(mutex_);
+  return lacking_path_;
+}
+
+Value NodeScope::siblings(std::string_view first) const {
+  Value object;
+  const std::vector<NodePointer>& nodes = binding_->references;
+  for (auto at = std::ranges::lower_bound(nodes, first, {}, &Node::id); at != nodes.end(); ++at) {
+    if (!(*at)->id().starts_with(first)) break;
+    const auto names = (*at)->path();
+    if (names.front() != first || (*at)->is_switched_off() || (*at)->lacks_export("")) continue;
+    if (auto value = (*at)->value())
+      object = insert(object, Path(names).subspan(1), *std::move(value));
+  }
+  return object;
+}
+
+bool NodeScope::is_switched_off(Path path) const {
+  if (const Node* node = find(path).node) return node->is_switched_off();
+  return outer_ != nullptr && outer_->is_switched_off(path);
+}
+
+bool NodeScope::knows(Path path) const {
+  if (find(path).node != nullptr) return true;
+  return outer_ != nullptr && outer_->knows(path);
+}
+
+}  // namespace alloy::runtime

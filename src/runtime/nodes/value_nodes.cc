@@ -1,0 +1,124 @@
+#include "runtime/nodes/value_nodes.h"
+
+#include "runtime/graph/argument_type.h"
+#include "runtime/graph/blocks.h"
+#include "schema/decode.h"
+#include "values/budget.h"
+
+namespace alloy::runtime {
+namespace {
+
+struct ArgumentBlock {
+  bool is_optional = false;
+  Value default_value;
+  std::string comment;
+  std::string type = "any";
+
+  static constexpr auto schema() {
+    return fields(
+        optional<&ArgumentBlock::is_optional>("optional", "Whether the argument can be omitted."),
+        optional<&ArgumentBlock::default_value>("default", "Value of an omitted argument."),
+        optional<&ArgumentBlock::comment>("comment", "Description of the argument."),
+        optional<&ArgumentBlock::type>("type", "The type that a value must have."));
+  }
+
+  Result<> validate() const {
+    TRY(ArgumentType::parse(type));
+    const auto accepted = default_value.is_null() ? Value() : accept(default_value);
+    if (!accepted) return fail("default " + accepted.error().predicate());
+    return {};
+  }
+
+  // The type must be valid.
+  Converted<Value> accept(const Value& value) const {
+    ArgumentType wanted = *ArgumentType::parse(type);
+    if (is_optional) wanted.allow_null();
+    return wanted.accept(value);
+  }
+};
+
+struct ExportBlock {
+  Value value;
+
+  static constexpr auto schema() {
+    return fields(required<&ExportBlock::value>("value", "Value to export."));
+  }
+};
+
+template <class T>
+Evaluated<T> decode_block(const BlockContext& context) {
+  return decode<T>(context.block->body, {.scope = *context.scope, .file = context.file->name()});
+}
+
+}  // namespace
+
+const Schema& argument_block_schema() { return schema_of<ArgumentBlock>; }
+const Schema& export_block_schema() { return schema_of<ExportBlock>; }
+
+Task<Outcome> ArgumentNode::evaluate(BlockContext context) {
+  auto block = decode_block<ArgumentBlock>(context);
+  if (!block) co_return std::unexpected(Failure::decoding(block.error()));
+  const Value* given = context.arguments != nullptr ? context.arguments->find(label()) : nullptr;
+  if (given == nullptr && !block->is_optional)
+    co_return failed(fmt::format("missing required argument \"{}\" to module", label()));
+  auto content = block->accept(given != nullptr ? *given : block->default_value);
+  if (!content)
+    co_return failed(fmt::format("argument \"{}\" {}", label(), content.error().predicate()));
+  Value value = Value::object(Object::sorted({{"value", *std::move(content)}}));
+  {
+    std::lock_guard lock(mutex_);
+    if (value_ && equal(*value_, value)) co_return Outcome();
+    value_ = std::move(value);
+  }
+  notify_changed();
+  co_return Outcome();
+}
+
+std::optional<Value> ArgumentNode::value() const {
+  std::lock_guard lock(mutex_);
+  return value_;
+}
+
+// Local values can double each other's size, so each has a budget.
+Task<Outcome> LocalNode::evaluate(BlockContext context) {
+  EvaluationBudget budget;
+  const syntax::Expression& expression = *context.attribute->value;
+  auto value = alloy::evaluate(expression, {*context.scope, context.file->name(), &budget});
+  if (value && !budget.take_whole(*value)) {
+    value = std::unexpected(
+        EvaluationError::at({.range = {context.file->name(), expression.start, expression.end},
+                             .message = budget.refusal()}));
+  }
+  if (!value) co_return std::unexpected(Failure::decoding(value.error()));
+  {
+    std::lock_guard lock(mutex_);
+    if (value_ && equal(*value_, *value)) co_return Outcome();
+    value_ = *std::move(value);
+  }
+  notify_changed();
+  co_return Outcome();
+}
+
+std::optional<Value> LocalNode::value() const {
+  std::lock_guard lock(mutex_);
+  return value_;
+}
+
+Task<Outcome> ExportNode::evaluate(BlockContext context) {
+  auto block = decode_block<ExportBlock>(context);
+  if (!block) co_return std::unexpected(Failure::decoding(block.error()));
+  {
+    std::lock_guard lock(mutex_);
+    if (value_ && equal(*value_, block->value)) co_return Outcome();
+    value_ = std::move(block->value);
+  }
+  notify_changed();
+  co_return Outcome();
+}
+
+std::optional<Value> ExportNode::value() const {
+  std::lock_guard lock(mutex_);
+  return value_;
+}
+
+}  // namespace alloy::runtime

@@ -1,0 +1,72 @@
+// The nodes through which a module is given values and gives them: argument and export blocks; its
+// local values; and declare blocks, which only stand for the imports and declares they use.
+#pragma once
+
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "runtime/environment.h"
+#include "runtime/nodes/node.h"
+
+namespace alloy::runtime {
+
+// A node that has no task of its own.
+class PassiveNode : public Node {
+ public:
+  PassiveNode(Environment& environment, std::string_view name, std::string_view label,
+              std::weak_ptr<NodeOwner> owner, Kind kind = Kind::config_block)
+      : Node(kind, name, label, std::move(owner)), executor_(environment.options.executor) {}
+  AnyExecutor strand() const override { return executor_.any(); }
+
+ private:
+  Executor& executor_;
+};
+
+// argument "name" { optional = true  default = 1 }: argument.name.value to expressions.
+class ArgumentNode final : public PassiveNode {
+ public:
+  using PassiveNode::PassiveNode;
+  Task<Outcome> evaluate(BlockContext context) override;
+  std::optional<Value> value() const override;
+  bool is_visible() const override { return true; }
+
+ private:
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::optional<Value> value_;
+};
+
+// export "name" { value = ... }
+class ExportNode final : public PassiveNode {
+ public:
+  using PassiveNode::PassiveNode;
+  Task<Outcome> evaluate(BlockContext context) override;
+  std::optional<Value> value() const override;
+
+ private:
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::optional<Value> value_;
+};
+
+// One attribute of a locals block: locals.name to expressions.
+class LocalNode final : public PassiveNode {
+ public:
+  using PassiveNode::PassiveNode;
+  Task<Outcome> evaluate(BlockContext context) override;
+  std::optional<Value> value() const override;
+  bool lacks_export(std::string_view) const override { return !value(); }
+  bool is_visible() const override { return true; }
+
+ private:
+  mutable std::mutex mutex_;  // Guards everything below.
+  std::optional<Value> value_;
+};
+
+class DeclareNode final : public PassiveNode {
+ public:
+  using PassiveNode::PassiveNode;
+  Task<Outcome> evaluate(BlockContext) override { co_return Outcome(); }
+  bool is_transparent() const override { return true; }
+};
+
+}  // namespace alloy::runtime

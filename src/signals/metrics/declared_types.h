@@ -1,0 +1,36 @@
+// The types that the TYPE lines of one scrape declare. Few receivers ask for them, and only about
+// new series, so noting a type costs next to nothing and the first question does the work.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "signals/metrics/metric_batch.h"
+
+namespace alloy {
+
+// Tells whether a series with this name belongs to the family.
+bool is_of_family(std::string_view name, std::string_view family, FamilyType type);
+
+class DeclaredTypes {
+ public:
+  void add(std::string_view family, FamilyType type) {
+    families_.push_back({family, type});
+    is_sorted_ = false;
+  }
+  void clear() { families_.clear(); }
+
+  // Returns the type of the family that a series with this name belongs to.
+  FamilyType type_of(std::string_view name);
+
+ private:
+  struct Family {
+    std::string_view name;  // The text belongs to the body of the scrape.
+    FamilyType type;
+  };
+
+  std::vector<Family> families_;
+  bool is_sorted_ = true;
+};
+
+}  // namespace alloy

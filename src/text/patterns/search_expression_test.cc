@@ -1,0 +1,57 @@
+#include "text/patterns/search_expression.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy {
+namespace {
+
+TEST_CASE("expressions are looked for anywhere, with Go's syntax") {
+  const auto expression = SearchExpression::create(R"((?<a>x)|(?P<a>y)|[(?<b>z)]\Q(?<c>\E)");
+  REQUIRE(expression);
+  CHECK(expression->group_names() == std::vector<std::string>{"", "a", "a"});
+  CHECK(SearchExpression::create("l")->replace_all("hello", "<$0>") == "he<l><l>o");
+  CHECK(SearchExpression::create("x*")->replace_all("abxc", "-") == "-a-b-c-");
+  CHECK(SearchExpression::create("(?=a)").error().message() ==
+        "error parsing regexp: invalid or unsupported Perl syntax: `(?=`");
+  CHECK(SearchExpression::create("a(?<!x)b").error().message() ==
+        "error parsing regexp: invalid named capture: `(?<!x)b`");
+  CHECK(SearchExpression::create("(?<a-b>x)").error().message() ==
+        "error parsing regexp: invalid named capture: `(?<a-b>`");
+  CHECK(SearchExpression::create("(?<a>x)(?P<a>y)(").error().message() ==
+        "error parsing regexp: missing closing ): `(?<a>x)(?P<a>y)(`");
+  CHECK(SearchExpression::create("\\C").error().message() ==
+        "error parsing regexp: invalid escape sequence: `\\C`");
+}
+
+TEST_CASE("a text that was never set is searched as an empty one") {
+  int count = 0;
+  SearchExpression::create("a*")->for_each_match({}, -1, [&](auto groups) {
+    ++count;
+    CHECK(groups[0].empty());
+  });
+  CHECK(count == 1);
+}
+
+TEST_CASE("a byte that is no UTF-8 counts as a character, as in Go") {
+  const std::string line = "user=J\xf6rg\xe4 password=geheim\xff ende";
+  const auto replaced = [&](std::string_view source) {
+    return SearchExpression::create(source)->replace_all(line, "*");
+  };
+  CHECK(replaced("^user=\\S+ password=(\\S+)") == "* ende");
+  CHECK(replaced("J[^ ]rg.") == "user=* password=geheim\xff ende");
+  CHECK(replaced("\\x{FFFD}") == "user=J*rg* password=geheim* ende");
+  CHECK(replaced("password=") == "user=J\xf6rg\xe4 *geheim\xff ende");
+  CHECK(SearchExpression::create("user=.* ende$")->matches(line));
+  std::vector<std::string_view> groups(3);
+  REQUIRE(SearchExpression::create("user=(?P<user>.*) p(x)?")->search(line, groups));
+  CHECK(groups[1] == "J\xf6rg\xe4");
+  CHECK(groups[1].data() == line.data() + 5);
+  CHECK(groups[2].data() == nullptr);
+  // Half a character at a cut, one of Go's surrogates and one that is longer than it must be.
+  CHECK(SearchExpression::create("^a.{2}$")->matches("a\xe2\x82"));
+  CHECK(SearchExpression::create("^.{3}$")->matches("\xed\xa0\x80"));
+  CHECK(SearchExpression::create("^.{2}$")->matches("\xc0\xaf"));
+}
+
+}  // namespace
+}  // namespace alloy
