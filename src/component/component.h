@@ -41,6 +41,10 @@ class ComponentHost {
   // New exports, a struct of the type that the component's ComponentType names.
   virtual void set_exports(std::shared_ptr<const void> exports) = 0;
   virtual void set_health(HealthState state, std::string message) = 0;
+  // The component is unhealthy because of a server outside the program, so no restart would help.
+  virtual void set_outage(std::string message) {
+    set_health(HealthState::unhealthy, std::move(message));
+  }
 };
 
 // Everything that a component gets when it is created.
@@ -105,6 +109,8 @@ class Component {
   void report_unhealthy(std::string message) {
     options_.host.set_health(HealthState::unhealthy, std::move(message));
   }
+  // Use this in place of report_unhealthy() if the cause is a server that fails.
+  void report_outage(std::string message) { options_.host.set_outage(std::move(message)); }
 
  private:
   template <class T>

@@ -11,7 +11,7 @@ using otlp::LogRecord;
 using otlp::Resource;
 using otlp::Scope;
 
-std::unexpected<Error> wrong_type(std::string_view expected, const Value& value) {
+std::unexpected<Error> wrong_path_type(std::string_view expected, const Value& value) {
   return fail(fmt::format("expects {} but got {}", expected, type_name(value)));
 }
 
@@ -57,35 +57,35 @@ std::optional<int64_t> find_in(std::span<const Enumerator> enumerators, std::str
 }  // namespace
 
 Result<std::string_view> expect_text(const Value& value) {
-  if (!value.is(AnyKind::text)) return wrong_type("string", value);
+  if (!value.is(AnyKind::text)) return wrong_path_type("string", value);
   return value.any().as_text();
 }
 Result<int64_t> expect_integer(const Value& value) {
-  if (!value.is(AnyKind::integer)) return wrong_type("int64", value);
+  if (!value.is(AnyKind::integer)) return wrong_path_type("int64", value);
   return value.any().as_integer();
 }
 Result<double> expect_real(const Value& value) {
-  if (!value.is(AnyKind::real)) return wrong_type("float64", value);
+  if (!value.is(AnyKind::real)) return wrong_path_type("float64", value);
   return value.any().as_real();
 }
 Result<bool> expect_boolean(const Value& value) {
-  if (!value.is(AnyKind::boolean)) return wrong_type("bool", value);
+  if (!value.is(AnyKind::boolean)) return wrong_path_type("bool", value);
   return value.any().as_boolean();
 }
 Result<const Attributes*> expect_map(const Value& value) {
-  if (!value.is(AnyKind::map)) return wrong_type("pcommon.Map", value);
+  if (!value.is(AnyKind::map)) return wrong_path_type("pcommon.Map", value);
   return &value.any().as_map();
 }
 Result<const AnyArray*> expect_list(const Value& value) {
-  if (!value.is(AnyKind::array)) return wrong_type("pcommon.Slice", value);
+  if (!value.is(AnyKind::array)) return wrong_path_type("pcommon.Slice", value);
   return &value.any().as_array();
 }
 Result<int64_t> expect_time(const Value& value) {
-  if (!value.is(ValueKind::time)) return wrong_type("time.Time", value);
+  if (!value.is(ValueKind::time)) return wrong_path_type("time.Time", value);
   return value.moment().unix_nanoseconds();
 }
 Result<std::string_view> expect_id(const Value& value, ValueKind kind) {
-  if (!value.is(kind)) return wrong_type("an id of its kind", value);
+  if (!value.is(kind)) return wrong_path_type("an id of its kind", value);
   return value.id_bytes();
 }
 
@@ -132,7 +132,7 @@ std::span<const Field> log_fields() {
       {.name = "body",
        .get = [](Context& c) { return Value(c.log->read().body); },
        .set = [](Context& c, const Value& value) -> Result<> {
-         if (!value.is(ValueKind::any)) return wrong_type("a value of telemetry", value);
+         if (!value.is(ValueKind::any)) return wrong_path_type("a value of telemetry", value);
          c.log->edit().body = value.any().deep_copy(c.scratch);
          return {};
        },

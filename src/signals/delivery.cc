@@ -38,6 +38,16 @@ void Delivery::fail(Refusal refusal) {
   failed_.store(true, std::memory_order_relaxed);
 }
 
+void Delivery::note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled) {
+  const std::lock_guard lock(whole().mutex_);
+  whole().stalled_queues_.push_back(std::move(is_stalled));
+}
+
+bool Delivery::has_moving_queue() const {
+  const std::lock_guard lock(whole().mutex_);
+  return std::ranges::any_of(whole().stalled_queues_, [](const auto& flag) { return !*flag; });
+}
+
 bool Delivery::is_taken_by(const void* fanout, const void* receiver) const {
   if (whole_ != nullptr) return whole_->is_taken_by(fanout, receiver);
   if (!is_partly_taken_.load(std::memory_order_acquire)) return false;

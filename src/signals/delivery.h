@@ -33,6 +33,13 @@ struct Refusal {
   bool is_too_large = false;            // Fewer entries at a time may be taken.
 };
 
+// Tells the queues on the way how to treat the entries of a delivery.
+enum class Admit : unsigned char {
+  within_size,  // A queue that has its configured size refuses them.
+  beyond_size,  // Other outputs would have to wait if they were refused, so only the disk counts.
+  unstored,     // The source has other backends, and needs the answer of this one.
+};
+
 class Delivery {
  public:
   enum class Outcome : unsigned char {
@@ -77,6 +84,19 @@ class Delivery {
   void expect_answer() { whole().is_awaited_.store(true, std::memory_order_relaxed); }
   bool is_awaited() const { return whole().is_awaited_.load(std::memory_order_relaxed); }
 
+  // The source says this if it has the entries on disk, and keeps them there until they are taken.
+  void mark_stored() { whole().is_stored_.store(true, std::memory_order_relaxed); }
+  bool is_stored() const { return whole().is_stored_.load(std::memory_order_relaxed); }
+  // A fan-out says this of stored entries. No output may make their source wait for its backend.
+  void mark_shared() { whole().is_shared_.store(true, std::memory_order_relaxed); }
+  bool is_shared() const { return whole().is_shared_.load(std::memory_order_relaxed); }
+  void set_admit(Admit admit) { whole().admit_.store(admit, std::memory_order_relaxed); }
+  Admit admit() const { return whole().admit_.load(std::memory_order_relaxed); }
+  // A queue that has taken the entries leaves a flag that tells whether its backend is down.
+  void note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled);
+  // Tells whether a working backend would get nothing new while another queue refuses the entries.
+  bool has_moving_queue() const;
+
   // Tells a fan-out which receivers have already taken the batch when the source sends it again
   // because others refused it. For this to work, a component that passes entries on creates at most
   // one batch with the delivery that it got, or gives each batch its own delivery that holds the
@@ -103,10 +123,14 @@ class Delivery {
   std::vector<Branch> failed_before_;
   std::atomic<bool> failed_ = false;
   std::atomic<bool> is_awaited_ = false;
+  std::atomic<bool> is_stored_ = false;
+  std::atomic<bool> is_shared_ = false;
+  std::atomic<Admit> admit_ = Admit::within_size;
   std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
   mutable std::mutex mutex_;                   // Guards everything below.
   // The fan-out and the receiver: what another one passes to the same receiver can be different.
   std::vector<std::pair<const void*, std::shared_ptr<const void>>> taken_by_;
+  std::vector<std::shared_ptr<const std::atomic<bool>>> stalled_queues_;
   std::optional<Refusal> refusal_;
   std::vector<Branch> failed_branches_;
 };

@@ -68,6 +68,7 @@ class Fanout {
  private:
   using Receivers = std::shared_ptr<const std::vector<ReceiverPointer<Batch>>>;
 
+  Result<> offer(const Batch& batch, const Receivers& receivers, Delivery* delivery);
   Receivers receivers() const {
     const std::lock_guard lock(mutex_);
     return receivers_;
@@ -140,6 +141,23 @@ Result<> Fanout<Batch>::pass(const Batch& batch) {
   const Receivers receivers = this->receivers();
   Delivery* delivery = nullptr;
   if constexpr (requires { batch.delivery; }) delivery = batch.delivery.get();
+  const bool is_shared = delivery != nullptr && receivers->size() > 1 && delivery->is_stored() &&
+                         delivery->admit() != Admit::unstored;
+  if (is_shared) delivery->mark_shared();
+  Result<> taken = offer(batch, receivers, delivery);
+  if (taken || !is_shared || taken.error().kind() != ErrorKind::full) return taken;
+  // The source would keep this batch and all later ones on disk, although other receivers can take
+  // them. So they wait at the receiver that is full instead.
+  for (const ReceiverPointer<Batch>& receiver : *receivers) {
+    if (!delivery->is_taken_by(this, receiver.get())) continue;
+    delivery->set_admit(Admit::beyond_size);
+    return offer(batch, receivers, delivery);
+  }
+  return taken;
+}
+
+template <class Batch>
+Result<> Fanout<Batch>::offer(const Batch& batch, const Receivers& receivers, Delivery* delivery) {
   std::string errors;
   std::optional<ErrorKind> kind;
   std::vector<ReceiverPointer<Batch>> takers;

@@ -75,10 +75,10 @@ const Field* find_field(std::span<const Field> fields, std::string_view name) {
 }
 
 // Decides whether the line ends in a masked text are kept.
-enum class Lines : unsigned char { kept, joined };
+enum class LineBreaks : unsigned char { kept, joined };
 
-std::string line_ends_of(std::string_view text, Lines lines) {
-  const auto count = lines == Lines::kept ? std::ranges::count(text, '\n') : 0;
+std::string line_ends_of(std::string_view text, LineBreaks lines) {
+  const auto count = lines == LineBreaks::kept ? std::ranges::count(text, '\n') : 0;
   return std::string(static_cast<size_t>(count), '\n');
 }
 
@@ -100,7 +100,7 @@ class Masker {
     }
   }
 
-  std::string apply(std::string text, Lines lines) {
+  std::string apply(std::string text, LineBreaks lines) {
     std::vector<std::pair<Span, Secrecy>> all;
     for (const Span& span : found_) all.emplace_back(span, Secrecy::whole);
     for (const Span& span : urls_) all.emplace_back(span, Secrecy::url);
@@ -172,7 +172,7 @@ class Masker {
 };
 
 // A comment may contain anything, usually an older version of the configuration with its secrets.
-std::string without_comments(const syntax::File& file, Lines lines) {
+std::string without_comments(const syntax::File& file, LineBreaks lines) {
   const std::string& text = file.source()->text;
   std::string out;
   size_t copied = 0;
@@ -191,7 +191,7 @@ std::string without_comments(const syntax::File& file, Lines lines) {
 
 // Nothing if the text can't be parsed.
 std::optional<std::string> mask(const syntax::SourcePointer& source, const FindSchema& find_schema,
-                                Lines lines) {
+                                LineBreaks lines) {
   const auto commented = syntax::parse_file(source);
   if (!commented) return std::nullopt;
   const auto file = syntax::parse_file(source->name, without_comments(**commented, lines));
@@ -207,11 +207,11 @@ constexpr std::string_view unreadable = "// This file can't be parsed.\n";
 
 std::string mask_secrets_in_place(const syntax::SourcePointer& source,
                                   const FindSchema& find_schema) {
-  return mask(source, find_schema, Lines::kept).value_or(std::string(unreadable));
+  return mask(source, find_schema, LineBreaks::kept).value_or(std::string(unreadable));
 }
 
 std::string mask_secrets(const syntax::SourcePointer& source, const FindSchema& find_schema) {
-  auto masked = mask(source, find_schema, Lines::joined);
+  auto masked = mask(source, find_schema, LineBreaks::joined);
   if (!masked) return std::string(unreadable);
   return syntax::format(syntax::make_source(source->name, *std::move(masked))).value_or("");
 }

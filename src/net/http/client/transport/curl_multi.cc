@@ -91,8 +91,8 @@ struct Watch {
 };
 
 // An exchange in progress. `done` is only a way to wake the coroutine that waits.
-struct Transfer {
-  explicit Transfer(const AnyExecutor& strand, std::shared_ptr<Exchange> e)
+struct CurlTransfer {
+  explicit CurlTransfer(const AnyExecutor& strand, std::shared_ptr<Exchange> e)
       : exchange(std::move(e)), done(strand, asio::steady_timer::time_point::max()) {}
   std::shared_ptr<Exchange> exchange;
   CurlLists lists;
@@ -129,12 +129,12 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
 
   Result<> open();
   void start_over(std::string_view reason);
-  Task<> wait_for_end(std::shared_ptr<Transfer> transfer, StopToken stop);
+  Task<> wait_for_end(std::shared_ptr<CurlTransfer> transfer, StopToken stop);
   CURL* take_easy();
   void give_back(CURL* easy);
   int with_free_number(int socket) const;
   void spoil_idle_connections(const std::string& server);
-  void resume_when_open(const std::shared_ptr<Transfer>& transfer);
+  void resume_when_open(const std::shared_ptr<CurlTransfer>& transfer);
   void watch(curl_socket_t socket, int wanted);
   void forget(curl_socket_t socket);
   void arm(curl_socket_t socket, const std::shared_ptr<Watch>& watch);
@@ -161,7 +161,7 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
   // libcurl's connections use it, and may outlive their exchanges.
   std::shared_ptr<const TlsClientContext> tls_;
   // Transfers that libcurl is working on.
-  std::unordered_set<std::shared_ptr<Transfer>> transfers_;
+  std::unordered_set<std::shared_ptr<CurlTransfer>> transfers_;
 };
 
 Multi::~Multi() {
@@ -224,7 +224,7 @@ void Multi::spoil_idle_connections(const std::string& server) {
 }
 
 // An open throttle lets the transfer go on, which libcurl has put aside.
-void Multi::resume_when_open(const std::shared_ptr<Transfer>& transfer) {
+void Multi::resume_when_open(const std::shared_ptr<CurlTransfer>& transfer) {
   transfer->exchange->throttle->set_resume(
       [weak = weak_from_this(), waiting = std::weak_ptr(transfer), strand = strand_] {
         asio::post(strand, [weak, waiting] {
@@ -239,7 +239,7 @@ void Multi::resume_when_open(const std::shared_ptr<Transfer>& transfer) {
 
 Task<Result<>> Multi::perform(std::shared_ptr<Exchange> exchange, StopToken stop) {
   CO_TRY(open());
-  const auto transfer = std::make_shared<Transfer>(strand_, exchange);
+  const auto transfer = std::make_shared<CurlTransfer>(strand_, exchange);
   if (exchange->tls) tls_ = exchange->tls;
   exchange->on_socket = [this, url = &exchange->url](int socket) {
     socket = with_free_number(socket);
@@ -273,7 +273,7 @@ Task<Result<>> Multi::perform(std::shared_ptr<Exchange> exchange, StopToken stop
   co_return Result<>{};
 }
 
-Task<> Multi::wait_for_end(std::shared_ptr<Transfer> transfer, StopToken stop) {
+Task<> Multi::wait_for_end(std::shared_ptr<CurlTransfer> transfer, StopToken stop) {
   std::stop_callback on_stop(stop, [transfer, strand = strand_] {
     asio::post(strand, [transfer] {
       transfer->is_stopped = true;
@@ -464,7 +464,7 @@ void Multi::finish_completed() {
     if (message->msg != CURLMSG_DONE) continue;
     CURL* easy = message->easy_handle;
     const CURLcode code = message->data.result;
-    Transfer* transfer = nullptr;
+    CurlTransfer* transfer = nullptr;
     multi_curl().getinfo(easy, CURLINFO_PRIVATE, &transfer);
     read_outcome(easy, code, transfer->error_buffer, *transfer->exchange);
     multi_curl().remove_handle(multi_, easy);
