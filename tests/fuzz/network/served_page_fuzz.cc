@@ -20,15 +20,13 @@ using namespace otelcol::exporter_prometheus_endpoint;
 using wire::TextFormat;
 
 void check_page(ServedSeries& served, TextFormat format, bool escapes_names) {
-  const PageStyle style{.is_open_metrics = format == TextFormat::open_metrics,
+  const PageStyle style{.is_protobuf = format == TextFormat::protobuf,
+                        .is_open_metrics = format == TextFormat::open_metrics,
                         .has_timestamps = true,
                         .escapes_names = escapes_names};
-  std::string page;
-  served.visit([&](std::string_view name, const ServedFamily& family) {
-    const auto append = format == TextFormat::protobuf ? append_family_message : append_family_text;
-    append(name, family, style, page);
-  });
-  if (style.is_open_metrics) page += "# EOF\n";
+  Page pieces(served.snapshot(), style);
+  std::string page = pieces.next_piece();
+  while (!pieces.is_done()) page += pieces.next_piece();
   if (format == TextFormat::prometheus) wire::ExpositionParser::with_last_newline(page);
   if (format == TextFormat::protobuf) {
     std::string text;
@@ -45,13 +43,15 @@ void check_page(ServedSeries& served, TextFormat format, bool escapes_names) {
 void run(uint8_t choice, std::string encoded) {
   if (!otlp::check_and_repair(otlp::Signal::metrics, encoded)) return;
   const Naming naming{.adds_suffixes = (choice & 1) != 0, .keeps_characters = (choice & 2) != 0};
-  auto read = read_points(encoded, {.naming = naming, .has_resource_labels = (choice & 4) != 0});
+  auto read = read_points(encoded, {.naming = naming, .has_resource_labels = (choice & 4) != 0},
+                          otlp::RequestBudget(encoded.size()));
   if (!read) return;
   ManualClock clock;
-  ServedSeries served(clock);
+  ServedSeries served(clock, {});
+  ServedSeries::Dropped dropped;
   served.set_expiration(1min);
-  for (ReadMetric& metric : read->metrics) served.add(std::move(metric));
-  served.add(std::move(read->target_info));
+  for (ReadMetric& metric : read->metrics) served.add(std::move(metric), dropped);
+  served.add(std::move(read->target_info), dropped);
   for (const auto format : {TextFormat::prometheus, TextFormat::open_metrics, TextFormat::protobuf})
     for (const bool escapes_names : {true, false}) check_page(served, format, escapes_names);
 }

@@ -14,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view encoded(reinterpret_cast<const char*>(data + 1), size - 1);
   const auto items = otlp::check_and_count(signal, encoded);
   if (!items) return 0;
-  const std::string brief = otelcol::exporter_debug::brief_text(signal, encoded);
+  otelcol::OutputBudget budget(otelcol::OutputLimits::piece_bytes_max);
+  const std::string brief = otelcol::exporter_debug::brief_text(signal, encoded, budget);
   const std::string full = otelcol::exporter_debug::full_text(signal, encoded);
   if (*items > 0 && (brief.empty() || full.empty())) std::abort();
   return 0;

@@ -9,6 +9,7 @@
 #include "components/otelcol/exporter/awss3/marshaler.h"
 #include "components/otelcol/exporter/awss3/object_name.h"
 #include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
 #include "components/shared/aws/bucket_url.h"
 #include "components/shared/aws/signed_client.h"
@@ -67,7 +68,7 @@ struct Upload {
   std::string compression;  // Empty: none.
 };
 
-class BucketSender final : public RequestSender {
+class BucketSender final : public PieceWriter {
  public:
   BucketSender(std::unique_ptr<aws::SignedClient> client, Upload upload, const Arguments& arguments,
                Clock& clock)
@@ -76,13 +77,33 @@ class BucketSender final : public RequestSender {
         arguments_(arguments),
         clock_(clock) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const auto places = places_of(request.encoded, upload_.place, arguments_.resource_attrs_to_s3);
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    std::vector<StoredObject> objects;
+    for (const auto& [place, encoded] :
+         places_of(piece.encoded, upload_.place, arguments_.resource_attrs_to_s3)) {
+      objects.push_back({place, marshal(upload_.marshaler, piece.signal, encoded, budget),
+                         otlp::count_items(piece.signal, encoded)});
+      if (budget.is_exceeded()) break;
+    }
+    return send(piece, std::move(objects), stop);
+  }
+
+  bool repeats_resources(otlp::Signal) const override {
+    return upload_.marshaler == Marshaler::sumo_ic;
+  }
+
+ private:
+  struct StoredObject {
+    Place place;
+    Result<std::string> body;
+    size_t items = 0;
+  };
+
+  Sending send(ExportRequest request, std::vector<StoredObject> objects, StopToken stop) {
     size_t number = 0;
-    for (const auto& [place, encoded] : places) {
+    for (auto& [place, body, items] : objects) {
       if (number++ < *request.parts_sent) continue;
       std::optional<Refusal> refusal;
-      auto body = marshal(upload_.marshaler, request.signal, encoded);
       if (auto checked = check_place(place, upload_.place); !checked)
         body = std::unexpected(std::move(checked).error());
       if (body && !upload_.compression.empty()) {
@@ -94,13 +115,11 @@ class BucketSender final : public RequestSender {
         refusal = refusal_of(body.error());
         refusal->is_permanent = true;
       }
-      const size_t items = otlp::count_items(request.signal, encoded);
       if (!request.is_done_with_part(items, refusal)) co_return refusal;
     }
     co_return std::nullopt;
   }
 
- private:
   Task<std::optional<Refusal>> put(const Place* place, otlp::Signal signal, const std::string* body,
                                    StopToken stop) {
     const UploaderArguments& uploader = arguments_.s3_uploader;
@@ -184,7 +203,9 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
                                   tries_once ? 1 : static_cast<int>(uploader.retry_max_attempts),
                               .pause_max = uploader.retry_max_backoff}},
             options().executor, clock()));
-    return std::make_shared<BucketSender>(std::move(client), std::move(upload), arguments, clock());
+    return std::make_shared<PiecewiseSender>(
+        std::make_shared<BucketSender>(std::move(client), std::move(upload), arguments, clock()),
+        OutputLimits::of(options().services));
   }
 };
 

@@ -136,12 +136,13 @@ TEST_CASE("objects hold what the marshaler makes of telemetry") {
           R"({"stringValue":"v"}}]},"scopeLogs":[{"logRecords":[{"observedTimeUnixNano":"7",)"
           R"("body":{"stringValue":"hi"}}]}]}]})")
           .value();
-  CHECK(marshal(Marshaler::body, otlp::Signal::logs, logs) == "hi\n");
-  CHECK(marshal(Marshaler::sumo_ic, otlp::Signal::logs, logs) ==
+  OutputBudget budget(1 << 20);
+  CHECK(marshal(Marshaler::body, otlp::Signal::logs, logs, budget) == "hi\n");
+  CHECK(marshal(Marshaler::sumo_ic, otlp::Signal::logs, logs, budget) ==
         R"({"date": "7","sourceName":"n","sourceHost":"h","sourceCategory":"c",)"
         R"("fields":{"k":"v"},"message":{"log":"hi"}})"
         "\n");
-  CHECK_FALSE(marshal(Marshaler::body, otlp::Signal::traces, ""));
+  CHECK_FALSE(marshal(Marshaler::body, otlp::Signal::traces, "", budget));
   CHECK_FALSE(exporter_awss3::parse_marshaler("xml"));
 }
 

@@ -35,10 +35,10 @@ std::string json_text_of(const otlp::AnyValue& value) {
 
 // Installed Collector entries of Sumo Logic: a record is a line, with its attributes and its body
 // as the message, and the resource's attributes as fields.
-Result<std::string> sumo_lines_of(std::string_view encoded) {
+Result<std::string> sumo_lines_of(std::string_view encoded, OutputBudget& budget) {
   Scratch scratch;
   const Logs logs(encoded, scratch);
-  std::string text;
+  OutputText text(budget);
   for (const auto& resource : logs.read().resources) {
     otlp::Attributes fields;
     for (const otlp::KeyValue& pair : resource.read().resource.read().attributes) {
@@ -66,13 +66,14 @@ Result<std::string> sumo_lines_of(std::string_view encoded) {
         message.set(scratch, "log", record.read().body);
         std::string message_json;
         append_json(otlp::AnyValue::of(message), message_json);
-        text +=
+        const std::string line =
             fmt::format("{{\"date\": \"{}\",{}\"fields\":{},\"message\":{}}}\n",
                         record.read().observed_time_unix_nano, source, fields_json, message_json);
+        if (!text.add(line)) return std::string();
       }
     }
   }
-  return text;
+  return text.take();
 }
 
 }  // namespace
@@ -96,7 +97,9 @@ std::string_view suffix_of(Marshaler marshaler) {
   }
 }
 
-Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded) {
+Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded,
+                            OutputBudget& budget) {
+  // Only Sumo Logic's lines repeat anything. The others stay one object, however large.
   if (marshaler == Marshaler::otlp_proto) return std::string(encoded);
   if (marshaler == Marshaler::otlp_json) {
     std::string json;
@@ -108,7 +111,7 @@ Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::strin
                             marshaler == Marshaler::body ? "body" : "sumo_ic"),
                 ErrorKind::invalid);
   }
-  return marshaler == Marshaler::body ? bodies_of(encoded) : sumo_lines_of(encoded);
+  return marshaler == Marshaler::body ? bodies_of(encoded) : sumo_lines_of(encoded, budget);
 }
 
 }  // namespace alloy::otelcol::exporter_awss3

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_awss3 {
@@ -15,6 +16,7 @@ Result<Marshaler> parse_marshaler(std::string_view name);
 // The suffix of files: ".json"
 std::string_view suffix_of(Marshaler marshaler);
 // Kind invalid for telemetry that has no such form.
-Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded);
+Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded,
+                            OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_awss3

@@ -15,16 +15,20 @@ namespace {
 constexpr int32_t codes_of_bad_rows[] = {6, 26, 27, 38, 41, 53, 70, 72, 117, 130, 469};
 constexpr int32_t codes_of_missing_tables[] = {60, 81};
 
-class ClickHouseSender final : public RequestSender {
+class ClickHouseSender final : public PieceWriter {
  public:
   ClickHouseSender(std::unique_ptr<Server> server, Address address, Arguments arguments)
       : server_(std::move(server)),
         address_(std::move(address)),
         arguments_(std::move(arguments)) {}
 
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    return send(piece, rows_of(piece.signal, piece.encoded, budget), stop);
+  }
+
+ private:
   // Each table is a part of the request.
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    Rows rows = rows_of(request.signal, request.encoded);
+  Sending send(ExportRequest request, Rows rows, StopToken stop) {
     size_t part = 0;
     for (size_t i = 0; i < rows.size(); ++i) {
       if (rows[i].items == 0 || part++ < *request.parts_sent) continue;
@@ -34,7 +38,6 @@ class ClickHouseSender final : public RequestSender {
     co_return std::nullopt;
   }
 
- private:
   Task<std::optional<Refusal>> insert(Table table, std::string lines, StopToken stop) {
     std::atomic<bool>& exists = exists_[static_cast<size_t>(table)];
     if (arguments_.create_schema && !exists) {
@@ -80,7 +83,8 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
       logger().warn("a parameter of the connection has no effect", {{"parameter", name}});
     TRY(auto server, Server::create(address, arguments, options()));
     return std::make_shared<PiecewiseSender>(
-        std::make_shared<ClickHouseSender>(std::move(server), std::move(address), arguments));
+        std::make_shared<ClickHouseSender>(std::move(server), std::move(address), arguments),
+        OutputLimits::of(options().services));
   }
 
   SignalQueue::Settings queue_settings(const Arguments& arguments,

@@ -23,7 +23,8 @@ TEST_CASE("a span is a row whose events are arrays and whose attributes are text
        "endTimeUnixNano":"12","attributes":[{"key":"n","value":{"intValue":"1"}}],
        "events":[{"name":"a"},{"name":"b"}]})"));
   REQUIRE(encoded);
-  const otlp::Part part = rows_of(otlp::Signal::traces, *encoded)[size_t(Table::traces)];
+  OutputBudget budget(1 << 20);
+  const otlp::Part part = rows_of(otlp::Signal::traces, *encoded, budget)[size_t(Table::traces)];
   CHECK(part.items == 1);
   CHECK(part.encoded.starts_with(
       R"({"ServiceName":"s","ResourceAttributes":{"service.name":"s"},"ScopeName":"",)"

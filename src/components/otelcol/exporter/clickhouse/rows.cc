@@ -51,13 +51,27 @@ class Row : public DocumentWriter {
   }
 };
 
-void add_row(Row row, Table table, Rows& rows) {
-  otlp::Part& part = rows[static_cast<size_t>(table)];
-  part.encoded.append(std::move(row).finish()).push_back('\n');
-  ++part.items;
-}
+// The functions that add rows return false when the budget is exceeded.
+class TableRows {
+ public:
+  explicit TableRows(OutputBudget& budget) : lines_(table_count, OutputText(budget)) {}
 
-void add_rows(Row row, const otlp::LogRecord& record, Rows& rows) {
+  bool add(Row row, Table table) {
+    const auto index = static_cast<size_t>(table);
+    ++rows_[index].items;
+    return lines_[index].add(std::move(row).finish()) && lines_[index].add("\n");
+  }
+  Rows take() {
+    for (size_t i = 0; i < table_count; ++i) rows_[i].encoded = lines_[i].take();
+    return std::move(rows_);
+  }
+
+ private:
+  std::vector<OutputText> lines_;
+  Rows rows_;
+};
+
+bool add_rows(Row row, const otlp::LogRecord& record, TableRows& rows) {
   row.time("Timestamp",
            record.time_unix_nano == 0 ? record.observed_time_unix_nano : record.time_unix_nano);
   row.id("TraceId", record.trace_id);
@@ -68,10 +82,10 @@ void add_rows(Row row, const otlp::LogRecord& record, Rows& rows) {
   row.text("Body", record.body.to_text());
   row.texts("LogAttributes", record.attributes);
   row.optional_text("EventName", record.event_name);
-  add_row(std::move(row), Table::logs, rows);
+  return rows.add(std::move(row), Table::logs);
 }
 
-void add_rows(Row row, const otlp::Span& span, Rows& rows) {
+bool add_rows(Row row, const otlp::Span& span, TableRows& rows) {
   const uint64_t start = span.start_time_unix_nano;
   row.time("Timestamp", start);
   row.number("Duration", std::max(span.end_time_unix_nano, start) - start);
@@ -91,7 +105,7 @@ void add_rows(Row row, const otlp::Span& span, Rows& rows) {
   row.nested("Links.SpanId", span.links, &otlp::SpanLink::span_id, &Row::id);
   row.nested("Links.TraceState", span.links, &otlp::SpanLink::trace_state, &Row::text);
   row.nested("Links.Attributes", span.links, &otlp::SpanLink::attributes, &Row::texts);
-  add_row(std::move(row), Table::traces, rows);
+  return rows.add(std::move(row), Table::traces);
 }
 
 void write_exemplars(const otlp::Messages<otlp::Exemplar>& all, Row& row) {
@@ -149,12 +163,13 @@ Table write_point(const otlp::Metric&, const otlp::SummaryDataPoint& point, Row&
   return Table::summary;
 }
 
-void add_rows(Row of_metric, const otlp::Metric& metric, Rows& rows) {
+bool add_rows(Row of_metric, const otlp::Metric& metric, TableRows& rows) {
   of_metric.text("MetricName", metric.name);
   of_metric.text("MetricDescription", metric.description);
   of_metric.text("MetricUnit", metric.unit);
   of_metric.optional_number("AggregationTemporality",
                             static_cast<uint64_t>(otlp::temporality_of(metric)));
+  bool fits = true;
   otlp::visit_data(metric, [&](const auto& data) {
     for (const auto& lazy : data.read().points) {
       const auto& point = lazy.read();
@@ -164,17 +179,25 @@ void add_rows(Row of_metric, const otlp::Metric& metric, Rows& rows) {
       row.time("TimeUnix", point.time_unix_nano);
       row.number("Flags", point.flags);
       const Table table = write_point(metric, point, row);
-      add_row(std::move(row), table, rows);
+      fits = rows.add(std::move(row), table);
+      if (!fits) return;
     }
   });
+  return fits;
+}
+
+bool has_points(const otlp::Metric& metric) {
+  bool has = false;
+  otlp::visit_data(metric, [&](const auto& data) { has = !data.read().points.empty(); });
+  return has;
 }
 
 // The columns of the resource and the scope are written once, and copied for each item.
 template <class Item>
-Rows rows_of_items(std::string_view encoded) {
+Rows rows_of_items(std::string_view encoded, OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<Item>> telemetry(encoded, scratch);
-  Rows rows;
+  TableRows rows(budget);
   for (const auto& resource : telemetry.read().resources) {
     const otlp::Attributes& attributes = resource.read().resource.read().attributes;
     const AnyValue* const service = attributes.find("service.name");
@@ -192,18 +215,23 @@ Rows rows_of_items(std::string_view encoded) {
         shared.optional_text("ScopeSchemaUrl", items.read().schema_url);
         shared.optional_number("ScopeDroppedAttrCount", scope.dropped_attributes_count);
       }
-      for (const auto& item : items.read().items) add_rows(shared, item.read(), rows);
+      for (const auto& item : items.read().items) {
+        if constexpr (std::is_same_v<Item, otlp::Metric>) {
+          if (!has_points(item.read())) continue;
+        }
+        if (!add_rows(shared, item.read(), rows)) return {};
+      }
     }
   }
-  return rows;
+  return rows.take();
 }
 
 }  // namespace
 
-Rows rows_of(otlp::Signal signal, std::string_view encoded) {
-  if (signal == otlp::Signal::logs) return rows_of_items<otlp::LogRecord>(encoded);
-  if (signal == otlp::Signal::traces) return rows_of_items<otlp::Span>(encoded);
-  return rows_of_items<otlp::Metric>(encoded);
+Rows rows_of(otlp::Signal signal, std::string_view encoded, OutputBudget& budget) {
+  if (signal == otlp::Signal::logs) return rows_of_items<otlp::LogRecord>(encoded, budget);
+  if (signal == otlp::Signal::traces) return rows_of_items<otlp::Span>(encoded, budget);
+  return rows_of_items<otlp::Metric>(encoded, budget);
 }
 
 }  // namespace alloy::otelcol::exporter_clickhouse

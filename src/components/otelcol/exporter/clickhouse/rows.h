@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "components/otelcol/exporter/clickhouse/tables.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_clickhouse {
@@ -12,6 +13,6 @@ namespace alloy::otelcol::exporter_clickhouse {
 // Has the lines and their number for each table, in the order of the enumeration.
 using Rows = std::array<otlp::Part, table_count>;
 
-Rows rows_of(otlp::Signal signal, std::string_view encoded);
+Rows rows_of(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_clickhouse

@@ -47,7 +47,7 @@ std::string first_host(const ExportRequest& request) {
   return {};
 }
 
-class DatadogSender final : public RequestSender {
+class DatadogSender final : public PieceWriter {
  public:
   struct Parts {
     std::unique_ptr<net::HttpClient> client;
@@ -65,11 +65,21 @@ class DatadogSender final : public RequestSender {
         logs_url_(url_of(arguments.logs.endpoint, "http-intake.logs", arguments.api.site)),
         clock_(component.clock) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const std::string host = co_await parts_.host->get(stop);
-    notice_resource(request, host);
-    if (arguments_.only_metadata) co_return std::nullopt;
-    const std::shared_ptr<const Payloads> made = convert(request, host);
+  Sending prepare(StopToken stop) override {
+    std::string host = co_await parts_.host->get(std::move(stop));
+    const std::lock_guard lock(mutex_);
+    host_ = std::move(host);
+    co_return std::nullopt;
+  }
+
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    const std::string host = own_host();
+    notice_resource(piece, host);
+    return send(piece, arguments_.only_metadata ? nullptr : convert(piece, host, budget), stop);
+  }
+
+  Sending send(ExportRequest request, std::shared_ptr<const Payloads> made, StopToken stop) {
+    if (made == nullptr) co_return std::nullopt;
     const std::string& url = request.signal == otlp::Signal::metrics ? metrics_url_
                              : request.signal == otlp::Signal::logs  ? logs_url_
                                                                      : traces_url_;
@@ -151,6 +161,11 @@ class DatadogSender final : public RequestSender {
     co_return refusal_of(*response, permanent_answers, clock_.wall());
   }
 
+  std::string own_host() {
+    const std::lock_guard lock(mutex_);
+    return host_;
+  }
+
   void notice_resource(const ExportRequest& request, const std::string& usual) {
     if (arguments_.host_metadata.hostname_source != "first_resource") return;
     const std::lock_guard lock(mutex_);
@@ -161,14 +176,15 @@ class DatadogSender final : public RequestSender {
   }
 
   // Counters rise once only: what became of them is remembered until the request is through.
-  std::shared_ptr<const Payloads> convert(const ExportRequest& request, const std::string& host) {
+  std::shared_ptr<const Payloads> convert(const ExportRequest& request, const std::string& host,
+                                          OutputBudget& budget) {
     if (request.signal == otlp::Signal::logs) {
-      return std::make_shared<Payloads>(log_payloads(request.encoded, host));
+      return std::make_shared<Payloads>(log_payloads(request.encoded, host, budget));
     }
     if (request.signal == otlp::Signal::traces) {
       const TraceContext context{.host = host, .program_version = parts_.version};
       return std::make_shared<Payloads>(
-          trace_payloads(request.encoded, arguments_.traces, context));
+          trace_payloads(request.encoded, arguments_.traces, context, budget));
     }
     const std::lock_guard lock(mutex_);
     const size_t key = std::hash<std::string_view>()(request.encoded);
@@ -177,7 +193,8 @@ class DatadogSender final : public RequestSender {
     }
     const MetricContext context{.host = host, .running_since = parts_.running_since};
     auto made = std::make_shared<Payloads>(
-        metric_payloads(request.encoded, arguments_.metrics, context, *parts_.deltas));
+        metric_payloads(request.encoded, arguments_.metrics, context, *parts_.deltas, budget));
+    if (budget.is_exceeded()) return nullptr;
     remembered_.emplace_back(key, made);
     if (remembered_.size() > remembered_max) remembered_.pop_front();
     return made;
@@ -197,6 +214,7 @@ class DatadogSender final : public RequestSender {
   const std::string logs_url_;
   Clock& clock_;
   std::mutex mutex_;  // Guards everything below.
+  std::string host_;
   std::string first_host_;
   std::deque<std::pair<size_t, std::shared_ptr<const Payloads>>> remembered_;
 };
@@ -237,7 +255,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
     api_ = arguments.api;
     tells_of_host_ = arguments.host_metadata.enabled;
     changed_->notify();
-    return std::make_shared<PiecewiseSender>(sender_);
+    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
   }
 
   Task<> support(StopToken stop) override {

@@ -117,7 +117,8 @@ TEST_CASE("a trace that is too large for one request to Datadog goes into severa
   }
   const auto encoded = wire::otlp_from_json(otlp::Signal::traces, spans_json(spans));
   REQUIRE(encoded);
-  const auto made = exporter_datadog::trace_payloads(*encoded, {}, {});
+  OutputBudget budget(OutputLimits::piece_bytes_max);
+  const auto made = exporter_datadog::trace_payloads(*encoded, {}, {}, budget);
   size_t items = 0;
   for (const exporter_datadog::Payload& payload : made.payloads) {
     CHECK(payload.body.size() <= 3'200'000);

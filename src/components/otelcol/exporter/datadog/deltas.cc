@@ -15,17 +15,27 @@ void Deltas::set_lifetime(Duration lifetime) {
   lifetime_ = lifetime;
 }
 
-Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t time, double value) {
+Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t time, double value,
+                            Changes& changes) {
   const std::lock_guard lock(mutex_);
   const SteadyTime now = clock_.steady();
   series_.forget(now - lifetime_);
-  Last& last = series_.find_or_replace(otlp::Digest().add(series), now, series_max, forgotten_);
+  const otlp::Digest key = otlp::Digest().add(series);
+  Last& last = series_.find_or_replace(key, now, series_max, forgotten_);
   if (last.is_known && time <= last.time) return {Answer::Kind::late, 0};
   const Last before = std::exchange(last, Last{.is_known = true, .time = time, .value = value});
+  changes.emplace_back(key, before);
   const bool began_anew =
       !before.is_known || (start != 0 && start > before.time) || value < before.value;
   if (began_anew) return {Answer::Kind::first, value};
   return {Answer::Kind::rise, value - before.value};
+}
+
+void Deltas::undo(const Changes& changes) {
+  const std::lock_guard lock(mutex_);
+  const SteadyTime now = clock_.steady();
+  for (auto change = changes.rbegin(); change != changes.rend(); ++change)
+    if (Last* last = series_.find(change->first, now)) *last = change->second;
 }
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <mutex>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "component/component.h"
 #include "components/otelcol/shared/processing/series_table.h"
@@ -24,17 +26,22 @@ class Deltas {
     Kind kind = Kind::first;
     double value = 0;
   };
-  // Times are Unix nanoseconds; `start` 0: the counter doesn't tell.
-  Answer take(std::string_view series, uint64_t start, uint64_t time, double value);
-  // Series that are silent for so long are forgotten.
-  void set_lifetime(Duration lifetime);
-
- private:
   struct Last {
     bool is_known = false;
     uint64_t time = 0;
     double value = 0;
   };
+  // What series were before take() has changed them, in the order of the calls.
+  using Changes = std::vector<std::pair<otlp::Digest, Last>>;
+
+  // Times are Unix nanoseconds; `start` 0: the counter doesn't tell.
+  Answer take(std::string_view series, uint64_t start, uint64_t time, double value,
+              Changes& changes);
+  void undo(const Changes& changes);
+  // Series that are silent for so long are forgotten.
+  void set_lifetime(Duration lifetime);
+
+ private:
   static constexpr size_t series_max = 1'000'000;
 
   Clock& clock_;

@@ -48,9 +48,12 @@ std::string status_of_number(uint32_t number) {
 
 class LogItem {
  public:
+  explicit LogItem(OutputBudget& budget) : budget_(budget) {}
+
   void add_attribute(const std::string& name, const AnyValue& value, int depth = 1) {
     if (value.is(AnyKind::map) && depth < depth_max) {
       for (const otlp::KeyValue& pair : value.as_map()) {
+        if (!budget_.take(name.size())) return;
         add_attribute(fmt::format("{}.{}", name, pair.key), pair.value, depth + 1);
       }
       return;
@@ -86,6 +89,7 @@ class LogItem {
   }
 
  private:
+  OutputBudget& budget_;
   std::map<std::string, std::string> members_;
 };
 
@@ -132,8 +136,9 @@ std::string joined_tags(const otlp::Attributes& resource, const std::string& own
 }
 
 std::string item_json(const otlp::Attributes& resource, const otlp::Scope& scope,
-                      const otlp::LogRecord& record, const std::string& usual_host) {
-  LogItem item;
+                      const otlp::LogRecord& record, const std::string& usual_host,
+                      OutputBudget& budget) {
+  LogItem item(budget);
   for (const otlp::KeyValue& pair : record.attributes) item.take_record_attribute(pair);
   for (const otlp::KeyValue& pair : resource) {
     const bool is_reserved = pair.key == "hostname" || pair.key == "service";
@@ -176,7 +181,7 @@ std::string item_json(const otlp::Attributes& resource, const otlp::Scope& scope
 
 }  // namespace
 
-Payloads log_payloads(std::string_view encoded, const std::string& host) {
+Payloads log_payloads(std::string_view encoded, const std::string& host, OutputBudget& budget) {
   Payloads made;
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
@@ -190,8 +195,10 @@ Payloads log_payloads(std::string_view encoded, const std::string& host) {
   for (const auto& resource : logs.read().resources) {
     for (const auto& scope : resource.read().scopes) {
       for (const auto& record : scope.read().items) {
-        add(item_json(resource.read().resource.read().attributes, scope.read().scope.read(),
-                      record.read(), host));
+        const std::string json = item_json(resource.read().resource.read().attributes,
+                                           scope.read().scope.read(), record.read(), host, budget);
+        if (!budget.take(json.size())) return {};
+        add(json);
       }
     }
   }

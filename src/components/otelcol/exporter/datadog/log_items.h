@@ -8,6 +8,6 @@
 namespace alloy::otelcol::exporter_datadog {
 
 // `host` is that of records that name none.
-Payloads log_payloads(std::string_view encoded, const std::string& host);
+Payloads log_payloads(std::string_view encoded, const std::string& host, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -70,6 +70,11 @@ struct PointFrame {
     copy.tags.insert(copy.tags.end(), more);
     return copy;
   }
+  size_t bytes() const {
+    size_t sum = name.size() + host.size();
+    for (const std::string& tag : tags) sum += sizeof tag + tag.size();
+    return sum;
+  }
   std::string key() const {
     std::vector<std::string> sorted = tags;
     std::ranges::sort(sorted);
@@ -81,8 +86,9 @@ struct PointFrame {
 
 class MetricWriter {
  public:
-  MetricWriter(const MetricArguments& arguments, const MetricContext& context, Deltas& deltas)
-      : arguments_(arguments), context_(context), deltas_(deltas) {}
+  MetricWriter(const MetricArguments& arguments, const MetricContext& context, Deltas& deltas,
+               OutputBudget& budget)
+      : arguments_(arguments), context_(context), deltas_(deltas), budget_(budget) {}
 
   void add(const otlp::Metric& metric, const otlp::NumberDataPoint& point, const PointFrame& frame);
   void add(const otlp::Metric& metric, const otlp::HistogramDataPoint& point,
@@ -100,7 +106,8 @@ class MetricWriter {
   // Returns the increase of a total, or nothing if it is unknown.
   std::optional<double> rise(const PointFrame& frame, bool is_delta, double total) {
     if (is_delta) return total;
-    const Deltas::Answer answer = deltas_.take(frame.key(), frame.start, frame.time, total);
+    const Deltas::Answer answer =
+        deltas_.take(frame.key(), frame.start, frame.time, total, changes_);
     if (answer.kind != Deltas::Answer::Kind::rise) return std::nullopt;
     return answer.value;
   }
@@ -109,9 +116,11 @@ class MetricWriter {
   const MetricArguments& arguments_;
   const MetricContext& context_;
   Deltas& deltas_;
+  OutputBudget& budget_;
+  Deltas::Changes changes_;
   Payloads made_;
-  PayloadPacker series_{series_form};
-  PayloadPacker sketches_{sketches_form};
+  PayloadPacker series_{series_form, budget_};
+  PayloadPacker sketches_{sketches_form, budget_};
 };
 
 void MetricWriter::put(const PointFrame& frame, SeriesType type, double value) {
@@ -145,7 +154,7 @@ void MetricWriter::put_sketch(const PointFrame& frame, const Sketch& sketch) {
 }
 
 void MetricWriter::put_counter(const PointFrame& frame, double total) {
-  const Deltas::Answer answer = deltas_.take(frame.key(), frame.start, frame.time, total);
+  const Deltas::Answer answer = deltas_.take(frame.key(), frame.start, frame.time, total, changes_);
   if (answer.kind == Deltas::Answer::Kind::late) return;
   if (answer.kind == Deltas::Answer::Kind::first) {
     const InitialValue initial = arguments_.sums.initial_cumulative_monotonic_value;
@@ -189,6 +198,8 @@ void MetricWriter::add(const otlp::Metric& metric, const otlp::HistogramDataPoin
   if (mode == HistogramMode::nobuckets) return;
   Sketch sketch;
   for (uint32_t i = 0; i < point.bucket_counts.size(); ++i) {
+    // Each bucket has a copy of the frame, even if it goes into the sketch.
+    if (!budget_.take(frame.bytes())) return;
     const double infinity = std::numeric_limits<double>::infinity();
     const double lower = i > 0 ? point.explicit_bounds[i - 1] : -infinity;
     const double upper = i < point.explicit_bounds.size() ? point.explicit_bounds[i] : infinity;
@@ -247,12 +258,17 @@ void MetricWriter::add(const otlp::Metric&, const otlp::SummaryDataPoint& point,
   }
   if (arguments_.summaries.mode == SummaryMode::noquantiles) return;
   for (const auto& quantile : point.quantile_values) {
+    if (!budget_.take(frame.bytes())) return;
     put(frame.with(".quantile", {"quantile:" + number_tag(quantile.read().quantile)}),
         SeriesType::gauge, quantile.read().value);
   }
 }
 
 Payloads MetricWriter::take() {
+  if (budget_.is_exceeded()) {
+    deltas_.undo(changes_);
+    return {};
+  }
   for (PayloadPacker* packer : {&series_, &sketches_}) {
     std::ranges::move(packer->take(), std::back_inserter(made_.payloads));
   }
@@ -262,8 +278,8 @@ Payloads MetricWriter::take() {
 }  // namespace
 
 Payloads metric_payloads(std::string_view encoded, const MetricArguments& arguments,
-                         const MetricContext& context, Deltas& deltas) {
-  MetricWriter writer(arguments, context, deltas);
+                         const MetricContext& context, Deltas& deltas, OutputBudget& budget) {
+  MetricWriter writer(arguments, context, deltas, budget);
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
   for (const auto& resource_metrics : metrics.read().resources) {
@@ -277,6 +293,7 @@ Payloads metric_payloads(std::string_view encoded, const MetricArguments& argume
     }
     for (const auto& scope_metrics : resource_metrics.read().scopes) {
       const otlp::Scope& scope = scope_metrics.read().scope.read();
+      if (!budget.take(of_resource.bytes())) return writer.take();
       PointFrame of_scope = of_resource;
       if (arguments.exporter.instrumentation_scope_metadata_as_tags && !scope.name.empty()) {
         of_scope.tags.push_back(fmt::format("instrumentation_scope:{}", scope.name));
@@ -287,6 +304,7 @@ Payloads metric_payloads(std::string_view encoded, const MetricArguments& argume
         otlp::visit_data(metric, [&](const auto& data) {
           for (const auto& point : data.read().points) {
             if ((point.read().flags & otlp::no_recorded_value) != 0) continue;
+            if (!budget.take(metric.name.size() + of_scope.bytes())) return;
             PointFrame frame = of_scope;
             frame.name = metric.name;
             frame.start = point.read().start_time_unix_nano;

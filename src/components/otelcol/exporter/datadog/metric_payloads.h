@@ -14,8 +14,9 @@ struct MetricContext {
   uint64_t running_since = 0;  // This program, in Unix nanoseconds.
 };
 
-// Counters change `deltas`, so the same telemetry must not be converted twice.
+// Counters change `deltas`, so the same telemetry must not be converted twice. They are put
+// back if the budget is exceeded.
 Payloads metric_payloads(std::string_view encoded, const MetricArguments& arguments,
-                         const MetricContext& context, Deltas& deltas);
+                         const MetricContext& context, Deltas& deltas, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
+
 namespace alloy::otelcol::exporter_datadog {
 
 struct Payload {

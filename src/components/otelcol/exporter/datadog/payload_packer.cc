@@ -7,6 +7,7 @@
 namespace alloy::otelcol::exporter_datadog {
 
 void PayloadPacker::add(std::string_view item) {
+  if (!budget_.take(item.size())) return;
   const size_t frame = form_.opening.size() + form_.separator.size() + form_.closing.size();
   if (items_.size() + item.size() + frame > form_.bytes_max) close();
   items_ += item;

@@ -22,7 +22,7 @@ struct PayloadForm {
 
 class PayloadPacker {
  public:
-  explicit PayloadPacker(const PayloadForm& form) : form_(form) {}
+  PayloadPacker(const PayloadForm& form, OutputBudget& budget) : form_(form), budget_(budget) {}
 
   void add(std::string_view item);
   std::vector<Payload> take();
@@ -33,6 +33,7 @@ class PayloadPacker {
   void pack(size_t first, size_t last);
 
   const PayloadForm form_;
+  OutputBudget& budget_;
   std::string items_;         // Each with a separator behind it.
   std::vector<size_t> ends_;  // Where each of them ends.
   std::vector<Payload> payloads_;

@@ -32,6 +32,12 @@ struct DatadogSpan {
     const auto found = meta.find(key);
     return found == meta.end() ? std::string() : found->second;
   }
+  size_t bytes() const {
+    size_t sum = sizeof *this + service.size() + name.size() + resource.size();
+    for (const auto& [key, value] : meta) sum += 2 * sizeof key + key.size() + value.size();
+    for (const auto& [key, value] : metrics) sum += 2 * sizeof key + key.size();
+    return sum;
+  }
   // datadog.trace.Span
   std::string message() const;
 };

@@ -57,9 +57,10 @@ const DatadogSpan& root_of(const Trace& trace) {
 
 class TraceWriter {
  public:
-  TraceWriter(const TraceArguments& arguments, const TraceContext& context)
+  TraceWriter(const TraceArguments& arguments, const TraceContext& context, OutputBudget& budget)
       : arguments_(arguments),
         context_(context),
+        budget_(budget),
         statistics_(arguments, context.host, context.program_version) {
     for (const std::string& expression : arguments.ignore_resources) {
       ignored_.push_back(std::make_unique<RE2>(expression, RE2::Quiet));
@@ -84,6 +85,7 @@ class TraceWriter {
 
   const TraceArguments& arguments_;
   const TraceContext& context_;
+  OutputBudget& budget_;
   std::vector<std::unique_ptr<RE2>> ignored_;
   Statistics statistics_;
   std::vector<Payload> payloads_;
@@ -122,6 +124,7 @@ void TraceWriter::add(const otlp::ResourceItems<otlp::Span>& resource_spans) {
     for (const auto& span : scope_spans.read().items) {
       DatadogSpan made =
           datadog_span(span.read(), resource, scope_spans.read().scope.read(), arguments_);
+      if (!budget_.take(made.bytes())) return;
       traces[made.trace_id].push_back(std::move(made));
     }
   }
@@ -191,11 +194,14 @@ Payloads TraceWriter::take() {
 }  // namespace
 
 Payloads trace_payloads(std::string_view encoded, const TraceArguments& arguments,
-                        const TraceContext& context) {
-  TraceWriter writer(arguments, context);
+                        const TraceContext& context, OutputBudget& budget) {
+  TraceWriter writer(arguments, context, budget);
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> spans(encoded, scratch);
-  for (const auto& resource : spans.read().resources) writer.add(resource.read());
+  for (const auto& resource : spans.read().resources) {
+    writer.add(resource.read());
+    if (budget.is_exceeded()) return {};
+  }
   return writer.take();
 }
 

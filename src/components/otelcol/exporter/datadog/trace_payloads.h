@@ -15,6 +15,6 @@ struct TraceContext {
 
 // Traces that the arguments ignore, or that a sampler has dropped, are omitted without an error.
 Payloads trace_payloads(std::string_view encoded, const TraceArguments& arguments,
-                        const TraceContext& context);
+                        const TraceContext& context, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_datadog

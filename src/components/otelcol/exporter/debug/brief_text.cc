@@ -1,4 +1,5 @@
 // Telemetry as a line an item.
+#include <algorithm>
 #include <cmath>
 
 #include <fmt/format.h>
@@ -86,59 +87,61 @@ std::string value_text(const otlp::SummaryDataPoint& point) {
   return text;
 }
 
-void append_item(const otlp::LogRecord& record, std::string& out) {
-  out += fmt::format("{} {}\n", record.body.to_text(), pairs(record.attributes, " "));
+bool append_item(const otlp::LogRecord& record, OutputText& out) {
+  return out.add(fmt::format("{} {}\n", record.body.to_text(), pairs(record.attributes, " ")));
 }
 
-void append_item(const otlp::Span& span, std::string& out) {
-  out += fmt::format("{} {} {}{}\n", span.name, to_hex(span.trace_id), to_hex(span.span_id),
-                     pairs_after_blank(span.attributes));
+bool append_item(const otlp::Span& span, OutputText& out) {
+  return out.add(fmt::format("{} {} {}{}\n", span.name, to_hex(span.trace_id), to_hex(span.span_id),
+                             pairs_after_blank(span.attributes)));
 }
 
-void append_item(const otlp::Metric& metric, std::string& out) {
+bool append_item(const otlp::Metric& metric, OutputText& out) {
+  bool fits = true;
   otlp::visit_data(metric, [&](const auto& data) {
-    for (const auto& point : data.read().points) {
-      out += fmt::format("{}{{{}}} {}\n", metric.name, pairs(point.read().attributes, ","),
-                         value_text(point.read()));
-    }
+    fits = std::ranges::all_of(data.read().points, [&](const auto& point) {
+      return out.add(fmt::format("{}{{{}}} {}\n", metric.name, pairs(point.read().attributes, ","),
+                                 value_text(point.read())));
+    });
   });
+  return fits;
 }
 
+// Returns false when the budget is exceeded.
 template <class Item>
-std::string brief_of(std::string_view encoded, std::string_view what) {
+bool append_all(std::string_view encoded, std::string_view what, OutputText& out) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<Item>> telemetry(encoded, scratch);
-  std::string out;
   int resource_number = 0;
   for (const auto& lazy_resource : telemetry.read().resources) {
     const auto& resource = lazy_resource.read();
-    out += fmt::format("Resource{} #{}", what, resource_number++);
-    if (!resource.schema_url.empty()) out += fmt::format(" [{}]", resource.schema_url);
-    out += pairs_after_blank(resource.resource.read().attributes) + "\n";
+    std::string line = fmt::format("Resource{} #{}", what, resource_number++);
+    if (!resource.schema_url.empty()) line += fmt::format(" [{}]", resource.schema_url);
+    if (!out.add(line + pairs_after_blank(resource.resource.read().attributes) + "\n"))
+      return false;
     int scope_number = 0;
     for (const auto& lazy_scope : resource.scopes) {
       const auto& scope = lazy_scope.read();
-      out += fmt::format("Scope{} #{}{}{}\n", what, scope_number++,
+      line = fmt::format("Scope{} #{}{}{}\n", what, scope_number++,
                          scope_details(scope.scope.read(), scope.schema_url),
                          pairs_after_blank(scope.scope.read().attributes));
-      for (const auto& item : scope.items) append_item(item.read(), out);
+      if (!out.add(line)) return false;
+      for (const auto& item : scope.items)
+        if (!append_item(item.read(), out)) return false;
     }
   }
-  return out;
+  return true;
 }
 
 }  // namespace
 
-std::string brief_text(otlp::Signal signal, std::string_view encoded) {
-  switch (signal) {
-    case otlp::Signal::traces:
-      return brief_of<otlp::Span>(encoded, "Traces");
-    case otlp::Signal::metrics:
-      return brief_of<otlp::Metric>(encoded, "Metrics");
-    case otlp::Signal::logs:
-      return brief_of<otlp::LogRecord>(encoded, "Log");
-  }
-  return {};
+std::string brief_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget) {
+  OutputText out(budget);
+  const bool is_whole =
+      signal == otlp::Signal::traces    ? append_all<otlp::Span>(encoded, "Traces", out)
+      : signal == otlp::Signal::metrics ? append_all<otlp::Metric>(encoded, "Metrics", out)
+                                        : append_all<otlp::LogRecord>(encoded, "Log", out);
+  return out.take() + (is_whole ? "" : "The rest is too long to be shown.\n");
 }
 
 }  // namespace alloy::otelcol::exporter_debug

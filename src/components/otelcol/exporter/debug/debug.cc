@@ -111,6 +111,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         logger_(options.logger),
         clock_(options.clock),
+        limits_(OutputLimits::of(options.services)),
         channel_(options.services.find<LiveDebugging>(), options.global_id()),
         metrics_(options.metrics, "debug/" + options.id) {
     metrics_.watch_without_queue();
@@ -125,8 +126,9 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const std::shared_ptr<const Setup> setup = setup_.get();
     print_counts(*setup, batch);
     if (setup->verbosity != Verbosity::basic) {
+      OutputBudget budget(limits_.bytes_for_whole(batch.encoded.size()));
       const std::string text = setup->verbosity == Verbosity::normal
-                                   ? brief_text(batch.signal, batch.encoded)
+                                   ? brief_text(batch.signal, batch.encoded, budget)
                                    : full_text(batch.signal, batch.encoded);
       print(*setup, text, {});
     }
@@ -171,6 +173,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   const Logger logger_;
   Clock& clock_;
+  const OutputLimits limits_;
   LiveDebugging::Channel channel_;
   ExporterMetrics metrics_;
   Current<Setup> setup_;

@@ -30,7 +30,11 @@ const std::string metrics = R"({"resourceMetrics":[{"schemaUrl":"s","scopeMetric
 }  // namespace
 
 TEST_CASE("telemetry in brief is a line an item") {
-  CHECK(brief_text(otlp::Signal::metrics, encode(otlp::Signal::metrics, metrics)) ==
+  OutputBudget small(50);
+  CHECK(brief_text(otlp::Signal::metrics, encode(otlp::Signal::metrics, metrics), small)
+            .ends_with("g{} 3\nThe rest is too long to be shown.\n"));
+  OutputBudget budget(1 << 20);
+  CHECK(brief_text(otlp::Signal::metrics, encode(otlp::Signal::metrics, metrics), budget) ==
         "ResourceMetrics #0 [s]\nScopeMetrics #0\ng{} 3\n"
         "e{} count=6 sum=20.5 le-1=3 zero=1 le1=2\n");
   CHECK(brief_text(otlp::Signal::traces,
@@ -40,7 +44,8 @@ TEST_CASE("telemetry in brief is a line an item") {
                              "spans":[{"name":"n","traceId":"01020304050607080102030405060708",
                              "attributes":[{"key":"a","value":{"arrayValue":{"values":[
                              {"intValue":"1"}
-                             ]}}}]}]}]}]})")) ==
+                             ]}}}]}]}]}]})"),
+                   budget) ==
         "ResourceTraces #0\nScopeTraces #0 @2 [u]\nn 01020304050607080102030405060708  a=[1]\n");
 }
 

@@ -4,12 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_debug {
 
-// A line for each span, data point or log record.
-std::string brief_text(otlp::Signal signal, std::string_view encoded);
+// A line for each span, data point or log record. It ends with a note at the end of the budget.
+std::string brief_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
 // All there is, on many lines.
 std::string full_text(otlp::Signal signal, std::string_view encoded);
 

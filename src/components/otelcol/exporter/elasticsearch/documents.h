@@ -27,8 +27,8 @@ std::string otel_document(const ItemOrigin& origin, const otlp::Span& span,
 // with "Attributes." and "Events.".
 enum class Prefixes : unsigned char { with, without };
 std::string flat_document(const ItemOrigin& origin, const otlp::LogRecord& record,
-                          const Destination& destination, Prefixes prefixes);
+                          const Destination& destination, Prefixes prefixes, OutputBudget& budget);
 std::string flat_document(const ItemOrigin& origin, const otlp::Span& span,
-                          const Destination& destination, Prefixes prefixes);
+                          const Destination& destination, Prefixes prefixes, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_elasticsearch

@@ -1,4 +1,6 @@
 // otelcol.exporter.elasticsearch sends log records and spans to Elasticsearch.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/ascii.h"
@@ -45,11 +47,11 @@ class ElasticsearchMapping final : public DocumentMapping {
  public:
   explicit ElasticsearchMapping(Arguments arguments) : arguments_(std::move(arguments)) {}
 
-  void add(const ItemOrigin& origin, const otlp::LogRecord& record,
-           std::vector<BulkDocument>& documents) const override {
+  bool add(const ItemOrigin& origin, const otlp::LogRecord& record,
+           OutputList<BulkDocument>& documents) const override {
     const std::string mode = mode_of(origin);
     const Destination destination = route("logs", mode, origin, record.attributes);
-    BulkDocument& document = documents.emplace_back(destination.index);
+    BulkDocument document{.index = destination.index, .json = {}};
     if (arguments_.logs_dynamic_id.enabled)
       document.id = text_or_empty(record.attributes.find("elasticsearch.document_id"));
     if (const auto known = check_mapping_mode(mode); !known) {
@@ -57,7 +59,8 @@ class ElasticsearchMapping final : public DocumentMapping {
     } else if (mode == "otel") {
       document.json = otel_document(origin, record, destination);
     } else if (mode != "bodymap") {
-      document.json = flat_document(origin, record, destination, prefixes_of(mode));
+      document.json =
+          flat_document(origin, record, destination, prefixes_of(mode), documents.budget());
     } else if (record.body.is(otlp::AnyKind::map)) {
       DocumentWriter out(DocumentWriter::Bytes::hex);
       out.members(record.body.as_map().span());
@@ -65,28 +68,31 @@ class ElasticsearchMapping final : public DocumentMapping {
     } else {
       document.problem = "the mapping mode bodymap needs a body that is a map";
     }
+    return documents.add(std::move(document));
   }
 
-  void add(const ItemOrigin& origin, const otlp::Span& span,
-           std::vector<BulkDocument>& documents) const override {
+  bool add(const ItemOrigin& origin, const otlp::Span& span,
+           OutputList<BulkDocument>& documents) const override {
     const std::string mode = mode_of(origin);
     const Destination destination = route("traces", mode, origin, span.attributes);
-    BulkDocument& document = documents.emplace_back(destination.index);
+    BulkDocument document{.index = destination.index, .json = {}};
     if (mode == "none" || mode == "raw") {
-      document.json = flat_document(origin, span, destination, prefixes_of(mode));
-      return;
+      document.json =
+          flat_document(origin, span, destination, prefixes_of(mode), documents.budget());
+      return documents.add(std::move(document));
     }
     if (mode != "otel") {
       document.problem = "spans need the mapping mode otel, none or raw";
-      return;
+      return documents.add(std::move(document));
     }
     document.json = otel_document(origin, span, destination);
-    for (const auto& event : span.events) {
+    if (!documents.add(std::move(document))) return false;
+    return std::ranges::all_of(span.events, [&](const auto& event) {
       const Destination of_event = route("logs", mode, origin, event.read().attributes);
-      documents.push_back({.index = of_event.index,
-                           .json = otel_document(origin, span, event.read(), of_event),
-                           .is_item = false});
-    }
+      return documents.add({.index = of_event.index,
+                            .json = otel_document(origin, span, event.read(), of_event),
+                            .is_item = false});
+    });
   }
 
  private:

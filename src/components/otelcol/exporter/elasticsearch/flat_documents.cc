@@ -17,6 +17,8 @@ std::string joined_name(std::string_view path, std::string_view key) {
 // The members of maps are fields of their own. A later field replaces one with the same name.
 class FlatFields {
  public:
+  explicit FlatFields(OutputBudget& budget) : budget_(budget) {}
+
   void add(const std::string& name, const otlp::AnyValue& value) {
     if (value.is(otlp::AnyKind::map)) return add_all(name, value.as_map());
     const bool is_empty = value.is(otlp::AnyKind::none) ||
@@ -24,7 +26,11 @@ class FlatFields {
     if (!is_empty) fields_[name] = value;
   }
   void add_all(std::string_view path, const otlp::Attributes& attributes) {
-    for (const otlp::KeyValue& pair : attributes) add(joined_name(path, pair.key), pair.value);
+    for (const otlp::KeyValue& pair : attributes) {
+      // Each member repeats the names above it.
+      if (!budget_.take(path.size())) return;
+      add(joined_name(path, pair.key), pair.value);
+    }
   }
   void add_text(const std::string& name, std::string_view text) {
     if (!text.empty()) add(name, otlp::AnyValue::text(scratch_.keep(text)));
@@ -50,6 +56,7 @@ class FlatFields {
 
   // Elasticsearch takes "a" in "a.b" for an object, so a value at "a" moves to "a.value".
   std::string document() const {
+    if (budget_.is_exceeded()) return {};
     std::vector<otlp::KeyValue> members;
     std::vector<otlp::KeyValue> moved;
     Scratch names(256);
@@ -69,6 +76,7 @@ class FlatFields {
   }
 
  private:
+  OutputBudget& budget_;
   Scratch scratch_{1024};
   std::map<std::string, otlp::AnyValue> fields_;
 };
@@ -89,8 +97,8 @@ std::string links_text(const otlp::Span& span) {
 }  // namespace
 
 std::string flat_document(const ItemOrigin& origin, const otlp::LogRecord& record,
-                          const Destination& destination, Prefixes prefixes) {
-  FlatFields fields;
+                          const Destination& destination, Prefixes prefixes, OutputBudget& budget) {
+  FlatFields fields(budget);
   const uint64_t time = record.time_unix_nano;
   fields.add_text("@timestamp", time_text(time == 0 ? record.observed_time_unix_nano : time));
   fields.add_text("TraceId", id_text(record.trace_id));
@@ -105,8 +113,8 @@ std::string flat_document(const ItemOrigin& origin, const otlp::LogRecord& recor
 }
 
 std::string flat_document(const ItemOrigin& origin, const otlp::Span& span,
-                          const Destination& destination, Prefixes prefixes) {
-  FlatFields fields;
+                          const Destination& destination, Prefixes prefixes, OutputBudget& budget) {
+  FlatFields fields(budget);
   fields.add_text("@timestamp", time_text(span.start_time_unix_nano));
   fields.add_text("EndTimestamp", time_text(span.end_time_unix_nano));
   fields.add_text("TraceId", id_text(span.trace_id));

@@ -31,15 +31,23 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-class FaroSender final : public RequestSender {
+class FaroSender final : public PieceWriter {
  public:
   FaroSender(std::unique_ptr<HttpPoster> poster, std::string url, Clock& clock)
       : poster_(std::move(poster)), url_(std::move(url)), clock_(clock) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const FaroPayloads made = request.signal == otlp::Signal::traces
-                                  ? trace_payloads(request.encoded)
-                                  : log_payloads(request.encoded);
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    const auto make = piece.signal == otlp::Signal::traces ? trace_payloads : log_payloads;
+    return send(piece, make(piece.encoded, budget), stop);
+  }
+
+  bool repeats_resources(otlp::Signal signal) const override {
+    return signal == otlp::Signal::logs;
+  }
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
+ private:
+  Sending send(ExportRequest request, FaroPayloads made, StopToken stop) {
     while (*request.parts_sent < made.payloads.size()) {
       const FaroPayload& next = made.payloads[*request.parts_sent];
       const auto refusal = co_await post(&next.json, request.client, stop);
@@ -49,9 +57,6 @@ class FaroSender final : public RequestSender {
     co_return std::nullopt;
   }
 
-  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
-
- private:
   // Nothing if the collector took it.
   Task<std::optional<Refusal>> post(const std::string* payload, const otlp::ClientContext* client,
                                     StopToken stop) {
@@ -87,7 +92,7 @@ class FaroExporter final : public ExporterComponent<Arguments> {
     auto sender =
         std::make_shared<FaroSender>(std::move(poster), arguments.client.endpoint, clock());
     return std::make_shared<PiecewiseSender>(std::move(sender),
-                                             std::vector<otlp::Signal>{otlp::Signal::logs});
+                                             OutputLimits::of(options().services));
   }
 };
 

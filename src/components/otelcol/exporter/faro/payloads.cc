@@ -266,7 +266,10 @@ Result<std::string> item_of(Kind kind, const Pairs& pairs) {
 // The items of each meta, in the order in which they came.
 class Grouped {
  public:
+  explicit Grouped(OutputBudget& budget) : budget_(budget) {}
+
   void add(std::string meta, size_t kind, std::string_view item) {
+    if (!budget_.take(item.size() + (places_.contains(meta) ? 0 : meta.size()))) return;
     const auto [place, is_new] = places_.try_emplace(std::move(meta), groups_.size());
     if (is_new) groups_.push_back({.meta = place->first, .lists = {}});
     Group& group = groups_[place->second];
@@ -295,6 +298,7 @@ class Grouped {
     std::array<std::string, list_names.size()> lists;
     size_t items = 0;
   };
+  OutputBudget& budget_;
   std::map<std::string, size_t> places_;  // In groups_, by meta.
   std::vector<Group> groups_;
 };
@@ -319,9 +323,9 @@ Result<> add_record(std::string_view line, const otlp::Attributes& resource, Gro
 
 }  // namespace
 
-FaroPayloads log_payloads(std::string_view encoded) {
+FaroPayloads log_payloads(std::string_view encoded, OutputBudget& budget) {
   FaroPayloads made;
-  Grouped groups;
+  Grouped groups(budget);
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
   for (const auto& resource : logs.read().resources) {
@@ -329,6 +333,7 @@ FaroPayloads log_payloads(std::string_view encoded) {
       for (const auto& record : scope.read().items) {
         const auto added = add_record(record.read().body.to_text(),
                                       resource.read().resource.read().attributes, groups);
+        if (budget.is_exceeded()) return {};
         if (added) continue;
         ++made.refused;
         made.problem = added.error().message();
@@ -339,7 +344,7 @@ FaroPayloads log_payloads(std::string_view encoded) {
   return made;
 }
 
-FaroPayloads trace_payloads(std::string_view encoded) {
+FaroPayloads trace_payloads(std::string_view encoded, OutputBudget& budget) {
   // The encoded items, by the description of the application.
   std::map<std::string, std::string> groups;
   Scratch scratch;
@@ -352,14 +357,15 @@ FaroPayloads trace_payloads(std::string_view encoded) {
                                  resource_spans.encoded());
   }
 
-  FaroPayloads made;
+  OutputList<FaroPayload> payloads(budget);
   for (const auto& [meta, traces] : groups) {
     std::string json = fmt::format(R"({{"meta":{},"traces":)", meta);
     wire::append_otlp_json(otlp::Signal::traces, traces, json);
-    made.payloads.push_back(
-        {.json = json + "}", .items = otlp::count_items(otlp::Signal::traces, traces)});
+    if (!payloads.add(
+            {.json = json + "}", .items = otlp::count_items(otlp::Signal::traces, traces)}))
+      return {};
   }
-  return made;
+  return {.payloads = payloads.take(), .problem = {}};
 }
 
 }  // namespace alloy::otelcol::exporter_faro

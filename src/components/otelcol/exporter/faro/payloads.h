@@ -6,12 +6,16 @@
 #include <string_view>
 #include <vector>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
+
 namespace alloy::otelcol::exporter_faro {
 
 // A payload for one application and session.
 struct FaroPayload {
   std::string json;
   size_t items = 0;
+
+  size_t bytes() const { return json.size(); }
 };
 
 struct FaroPayloads {
@@ -21,7 +25,7 @@ struct FaroPayloads {
 };
 
 // Creates payloads from logfmt lines as Faro receivers write them.
-FaroPayloads log_payloads(std::string_view encoded);
-FaroPayloads trace_payloads(std::string_view encoded);
+FaroPayloads log_payloads(std::string_view encoded, OutputBudget& budget);
+FaroPayloads trace_payloads(std::string_view encoded, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_faro

@@ -28,7 +28,7 @@ struct GoogleClients {
   }
 };
 
-class GoogleSender final : public RequestSender {
+class GoogleSender final : public PieceWriter {
  public:
   struct Parts {
     GoogleClients clients;
@@ -44,7 +44,7 @@ class GoogleSender final : public RequestSender {
         logger_(component.logger),
         project_(arguments.project) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
+  Sending prepare(StopToken stop) override {
     const auto project = co_await find_project(stop);
     if (!project) {
       co_return Refusal{.code = StatusCode::unavailable,
@@ -52,10 +52,24 @@ class GoogleSender final : public RequestSender {
                         .retry_after = std::nullopt,
                         .is_permanent = false};
     }
-    if (request.signal == otlp::Signal::metrics) {
-      co_await describe_metrics(request.encoded, *project, stop);
-    }
-    const GoogleRequests made = make_requests(request, *project);
+    co_return std::nullopt;
+  }
+
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    const std::string project = known_project();
+    const MetricArguments& metric = arguments_.metric;
+    std::vector<MetricDescriptor> descriptors;
+    if (piece.signal == otlp::Signal::metrics && !metric.skip_create_descriptor &&
+        !metric.create_service_timeseries)
+      descriptors =
+          metric_descriptors(piece.encoded, metric, parts_.metric_labels, project, budget);
+    return send(piece, std::move(descriptors), make_requests(piece, project, budget), stop);
+  }
+
+ private:
+  Sending send(ExportRequest request, std::vector<MetricDescriptor> descriptors,
+               GoogleRequests made, StopToken stop) {
+    co_await describe_metrics(std::move(descriptors), stop);
     while (*request.parts_sent < made.requests.size()) {
       const GoogleRequest& next = made.requests[*request.parts_sent];
       const auto response = co_await parts_.clients.of(request.signal)
@@ -73,17 +87,22 @@ class GoogleSender final : public RequestSender {
     co_return std::nullopt;
   }
 
- private:
-  GoogleRequests make_requests(const ExportRequest& request, const std::string& project) {
+  std::string known_project() {
+    const std::lock_guard lock(mutex_);
+    return project_;
+  }
+
+  GoogleRequests make_requests(const ExportRequest& request, const std::string& project,
+                               OutputBudget& budget) {
     switch (request.signal) {
       case otlp::Signal::metrics:
         return metric_requests(request.encoded, arguments_.metric, parts_.metric_labels, project,
-                               *parts_.start_times);
+                               *parts_.start_times, budget);
       case otlp::Signal::logs:
         return log_requests(request.encoded, arguments_.log, parts_.log_labels, project,
-                            clock_.wall());
+                            clock_.wall(), budget);
       case otlp::Signal::traces:
-        return span_requests(request.encoded, arguments_.trace, project);
+        return span_requests(request.encoded, arguments_.trace, project, budget);
     }
     return {};
   }
@@ -101,11 +120,8 @@ class GoogleSender final : public RequestSender {
   }
 
   // Each metric once. One that can't be described is sent all the same.
-  Task<> describe_metrics(std::string_view encoded, std::string project, StopToken stop) {
-    const MetricArguments& metric = arguments_.metric;
-    if (metric.skip_create_descriptor || metric.create_service_timeseries) co_return;
-    for (const MetricDescriptor& descriptor :
-         metric_descriptors(encoded, metric, parts_.metric_labels, project)) {
+  Task<> describe_metrics(std::vector<MetricDescriptor> descriptors, StopToken stop) {
+    for (const MetricDescriptor& descriptor : descriptors) {
       {
         const std::lock_guard lock(mutex_);
         if (!described_.insert(descriptor.project + "/" + descriptor.type).second) continue;
@@ -180,7 +196,8 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
         ResourceLabels::create(log.resource_filters, log.service_resource_labels));
     TRY(parts.cloud_context, clouds::make_context(options().executor, clock()));
     return std::make_shared<PiecewiseSender>(
-        std::make_shared<GoogleSender>(std::move(parts), arguments, options()));
+        std::make_shared<GoogleSender>(std::move(parts), arguments, options()),
+        OutputLimits::of(options().services));
   }
 
   const std::shared_ptr<StartTimes> start_times_ = std::make_shared<StartTimes>(clock());

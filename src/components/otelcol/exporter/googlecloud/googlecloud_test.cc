@@ -84,7 +84,9 @@ TEST_CASE("metrics for the Managed Service for Prometheus have its names, and a 
   exporter_googlecloud::MetricArguments arguments{.prefix = "p"};
   arguments.managed_prometheus.emplace();
   const auto labels = exporter_googlecloud::ResourceLabels::create({}, false).value();
-  const auto made = exporter_googlecloud::metric_requests(*encoded, arguments, labels, "p", starts);
+  OutputBudget budget(1 << 20);
+  const auto made =
+      exporter_googlecloud::metric_requests(*encoded, arguments, labels, "p", starts, budget);
   REQUIRE(made.requests.size() == 1);
   std::string types;
   for (ProtobufReader request(made.requests[0].message); request.next();) {
@@ -110,7 +112,9 @@ TEST_CASE("points for Google Cloud have their start and end where its interface 
   ManualClock clock;
   exporter_googlecloud::StartTimes starts(clock);
   const auto labels = exporter_googlecloud::ResourceLabels::create({}, true).value();
-  const auto made = exporter_googlecloud::metric_requests(*encoded, {}, labels, "p", starts);
+  OutputBudget budget(1 << 20);
+  const auto made =
+      exporter_googlecloud::metric_requests(*encoded, {}, labels, "p", starts, budget);
   REQUIRE(made.requests.size() == 1);
   std::vector<std::string_view> series;  // CreateTimeSeriesRequest.time_series
   for (ProtobufReader request(made.requests[0].message); request.next();) {
@@ -254,10 +258,12 @@ TEST_CASE("a text that is too long for one entry becomes several") {
   const std::string encoded = encode_log(std::string(600'000, 'x'));
   const auto labels = exporter_googlecloud::ResourceLabels::create({}, true).value();
   exporter_googlecloud::LogArguments arguments;
-  CHECK(exporter_googlecloud::log_requests(encoded, arguments, labels, "p", WallTime()).refused ==
-        1);
+  OutputBudget budget(OutputLimits::piece_bytes_max);
+  CHECK(exporter_googlecloud::log_requests(encoded, arguments, labels, "p", WallTime(), budget)
+            .refused == 1);
   arguments.default_log_name = "l";
-  const auto made = exporter_googlecloud::log_requests(encoded, arguments, labels, "p", WallTime());
+  const auto made =
+      exporter_googlecloud::log_requests(encoded, arguments, labels, "p", WallTime(), budget);
   REQUIRE(made.requests.size() == 1);
   CHECK(made.requests[0].items == 3);
 }

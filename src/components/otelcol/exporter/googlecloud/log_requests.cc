@@ -204,8 +204,8 @@ Result<ProtobufWriter> entry_frame(const otlp::LogRecord& record, const std::str
 }
 
 // A text that is too long for one entry goes into several that know of each other.
-void add_text_entries(const ProtobufWriter& frame, std::string_view text, const std::string& uid,
-                      std::vector<std::string>& entries) {
+bool add_text_entries(const ProtobufWriter& frame, std::string_view text, const std::string& uid,
+                      OutputList<std::string>& entries) {
   const size_t room = entry_bytes_max - std::min(entry_bytes_max / 2, frame.bytes().size());
   std::vector<std::string_view> pieces;
   while (text.size() > room) {
@@ -225,12 +225,14 @@ void add_text_entries(const ProtobufWriter& frame, std::string_view text, const 
       split.number(3, pieces.size());
       entry.message(35, split);
     }
-    entries.push_back(entry.bytes());
+    if (!entries.add(entry.bytes())) return false;
   }
+  return true;
 }
 
-void add_entries(ProtobufWriter frame, const otlp::LogRecord& record, bool marks_errors,
-                 std::vector<std::string>& entries) {
+// Returns false when the budget is exceeded.
+bool add_entries(ProtobufWriter frame, const otlp::LogRecord& record, bool marks_errors,
+                 OutputList<std::string>& entries) {
   constexpr std::string_view error_type =
       "type.googleapis.com/google.devtools.clouderrorreporting.v1beta1.ReportedErrorEvent";
   const AnyValue& body = record.body;
@@ -246,15 +248,14 @@ void add_entries(ProtobufWriter frame, const otlp::LogRecord& record, bool marks
     }
     if (is_marked) payload.set(scratch, "@type", AnyValue::text(error_type));
     frame.text(6, struct_bytes(payload));
-    entries.push_back(frame.bytes());
-    return;
+    return entries.add(frame.bytes());
   }
   const std::string text = valid_utf8(body.to_text());
   if (text.empty()) {
-    entries.push_back(frame.bytes());
-    return;
+    return entries.add(frame.bytes());
   }
-  add_text_entries(frame, text, fmt::format("{}-{}", record.time_unix_nano, text.size()), entries);
+  return add_text_entries(frame, text, fmt::format("{}-{}", record.time_unix_nano, text.size()),
+                          entries);
 }
 
 // Entries of one project, cut into requests.
@@ -283,9 +284,9 @@ void add_requests(const std::string& project, const std::vector<std::string>& en
 
 GoogleRequests log_requests(std::string_view encoded, const LogArguments& arguments,
                             const ResourceLabels& resource_labels, const std::string& usual_project,
-                            WallTime now) {
+                            WallTime now, OutputBudget& budget) {
   GoogleRequests made;
-  std::map<std::string, std::vector<std::string>> by_project;
+  std::map<std::string, OutputList<std::string>> by_project;
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
   for (const auto& resource_logs : logs.read().resources) {
@@ -294,7 +295,9 @@ GoogleRequests log_requests(std::string_view encoded, const LogArguments& argume
         resource_message(monitored_resource_of(resource, Service::logging));
     const std::string project = project_of(resource, usual_project);
     const Labels of_resource = resource_labels.of(resource);
+    auto& entries = by_project.try_emplace(project, budget).first->second;
     for (const auto& scope_logs : resource_logs.read().scopes) {
+      if (scope_logs.read().items.empty()) continue;
       const otlp::Scope& scope = scope_logs.read().scope.read();
       Labels labels = of_resource;
       if (!scope.name.empty()) labels["instrumentation_source"] = scope.name;
@@ -315,11 +318,12 @@ GoogleRequests log_requests(std::string_view encoded, const LogArguments& argume
           continue;
         }
         frame->message(8, resource_field);
-        add_entries(*std::move(frame), record, arguments.error_reporting_type, by_project[project]);
+        if (!add_entries(*std::move(frame), record, arguments.error_reporting_type, entries))
+          return {};
       }
     }
   }
-  for (const auto& [project, entries] : by_project) add_requests(project, entries, made.requests);
+  for (auto& [project, entries] : by_project) add_requests(project, entries.take(), made.requests);
   return made;
 }
 

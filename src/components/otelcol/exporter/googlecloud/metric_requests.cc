@@ -104,8 +104,8 @@ std::vector<uint64_t> to_counts(std::span<const double> numbers) {
 
 class MetricConverter {
  public:
-  MetricConverter(const MetricArguments& arguments, StartTimes* start_times)
-      : arguments_(arguments), start_times_(start_times) {}
+  MetricConverter(const MetricArguments& arguments, StartTimes* start_times, OutputBudget& budget)
+      : arguments_(arguments), start_times_(start_times), budget_(budget) {}
 
   // Calls `each` with what a metric's points become; `common` are the labels of all of them.
   template <class Each>
@@ -118,12 +118,14 @@ class MetricConverter {
       for (const auto& lazy_point : data.read().points) {
         const auto& point = lazy_point.read();
         if ((point.flags & otlp::no_recorded_value) != 0) continue;
+        if (budget_.is_exceeded()) return;
         Labels labels = common;
         for (const otlp::KeyValue& pair : point.attributes) {
           labels.try_emplace(label_name(pair.key), valid_utf8(pair.value.to_text()));
         }
         std::string series = fmt::format("{}\n{}", series_prefix, name);
         for (const auto& [label, value] : labels) series += fmt::format("\n{}={}", label, value);
+        if (!budget_.take(series.size())) return;
         const PointFrame frame{metric, name, std::move(labels), std::move(series), is_cumulative};
         add(point, frame, each);
       }
@@ -268,6 +270,7 @@ class MetricConverter {
     each(make(frame, frame.name + "_count", MetricKind::cumulative, ValueType::real, settled->start,
               settled->time, real_value(settled->numbers[0])));
     for (const auto& quantile : point.quantile_values) {
+      if (!budget_.take(frame.series.size())) return;
       SeriesPoint made = make(frame, frame.name, MetricKind::gauge, ValueType::real, 0,
                               point.time_unix_nano, real_value(quantile.read().value));
       made.labels["quantile"] = format_double(quantile.read().quantile);
@@ -277,6 +280,7 @@ class MetricConverter {
 
   const MetricArguments& arguments_;
   StartTimes* const start_times_;
+  OutputBudget& budget_;
 };
 
 ProtobufWriter metric_message(const SeriesPoint& point) {
@@ -308,7 +312,7 @@ std::string series_message(const SeriesPoint& point, const ProtobufWriter& resou
 template <class Each>
 void for_each_metric(std::string_view encoded, const MetricArguments& arguments,
                      const ResourceLabels& resource_labels, const std::string& usual_project,
-                     const Each& each) {
+                     OutputBudget& budget, const Each& each) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
   const auto& managed = arguments.managed_prometheus;
@@ -325,6 +329,7 @@ void for_each_metric(std::string_view encoded, const MetricArguments& arguments,
     }
     for (const auto& scope_metrics : resource_metrics.read().scopes) {
       const otlp::Scope& scope = scope_metrics.read().scope.read();
+      if (!budget.take(resource_metrics.read().resource.encoded().size())) return;
       Labels labels = of_resource;
       if (arguments.instrumentation_library_labels) {
         if (!scope.name.empty()) labels["instrumentation_source"] = valid_utf8(scope.name);
@@ -345,24 +350,27 @@ void for_each_metric(std::string_view encoded, const MetricArguments& arguments,
 
 GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& arguments,
                                const ResourceLabels& resource_labels,
-                               const std::string& usual_project, StartTimes& start_times) {
+                               const std::string& usual_project, StartTimes& start_times,
+                               OutputBudget& budget) {
   // A request has at most one point of a series, so a later point waits for the next round.
   struct Round {
     std::vector<std::string> series;
   };
   std::map<std::string, std::vector<Round>> by_project;
   std::map<std::string, size_t> points_of_series;
-  MetricConverter converter(arguments, &start_times);
+  MetricConverter converter(arguments, &start_times, budget);
   for_each_metric(
-      encoded, arguments, resource_labels, usual_project,
+      encoded, arguments, resource_labels, usual_project, budget,
       [&](const std::string& project, const ProtobufWriter& resource, const otlp::Metric& metric,
           const Labels& labels) {
         converter.convert(metric, resource.bytes(), labels, [&](const SeriesPoint& point) {
+          std::string series = series_message(point, resource, metric.unit);
+          if (!budget.take(project.size() + series.size())) return;
           const size_t round =
               points_of_series[project + resource.bytes() + metric_message(point).bytes()]++;
           std::vector<Round>& rounds = by_project[project];
           if (rounds.size() <= round) rounds.resize(round + 1);
-          rounds[round].series.push_back(series_message(point, resource, metric.unit));
+          rounds[round].series.push_back(std::move(series));
         });
       });
   GoogleRequests made;
@@ -385,10 +393,11 @@ GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& 
 std::vector<MetricDescriptor> metric_descriptors(std::string_view encoded,
                                                  const MetricArguments& arguments,
                                                  const ResourceLabels& resource_labels,
-                                                 const std::string& usual_project) {
+                                                 const std::string& usual_project,
+                                                 OutputBudget& budget) {
   std::vector<MetricDescriptor> made;
-  MetricConverter converter(arguments, nullptr);
-  for_each_metric(encoded, arguments, resource_labels, usual_project,
+  MetricConverter converter(arguments, nullptr, budget);
+  for_each_metric(encoded, arguments, resource_labels, usual_project, budget,
                   [&](const std::string& project, const ProtobufWriter&, const otlp::Metric& metric,
                       const Labels& labels) {
                     converter.convert(metric, "", labels, [&](const SeriesPoint& point) {
@@ -413,6 +422,7 @@ std::vector<MetricDescriptor> metric_descriptors(std::string_view encoded,
                       ProtobufWriter message;
                       message.message(2, descriptor);
                       message.text(3, "projects/" + project);
+                      if (!budget.take(project.size() + message.bytes().size())) return;
                       made.push_back({project, point.type, message.bytes()});
                     });
                   });

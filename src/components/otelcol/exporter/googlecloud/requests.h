@@ -7,6 +7,7 @@
 #include "components/otelcol/exporter/googlecloud/arguments.h"
 #include "components/otelcol/exporter/googlecloud/monitored_resource.h"
 #include "components/otelcol/exporter/googlecloud/start_times.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 
@@ -26,16 +27,17 @@ struct GoogleRequests {
 
 // logging.v2.WriteLogEntries, each request below Google's limit.
 GoogleRequests log_requests(std::string_view encoded, const LogArguments& arguments,
-                            const ResourceLabels& labels, const std::string& project, WallTime now);
+                            const ResourceLabels& labels, const std::string& project, WallTime now,
+                            OutputBudget& budget);
 
 // cloudtrace.v2.BatchWriteSpans
 GoogleRequests span_requests(std::string_view encoded, const TraceArguments& arguments,
-                             const std::string& project);
+                             const std::string& project, OutputBudget& budget);
 
 // monitoring.v3.CreateTimeSeries
 GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& arguments,
                                const ResourceLabels& labels, const std::string& project,
-                               StartTimes& start_times);
+                               StartTimes& start_times, OutputBudget& budget);
 // The description of a metric, which must be sent before its first value.
 struct MetricDescriptor {
   std::string project;
@@ -45,6 +47,6 @@ struct MetricDescriptor {
 std::vector<MetricDescriptor> metric_descriptors(std::string_view encoded,
                                                  const MetricArguments& arguments,
                                                  const ResourceLabels& labels,
-                                                 const std::string& project);
+                                                 const std::string& project, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_googlecloud

@@ -196,23 +196,26 @@ std::string SpanWriter::write(const otlp::Span& span, const otlp::Resource& reso
 }  // namespace
 
 GoogleRequests span_requests(std::string_view encoded, const TraceArguments& arguments,
-                             const std::string& usual_project) {
+                             const std::string& usual_project, OutputBudget& budget) {
   const SpanWriter writer(arguments.attribute_mappings);
-  std::map<std::string, std::vector<std::string>> by_project;
+  std::map<std::string, OutputList<std::string>> by_project;
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> spans(encoded, scratch);
   for (const auto& resource_spans : spans.read().resources) {
     const otlp::Resource& resource = resource_spans.read().resource.read();
     const std::string project = project_of(resource, usual_project);
+    auto& written = by_project.try_emplace(project, budget).first->second;
     for (const auto& scope_spans : resource_spans.read().scopes) {
       for (const auto& span : scope_spans.read().items) {
-        by_project[project].push_back(
-            writer.write(span.read(), resource, scope_spans.read().scope.read(), project));
+        if (!written.add(
+                writer.write(span.read(), resource, scope_spans.read().scope.read(), project)))
+          return {};
       }
     }
   }
   GoogleRequests made;
-  for (const auto& [project, all] : by_project) {
+  for (auto& [project, written] : by_project) {
+    const std::vector<std::string> all = written.take();
     for (size_t begin = 0; begin < all.size(); begin += spans_of_request_max) {
       const size_t end = std::min(all.size(), begin + spans_of_request_max);
       ProtobufWriter message;

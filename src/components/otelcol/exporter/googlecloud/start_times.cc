@@ -33,7 +33,7 @@ std::optional<CumulativePoint> StartTimes::settle(const std::string& series,
   const std::lock_guard lock(mutex_);
   const SteadyTime now = clock_.steady();
   forget_idle(now);
-  const auto [found, is_new] = series_.try_emplace(series);
+  const auto [found, is_new] = series_.try_emplace(otlp::Digest().add(series));
   Series& known = found->second;
   known.seen = now;
   if (is_new) known.base = known.last = point;

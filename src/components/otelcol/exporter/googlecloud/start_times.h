@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
 
@@ -47,7 +48,7 @@ class StartTimes {
 
   Clock& clock_;
   std::mutex mutex_;  // Guards everything below.
-  std::map<std::string, Series> series_;
+  std::map<otlp::Digest, Series> series_;
   SteadyTime looked_at_;  // When idle ones were searched for.
 };
 

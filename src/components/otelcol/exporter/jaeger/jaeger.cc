@@ -23,12 +23,18 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-class JaegerSender final : public RequestSender {
+class JaegerSender final : public PieceWriter {
  public:
   explicit JaegerSender(std::shared_ptr<RequestSender> caller) : caller_(std::move(caller)) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const std::vector<otlp::Part> calls = to_post_spans(request.encoded);
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    return send(piece, to_post_spans(piece.encoded, budget), stop);
+  }
+
+  otlp::ClientKeys client_keys() const override { return caller_->client_keys(); }
+
+ private:
+  Sending send(ExportRequest request, std::vector<otlp::Part> calls, StopToken stop) {
     while (*request.parts_sent < calls.size()) {
       const otlp::Part& call = calls[*request.parts_sent];
       const auto refusal = co_await caller_->send(
@@ -38,9 +44,6 @@ class JaegerSender final : public RequestSender {
     co_return std::nullopt;
   }
 
-  otlp::ClientKeys client_keys() const override { return caller_->client_keys(); }
-
- private:
   const std::shared_ptr<RequestSender> caller_;
 };
 
@@ -60,7 +63,8 @@ class JaegerExporter final : public ExporterComponent<Arguments> {
                                        .calls = calls_,
                                        .method = post_spans_method},
                                       options()));
-    return std::make_shared<PiecewiseSender>(std::make_shared<JaegerSender>(std::move(caller)));
+    return std::make_shared<PiecewiseSender>(std::make_shared<JaegerSender>(std::move(caller)),
+                                             OutputLimits::of(options().services));
   }
 
   const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options().metrics);

@@ -10,7 +10,8 @@ TEST_CASE("each resource with spans is a request for Jaeger, whose ids have thei
       {"scopeSpans":[{}]},
       {"scopeSpans":[{"spans":[{"name":"c","startTimeUnixNano":"9","endTimeUnixNano":"1"}]}]}]})");
   REQUIRE(encoded);
-  const auto requests = exporter_jaeger::to_post_spans(*encoded);
+  OutputBudget budget(1 << 20);
+  const auto requests = exporter_jaeger::to_post_spans(*encoded, budget);
   REQUIRE(requests.size() == 2);
   CHECK(requests[0].items == 2);
   ProtobufReader request(requests[1].encoded);

@@ -137,22 +137,27 @@ ProtobufWriter process_of(const otlp::Resource& resource) {
 
 }  // namespace
 
-std::vector<otlp::Part> to_post_spans(std::string_view encoded) {
+std::vector<otlp::Part> to_post_spans(std::string_view encoded, OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> traces(encoded, scratch);
   std::vector<otlp::Part> requests;
   for (const auto& resource : traces.read().resources) {
-    ProtobufWriter batch;
+    OutputText batch(budget);
+    const auto add = [&](uint32_t field, const ProtobufWriter& message) {
+      ProtobufWriter whole;
+      whole.message(field, message);
+      return batch.add(whole.bytes());
+    };
     size_t count = 0;
     for (const auto& scope : resource.read().scopes) {
       for (const auto& span : scope.read().items)
-        batch.message(1, span_of(span.read(), scope.read().scope.read()));
+        if (!add(1, span_of(span.read(), scope.read().scope.read()))) return {};
       count += scope.read().items.size();
     }
     if (count == 0) continue;
-    batch.message(2, process_of(resource.read().resource.read()));
+    if (!add(2, process_of(resource.read().resource.read()))) return {};
     ProtobufWriter request;
-    request.message(1, batch);
+    request.text(1, batch.take());
     requests.push_back({request.bytes(), count});
   }
   return requests;

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_jaeger {
@@ -11,6 +12,6 @@ namespace alloy::otelcol::exporter_jaeger {
 inline constexpr std::string_view post_spans_method = "/jaeger.api_v2.CollectorService/PostSpans";
 
 // Returns a request for each resource that has spans, because a request has one process.
-std::vector<otlp::Part> to_post_spans(std::string_view encoded);
+std::vector<otlp::Part> to_post_spans(std::string_view encoded, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_jaeger

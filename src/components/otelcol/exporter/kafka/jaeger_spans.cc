@@ -260,10 +260,11 @@ std::string write_json(const otlp::Span& span, const otlp::Scope& scope, const P
 
 }  // namespace
 
-std::vector<JaegerMessage> jaeger_spans_of(std::string_view traces, JaegerForm form) {
+std::vector<JaegerMessage> jaeger_spans_of(std::string_view traces, JaegerForm form,
+                                           OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(traces, scratch);
-  std::vector<JaegerMessage> messages;
+  OutputList<JaegerMessage> messages(budget);
   for (const auto& resource : telemetry.read().resources) {
     const Process process = process_of(resource.read().resource.read());
     for (const auto& scope : resource.read().scopes) {
@@ -273,12 +274,13 @@ std::vector<JaegerMessage> jaeger_spans_of(std::string_view traces, JaegerForm f
           trace_id += fmt::format("{:02x}", static_cast<unsigned char>(c));
         }
         const auto write = form == JaegerForm::proto ? write_proto : write_json;
-        messages.push_back(
-            {std::move(trace_id), write(span.read(), scope.read().scope.read(), process)});
+        if (!messages.add(
+                {std::move(trace_id), write(span.read(), scope.read().scope.read(), process)}))
+          return {};
       }
     }
   }
-  return messages;
+  return messages.take();
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

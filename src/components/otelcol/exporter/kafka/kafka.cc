@@ -21,11 +21,9 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto settings, producer_settings_of(arguments));
     KafkaSender::SettingsOfSignals signals;
-    std::vector<otlp::Signal> repeating;
     for (size_t i = 0; i < signals.size(); ++i) {
       const auto signal = static_cast<otlp::Signal>(i);
       TRY(signals[i], message_settings_of(arguments, signal));
-      if (signals[i].repeats_resources()) repeating.push_back(signal);
     }
     const auto wish = std::make_shared<Event>();
     TRY(auto producer,
@@ -43,7 +41,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     token_region_ = settings.token_region;
     token_wanted_ = wish;
     changed_.notify();
-    return std::make_shared<PiecewiseSender>(sender_, std::move(repeating));
+    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
   }
 
   // Gives tokens to producers that ask for them.

@@ -29,9 +29,10 @@ std::string encoded_spans(std::string_view spans) {
 
 KafkaMessages messages_of(const exporter_kafka::Arguments& arguments, otlp::Signal signal,
                           std::string_view encoded, const otlp::ClientContext* client = nullptr) {
+  OutputBudget budget(1 << 20);
   return exporter_kafka::make_messages(
              {.signal = signal, .encoded = encoded, .client = client},
-             exporter_kafka::message_settings_of(arguments, signal).value())
+             exporter_kafka::message_settings_of(arguments, signal).value(), budget)
       .value();
 }
 
@@ -73,7 +74,9 @@ TEST_CASE("topics come from the sender, the resource or the arguments, in this o
 
 TEST_CASE("spans can have the form of Jaeger") {
   using exporter_kafka::JaegerForm;
-  const auto spans = exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::json);
+  OutputBudget budget(1 << 20);
+  const auto spans =
+      exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::json, budget);
   REQUIRE(spans.size() == 1);
   CHECK(spans[0].trace_id == "0102030405060708090a0b0c0d0e0f10");
   CHECK(spans[0].span ==
@@ -84,21 +87,21 @@ TEST_CASE("spans can have the form of Jaeger") {
         R"("vStr":"server"},{"key":"otel.status_code","vStr":"ERROR"},{"key":"error",)"
         R"("vType":"BOOL","vBool":true},{"key":"otel.status_description","vStr":"bad"}],)"
         R"("process":{"serviceName":"s"}})");
-  CHECK(
-      exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::proto)[0].span.contains(
-          "10.0.0.1"));
+  CHECK(exporter_kafka::jaeger_spans_of(encoded_spans(full_span), JaegerForm::proto, budget)[0]
+            .span.contains("10.0.0.1"));
 }
 
 TEST_CASE("spans can have the form of Zipkin") {
   using exporter_kafka::ZipkinForm;
-  CHECK(exporter_kafka::zipkin_spans_of(encoded_spans(full_span), ZipkinForm::json) ==
+  OutputBudget budget(1 << 20);
+  CHECK(exporter_kafka::zipkin_spans_of(encoded_spans(full_span), ZipkinForm::json, budget) ==
         R"([{"traceId":"0102030405060708090a0b0c0d0e0f10","id":"0000000000000001",)"
         R"("parentId":"0000000000000002","name":"get","kind":"SERVER",)"
         R"("timestamp":1750000000000000,"duration":5000,"localEndpoint":{"serviceName":"s"},)"
         R"("remoteEndpoint":{"ipv4":"10.0.0.1"},"tags":{"error":"true","n":"7",)"
         R"("otel.status_code":"STATUS_CODE_ERROR","otel.status_description":"bad"}}])");
-  CHECK_FALSE(
-      exporter_kafka::zipkin_spans_of(encoded_spans(R"({"name":"no ids"})"), ZipkinForm::proto));
+  CHECK_FALSE(exporter_kafka::zipkin_spans_of(encoded_spans(R"({"name":"no ids"})"),
+                                              ZipkinForm::proto, budget));
 }
 
 TEST_CASE("only some messages for Kafka repeat the resource") {
@@ -164,7 +167,7 @@ TEST_CASE("messages that the brokers took don't come again with one that they re
   arguments.topic_from_attribute = "t";
   exporter_kafka::KafkaSender::SettingsOfSignals settings;
   settings.fill(exporter_kafka::message_settings_of(arguments, otlp::Signal::logs).value());
-  exporter_kafka::KafkaSender sender(producer, settings);
+  PiecewiseSender sender(std::make_shared<exporter_kafka::KafkaSender>(producer, settings), {});
   size_t parts_sent = 0;
   LeftOut left_out;
   const ExportRequest request{.signal = otlp::Signal::logs,
@@ -173,7 +176,7 @@ TEST_CASE("messages that the brokers took don't come again with one that they re
                               .parts_sent = &parts_sent,
                               .left_out = &left_out};
   struct Run {
-    static Task<> send(exporter_kafka::KafkaSender* sender, ExportRequest request, bool is_taken) {
+    static Task<> send(RequestSender* sender, ExportRequest request, bool is_taken) {
       const auto refusal = co_await sender->send(request, {});
       CHECK(refusal.has_value() != is_taken);
     }
@@ -308,7 +311,7 @@ TEST_CASE("a message that is too large is halved, and only an item that is too l
     std::string taken;
   };
   struct Run {
-    static Task<> send(exporter_kafka::KafkaSender* sender, ExportRequest request) {
+    static Task<> send(RequestSender* sender, ExportRequest request) {
       const auto refusal = co_await sender->send(request, {});
       CHECK_FALSE(refusal);
     }
@@ -324,7 +327,7 @@ TEST_CASE("a message that is too large is halved, and only an item that is too l
     const auto producer = std::make_shared<StrictProducer>();
     exporter_kafka::KafkaSender::SettingsOfSignals settings;
     settings.fill({.topic = "t", .topic_from_metadata_key = "X-Topic", .encoding = encoding});
-    exporter_kafka::KafkaSender sender(producer, settings);
+    PiecewiseSender sender(std::make_shared<exporter_kafka::KafkaSender>(producer, settings), {});
     CHECK(sender.client_keys().headers == std::set<std::string>{"x-topic"});
     size_t parts_sent = 0;
     LeftOut left_out;

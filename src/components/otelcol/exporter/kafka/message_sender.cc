@@ -23,8 +23,12 @@ std::optional<Refusal> refusal_of(const KafkaMessage& message, const MessageOutc
 
 }  // namespace
 
-Task<std::optional<Refusal>> KafkaSender::send(ExportRequest request, StopToken stop) {
-  auto made = make_messages(request, settings_[static_cast<size_t>(request.signal)]);
+Sending KafkaSender::write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) {
+  return send(piece, make_messages(piece, settings_[static_cast<size_t>(piece.signal)], budget),
+              stop);
+}
+
+Sending KafkaSender::send(ExportRequest request, Result<KafkaMessages> made, StopToken stop) {
   if (!made) co_return refusal_for(made.error().message(), true);
   std::vector<bool>& done = request.left_out->done_parts;
   done.resize(made->messages.size());

@@ -96,7 +96,7 @@ std::vector<std::pair<Place, std::string>> parts_of(const ExportRequest& request
 }
 
 // The bodies alone, a message each: bytes as they are, all others as JSON.
-void add_raw(const Place& place, std::string_view encoded, std::vector<KafkaMessage>& messages) {
+void add_raw(const Place& place, std::string_view encoded, OutputList<KafkaMessage>& messages) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
   for (const auto& resource : logs.read().resources) {
@@ -110,14 +110,14 @@ void add_raw(const Place& place, std::string_view encoded, std::vector<KafkaMess
         } else {
           append_json(body, value);
         }
-        messages.push_back({place.first, place.second, std::move(value), 1});
+        if (!messages.add({place.first, place.second, std::move(value), 1})) return;
       }
     }
   }
 }
 
 Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place,
-                      std::string encoded, std::vector<KafkaMessage>& messages) {
+                      std::string encoded, OutputList<KafkaMessage>& messages) {
   const size_t items = otlp::count_items(signal, encoded);
   std::string value;
   switch (encoding) {
@@ -130,22 +130,23 @@ Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place
     case Encoding::jaeger_proto:
     case Encoding::jaeger_json: {
       const auto form = encoding == Encoding::jaeger_proto ? JaegerForm::proto : JaegerForm::json;
-      for (JaegerMessage& span : jaeger_spans_of(encoded, form)) {
-        messages.push_back({place.first, std::move(span.trace_id), std::move(span.span), 1});
+      for (JaegerMessage& span : jaeger_spans_of(encoded, form, messages.budget())) {
+        if (!messages.add({place.first, std::move(span.trace_id), std::move(span.span), 1})) break;
       }
       return {};
     }
     case Encoding::zipkin_proto:
     case Encoding::zipkin_json: {
       const auto form = encoding == Encoding::zipkin_proto ? ZipkinForm::proto : ZipkinForm::json;
-      TRY(value, zipkin_spans_of(encoded, form));
+      TRY(value, zipkin_spans_of(encoded, form, messages.budget()));
       break;
     }
     case Encoding::raw:
       add_raw(place, encoded, messages);
       return {};
   }
-  messages.push_back({place.first, place.second, std::move(value), items, std::move(encoded)});
+  // The callers ask the budget whether it has fit.
+  (void)messages.add({place.first, place.second, std::move(value), items, std::move(encoded)});
   return {};
 }
 
@@ -185,7 +186,8 @@ Result<MessageSettings> message_settings_of(const Arguments& arguments, otlp::Si
   return settings;
 }
 
-Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings) {
+Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings,
+                                    OutputBudget& budget) {
   KafkaMessages made;
   for (const std::string& name : settings.headers) {
     for (std::string& value : all_metadata_of(request, name)) {
@@ -198,20 +200,27 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
     usual.first = std::move(topic);
     effective.topic_from_attribute.clear();
   }
+  OutputList<KafkaMessage> messages(budget);
   for (auto& [place, encoded] : parts_of(request, usual, effective)) {
-    TRY(add_messages(request.signal, settings.encoding, place, std::move(encoded), made.messages));
+    TRY(add_messages(request.signal, settings.encoding, place, std::move(encoded), messages));
+    if (budget.is_exceeded()) break;
   }
+  made.messages = messages.take();
   return made;
 }
 
 Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
                                             Encoding encoding) {
   const std::string& encoded = encoding == Encoding::otlp_proto ? message.value : message.source;
-  std::vector<KafkaMessage> halves;
+  // The whole has fit into a budget. The halves have its topic, key and resource twice, and
+  // Zipkin's spans are charged twice.
+  OutputBudget budget(4 * (sizeof message + message.bytes()));
+  OutputList<KafkaMessage> halves(budget);
   for (otlp::Part& part : otlp::split(signal, encoded, (message.items + 1) / 2))
     TRY(add_messages(signal, encoding, {message.topic, message.key}, std::move(part.encoded),
                      halves));
-  return halves;
+  if (budget.is_exceeded()) return fail("the halves of the message are too large");
+  return halves.take();
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "components/otelcol/exporter/kafka/arguments.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
 
 namespace alloy::otelcol::exporter_kafka {
@@ -48,13 +49,16 @@ struct KafkaMessage {
   size_t items = 0;
   // The OTLP of several items, if the value has another encoding. Halves are made from it.
   std::string source = {};
+
+  size_t bytes() const { return topic.size() + key.size() + value.size() + source.size(); }
 };
 
 struct KafkaMessages {
   std::vector<KafkaMessage> messages;  // The same request always gives the same ones.
   std::vector<std::pair<std::string, std::string>> headers;  // Headers for each message.
 };
-Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings);
+Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings,
+                                    OutputBudget& budget);
 // Returns two messages with the topic and key of one that has several items.
 Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
                                             Encoding encoding);

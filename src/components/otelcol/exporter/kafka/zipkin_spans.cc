@@ -240,10 +240,11 @@ std::string write_json(const ZipkinSpan& span) {
 
 }  // namespace
 
-Result<std::string> zipkin_spans_of(std::string_view traces, ZipkinForm form) {
+Result<std::string> zipkin_spans_of(std::string_view traces, ZipkinForm form,
+                                    OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(traces, scratch);
-  std::string spans;
+  OutputText spans(budget);
   for (const auto& resource : telemetry.read().resources) {
     Tags resource_tags;
     for (const otlp::KeyValue& pair : resource.read().resource.read().attributes) {
@@ -251,22 +252,22 @@ Result<std::string> zipkin_spans_of(std::string_view traces, ZipkinForm form) {
     }
     const std::string service = service_of(resource_tags);
     for (const auto& scope : resource.read().scopes) {
+      if (scope.read().items.empty()) continue;
       const otlp::Scope& library = scope.read().scope.read();
       Tags tags = resource_tags;
       if (!library.name.empty()) tags["otel.library.name"] = library.name;
       if (!library.version.empty()) tags["otel.library.version"] = library.version;
       for (const auto& span : scope.read().items) {
         TRY(const ZipkinSpan converted, convert(span.read(), service, tags));
-        if (form == ZipkinForm::proto) {
-          spans += write_proto(converted);
-        } else {
-          spans += (spans.empty() ? "[" : ",") + write_json(converted);
-        }
+        const std::string one = form == ZipkinForm::proto
+                                    ? write_proto(converted)
+                                    : (spans.empty() ? "[" : ",") + write_json(converted);
+        if (!spans.add(one)) return std::string();
       }
     }
   }
-  if (form == ZipkinForm::json) spans += spans.empty() ? "[]" : "]";
-  return spans;
+  if (form == ZipkinForm::json && !spans.add(spans.empty() ? "[]" : "]")) return std::string();
+  return spans.take();
 }
 
 }  // namespace alloy::otelcol::exporter_kafka

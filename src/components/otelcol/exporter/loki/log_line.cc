@@ -88,6 +88,9 @@ void append_json_line(const LineParts& parts, std::string& out) {
 // Pairs of logfmt; what is nested becomes one pair a leaf, with its path as the key.
 class LogfmtLine {
  public:
+  explicit LogfmtLine(OutputBudget& budget) : budget_(budget) {}
+
+  bool is_whole() const { return is_whole_; }
   void add(std::string key, std::string value) {
     pairs_.push_back({std::move(key), std::move(value), LogfmtNull::quoted});
   }
@@ -103,6 +106,8 @@ class LogfmtLine {
     known->value = std::move(value);
   }
   void value(const std::string& key, const AnyValue& value) {
+    is_whole_ = is_whole_ && (key.size() <= usual_key_bytes_max || budget_.take(key.size()));
+    if (!is_whole_) return;
     switch (value.kind()) {
       case AnyKind::none:
         return;
@@ -111,6 +116,7 @@ class LogfmtLine {
       case AnyKind::array: {
         int index = 0;
         for (const AnyValue& element : value.as_array()) {
+          if (!is_whole_) return;
           this->value(fmt::format("{}_{}", key, index++), element);
         }
         return;
@@ -125,6 +131,7 @@ class LogfmtLine {
   }
   void map(const std::string& prefix, const Attributes& map) {
     for (const KeyValue& pair : map) {
+      if (!is_whole_) return;
       value(prefix.empty() ? std::string(pair.key) : fmt::format("{}_{}", prefix, pair.key),
             pair.value);
     }
@@ -139,7 +146,12 @@ class LogfmtLine {
     std::string value;
     LogfmtNull null;
   };
+  // Shorter keys are free, so that one bad record doesn't take the rest of its batch with it.
+  static constexpr size_t usual_key_bytes_max = 128;
+
+  OutputBudget& budget_;
   std::vector<Pair> pairs_;
+  bool is_whole_ = true;
 };
 
 // A text that is logfmt itself keeps its pairs.
@@ -160,9 +172,9 @@ void add_body(const AnyValue& body, LogfmtLine& line) {
   for (const auto& pair : pairs) line.copy(pair.key, pair.value);
 }
 
-void append_logfmt_line(const LineParts& parts, std::string& out) {
+bool append_logfmt_line(const LineParts& parts, std::string& out, OutputBudget& budget) {
   const otlp::LogRecord& record = parts.record;
-  LogfmtLine line;
+  LogfmtLine line(budget);
   add_body(record.body, line);
   const auto add = [&line](std::string_view key, std::string value) {
     if (!value.empty()) line.replace_or_add(key, std::move(value));
@@ -180,7 +192,8 @@ void append_logfmt_line(const LineParts& parts, std::string& out) {
     }
     line.map("instrumentation_scope_attribute", parts.scope.attributes);
   }
-  line.append_to(out);
+  if (line.is_whole()) line.append_to(out);
+  return line.is_whole();
 }
 
 }  // namespace
@@ -217,15 +230,15 @@ void append_json_value(const AnyValue& value, std::string& out) {
   }
 }
 
-void append_line(const LineParts& parts, LineFormat format, std::string& out) {
-  switch (format) {
-    case LineFormat::json:
-      return append_json_line(parts, out);
-    case LineFormat::logfmt:
-      return append_logfmt_line(parts, out);
-    case LineFormat::raw:
-      return parts.record.body.append_text(out);
+bool append_line(const LineParts& parts, LineFormat format, std::string& out,
+                 OutputBudget& budget) {
+  if (format == LineFormat::logfmt) return append_logfmt_line(parts, out, budget);
+  if (format == LineFormat::json) {
+    append_json_line(parts, out);
+  } else {
+    parts.record.body.append_text(out);
   }
+  return true;
 }
 
 }  // namespace alloy::otelcol::exporter_loki

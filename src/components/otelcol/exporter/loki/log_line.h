@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol::exporter_loki {
@@ -17,7 +18,9 @@ struct LineParts {
   const otlp::Scope& scope;
 };
 
-void append_line(const LineParts& parts, LineFormat format, std::string& out);
+// In logfmt, each member of a map repeats the keys above it. It returns false if the budget has no
+// room for these.
+bool append_line(const LineParts& parts, LineFormat format, std::string& out, OutputBudget& budget);
 
 // Writes a value as Go's encoding/json does: names are sorted, and < > & are escaped.
 void append_json_value(const otlp::AnyValue& value, std::string& out);

@@ -4,6 +4,7 @@
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/log_batch_builder.h"
@@ -39,6 +40,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
         metrics_(options.metrics),
+        limits_(OutputLimits::of(options.services)),
         not_logs_(options.metrics.counter("otelcol_exporter_loki_ignored_items_total",
                                           "Items that came here and aren't log records.",
                                           flow::left_out(flow::logs, "other_signal"))),
@@ -46,11 +48,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
                                           "Log records that came here.", flow::in(flow::logs))),
         converted_(options.metrics.counter("otelcol_exporter_loki_entries_processed",
                                            "Log records that became entries.",
-                                           flow::out(flow::logs))) {
-    // Every record can be converted, so this one stays 0.
-    options.metrics.counter("otelcol_exporter_loki_entries_failed",
-                            "Log records that could not become entries.");
-  }
+                                           flow::out(flow::logs))),
+        failed_(options.metrics.counter("otelcol_exporter_loki_entries_failed",
+                                        "Log records that could not become entries.",
+                                        flow::lost(flow::logs, "too_large"))) {}
 
   void configure(Arguments arguments) { fanout_.set_receivers(std::move(arguments.forward_to)); }
 
@@ -61,7 +62,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       return {};
     }
     // Each line has the resource, so this is known before the first one is made.
-    otlp::RequestBudget budget(batch.encoded.size());
+    otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
     if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch));
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
@@ -73,7 +74,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     size_t bytes = 0;  // The size of the lines in the builder.
     const int64_t now = clock_.wall().time_since_epoch().count();
     received_.add(static_cast<double>(batch.items));
-    converted_.add(static_cast<double>(batch.items));
+    OutputBudget for_keys(limits_.bytes_for_whole(batch.encoded.size()));
     const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(batch.encoded, scratch);
     for (const auto& resource_logs : logs.read().resources) {
       const otlp::Attributes& resource = resource_logs.read().resource.read().attributes;
@@ -81,8 +82,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         const otlp::Scope& scope = scope_logs.read().scope.read();
         for (const auto& record : scope_logs.read().items) {
           scratch_of_record.reset();
-          bytes += add(record.read(), resource, scope, scratch_of_record, builder);
-          if (bytes < batch_bytes_max) continue;
+          bytes += add(record.read(), resource, scope, scratch_of_record, for_keys, builder);
+          if (bytes < std::min(batch_bytes_max, limits_.piece_bytes)) continue;
           TRY(pass_part(builder, batch.delivery, parts++, now));
           builder.clear();
           bytes = 0;
@@ -113,11 +114,14 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   // Returns the size of the line.
   size_t add(const otlp::LogRecord& record, const otlp::Attributes& resource,
-             const otlp::Scope& scope, Scratch& scratch, LogBatchBuilder& builder) {
+             const otlp::Scope& scope, Scratch& scratch, OutputBudget& for_keys,
+             LogBatchBuilder& builder) {
     const LabelledRecord labelled = label_record(record, resource, scratch);
     std::string line;
-    append_line({record, labelled.attributes, labelled.resource, scope},
-                format_of(record.attributes, resource), line);
+    const bool fits = append_line({record, labelled.attributes, labelled.resource, scope},
+                                  format_of(record.attributes, resource), line, for_keys);
+    (fits ? converted_ : failed_).add();
+    if (!fits) return 0;
     uint64_t time = record.time_unix_nano;
     if (time == 0) time = record.observed_time_unix_nano;
     if (time == 0) time = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
@@ -134,9 +138,11 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   SeriesStore& store_;
   Clock& clock_;
   MetricRegistry& metrics_;
+  const OutputLimits limits_;
   Counter& not_logs_;
   Counter& received_;
   Counter& converted_;
+  Counter& failed_;
   LogsFanout fanout_;
   const std::array<char, 256> part_marks_ = {};  // Their addresses stand for the parts of a batch.
 };

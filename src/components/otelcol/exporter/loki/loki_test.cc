@@ -21,7 +21,8 @@ std::string line_of(std::string_view body, LineFormat format) {
   attributes.set(scratch, "n", otlp::AnyValue::integer(7));
   const otlp::Attributes resource;
   std::string line;
-  append_line({record, attributes, resource, {}}, format, line);
+  OutputBudget budget(1 << 20);
+  CHECK(append_line({record, attributes, resource, {}}, format, line, budget));
   return line;
 }
 
@@ -44,7 +45,8 @@ TEST_CASE("a body of pairs keeps them, and the record's own values replace them"
   record.body = body;
   record.severity_text = "null";
   std::string line;
-  append_line({record, {}, {}, {}}, LineFormat::logfmt, line);
+  OutputBudget budget(1 << 20);
+  CHECK(append_line({record, {}, {}, {}}, LineFormat::logfmt, line, budget));
   CHECK(line == "severity=\"null\" n=2e+06");
 }
 

@@ -124,14 +124,14 @@ class SimpleSchemaMapping final : public DocumentMapping {
         traces_{pattern_or_default(given.traces_index, "traces"), given.traces_index_fallback,
                 strftime_format_of(given.traces_index_time_format)} {}
 
-  void add(const ItemOrigin& origin, const otlp::LogRecord& record,
-           std::vector<BulkDocument>& documents) const override {
-    documents.push_back(
+  bool add(const ItemOrigin& origin, const otlp::LogRecord& record,
+           OutputList<BulkDocument>& documents) const override {
+    return documents.add(
         {logs_.of(origin, record.attributes), log_document(origin, record, stream_)});
   }
-  void add(const ItemOrigin& origin, const otlp::Span& span,
-           std::vector<BulkDocument>& documents) const override {
-    documents.push_back(
+  bool add(const ItemOrigin& origin, const otlp::Span& span,
+           OutputList<BulkDocument>& documents) const override {
+    return documents.add(
         {traces_.of(origin, span.attributes), span_document(origin, span, stream_)});
   }
 

@@ -83,11 +83,15 @@ Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) {
 const Series* Converter::series(std::string_view suffix, const Labels& labels,
                                 std::string_view extra_name, std::string_view extra_value) {
   if (budget_.is_exceeded()) return nullptr;
-  // The texts of labels are kept once for all series, so they cost time and little memory.
+  // The texts of labels are kept once for all series, so they cost time and little memory. But they
+  // are sent with each series, so what is beyond the size of real ones counts in full.
   constexpr size_t reads_per_copy = 16;
+  constexpr size_t usual_bytes_max = 4 << 10;
   size_t bytes = name_.size();
   for (const auto& [label, value] : labels) bytes += label.size() + value.size() + sizeof(Label);
-  if (!budget_.add_repeated(sizeof(OfferedSample) + bytes / reads_per_copy)) return nullptr;
+  const size_t usual = std::min(bytes, usual_bytes_max);
+  if (!budget_.add_repeated(sizeof(OfferedSample) + usual / reads_per_copy + bytes - usual))
+    return nullptr;
   const std::string name = name_ + std::string(suffix);
   LabelBuilder builder;
   for (const auto& [label, value] : labels) builder.set(label, value);

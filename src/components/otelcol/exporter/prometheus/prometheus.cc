@@ -6,6 +6,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/otlp/batch_cost.h"
@@ -21,6 +22,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         clock_(options.clock),
         metrics_(options.metrics),
         stability_min_(options.stability_min),
+        limits_(OutputLimits::of(options.services)),
         times_(store_),
         fanout_(options.metrics),
         dropped_(options.metrics.counter("otelcol_exporter_prometheus_dropped_points_total",
@@ -61,7 +63,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
-    Converter converter(store_, *arguments, otlp::RequestBudget(batch.encoded.size()));
+    Converter converter(store_, *arguments, limits_.budget_to_convert(batch.encoded.size()));
     Result<> converted = otlp::check_cost(batch);
     if (converted) converted = converter.add(metrics.read());
     if (!converted) {
@@ -94,6 +96,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Clock& clock_;
   MetricRegistry& metrics_;
   const Stability stability_min_;
+  const OutputLimits limits_;
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;

@@ -5,6 +5,7 @@
 
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
+#include "components/otelcol/shared/testing/test_large_resource.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "wire/otlp_json.h"
 
@@ -282,6 +283,16 @@ TEST_CASE("a request whose labels would be too much is refused") {
   CHECK(sent.error().kind() == ErrorKind::invalid);
   CHECK(bridge.exporter.harness().metric("otelcol_processor_rejected_items_total") == 200);
   CHECK(bridge.next->times.empty());
+}
+
+TEST_CASE("a long label counts once for each bucket") {
+  const auto with_label = [](size_t bytes) {
+    RunningBridge bridge("");
+    const std::string encoded = histogram_with_long_label(bytes, 2000);
+    return send_encoded(bridge.exporter.harness(), otlp::Signal::metrics, encoded).has_value();
+  };
+  CHECK(with_label(100));
+  CHECK_FALSE(with_label(100'000));
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus

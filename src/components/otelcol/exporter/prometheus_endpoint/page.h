@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/protobuf.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_point.h"
@@ -11,17 +12,37 @@
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
 struct PageStyle {
+  bool is_protobuf = false;
   bool is_open_metrics = false;
   bool has_timestamps = false;
   bool escapes_names = false;  // Names may have characters that the scraper doesn't allow.
 };
 
+// Makes a page piece by piece, because its lines may be far more than the points that it shows.
+class Page {
+ public:
+  Page(std::vector<ServedFamily> families, PageStyle style)
+      : families_(std::move(families)), style_(style) {}
+
+  std::string next_piece();
+  bool is_done() const { return family_ == families_.size(); }
+
+ private:
+  std::vector<ServedFamily> families_;
+  PageStyle style_;
+  // These say what comes next.
+  size_t family_ = 0;
+  size_t point_ = 0;
+};
+
 // Only OpenMetrics has exemplars. Of a native histogram, text has the count and the sum.
-void append_family_text(std::string_view name, const ServedFamily& family, PageStyle style,
-                        std::string& out);
-// Appends an io.prometheus.client.MetricFamily behind its size.
-void append_family_message(std::string_view name, const ServedFamily& family, PageStyle style,
-                           std::string& out);
+void append_head_text(const ServedFamily& family, PageStyle style, std::string& out);
+void append_point_text(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
+                       std::string& out);
+// The head and the points together are an io.prometheus.client.MetricFamily behind its size.
+void append_head_message(const ServedFamily& family, PageStyle style, std::string& out);
+void append_point_message(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
+                          std::string& out);
 
 // Calls `visit(name, value)` for each label.
 template <class Visitor>

@@ -113,24 +113,33 @@ PackedLabels with_escaped_names(const PackedLabels& labels) {
 
 }  // namespace
 
-void append_family_message(std::string_view name, const ServedFamily& family, PageStyle style,
-                           std::string& out) {
+void append_head_message(const ServedFamily& family, PageStyle style, std::string& out) {
   // The index is our MetricType.
   constexpr std::array<uint64_t, 4> types = {0, 1, 4, 2};
-  std::string message;
+  std::string head;
   protobuf::append_bytes_field(
-      message, 1, style.escapes_names ? escape_name(name, NameOf::metric) : std::string(name));
-  protobuf::append_bytes_field(message, 2, family.help);
-  protobuf::append_varint_field(message, 3, types[static_cast<size_t>(family.type)]);
-  for (const auto& [own, point] : family.points) {
-    PackedLabels labels = own + point.description;
-    if (style.escapes_names) labels = with_escaped_names(labels);
-    ProtobufWriter fields = metric_fields(family.type, point);
-    if (style.has_timestamps) fields.number(6, point.time_ns / 1'000'000);
-    protobuf::append_bytes_field(message, 4, behind_labels(labels, fields));
+      head, 1, style.escapes_names ? escape_name(family.name, NameOf::metric) : family.name);
+  protobuf::append_bytes_field(head, 2, family.help);
+  protobuf::append_varint_field(head, 3, types[static_cast<size_t>(family.type)]);
+  // The size comes first, so each point is written twice instead of being kept.
+  size_t size = head.size();
+  std::string written;
+  for (const auto& point : family.points) {
+    written.clear();
+    append_point_message(family, *point, style, written);
+    size += written.size();
   }
-  protobuf::append_varint(out, message.size());
-  out += message;
+  protobuf::append_varint(out, size);
+  out += head;
+}
+
+void append_point_message(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
+                          std::string& out) {
+  PackedLabels labels = point.labels + point.point.description;
+  if (style.escapes_names) labels = with_escaped_names(labels);
+  ProtobufWriter fields = metric_fields(family.type, point.point);
+  if (style.has_timestamps) fields.number(6, point.point.time_ns / 1'000'000);
+  protobuf::append_bytes_field(out, 4, behind_labels(labels, fields));
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

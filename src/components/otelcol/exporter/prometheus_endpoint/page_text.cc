@@ -115,11 +115,13 @@ class FamilyText {
 
 }  // namespace
 
-void append_family_text(std::string_view name, const ServedFamily& family, PageStyle style,
-                        std::string& out) {
-  FamilyText text(name, style, out);
-  text.add_head(family);
-  for (const auto& [labels, point] : family.points) text.add_point(family.type, labels, point);
+void append_head_text(const ServedFamily& family, PageStyle style, std::string& out) {
+  FamilyText(family.name, style, out).add_head(family);
+}
+
+void append_point_text(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
+                       std::string& out) {
+  FamilyText(family.name, style, out).add_point(family.type, point.labels, point.point);
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

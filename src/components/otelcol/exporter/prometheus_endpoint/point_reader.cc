@@ -1,7 +1,6 @@
 #include "components/otelcol/exporter/prometheus_endpoint/point_reader.h"
 
 #include "components/otelcol/exporter/prometheus_endpoint/point_values.h"
-#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 namespace {
@@ -33,8 +32,8 @@ LabelMap identity_of(const otlp::Attributes& resource) {
 
 class PointReader {
  public:
-  PointReader(const Labelling& labelling, size_t request_bytes)
-      : labelling_(labelling), budget_(request_bytes) {
+  PointReader(const Labelling& labelling, otlp::RequestBudget budget)
+      : labelling_(labelling), budget_(budget) {
     for (const auto& [name, value] : labelling.const_labels)
       constant_[labelling.naming.label_name(name)] = value;
     read_.target_info = {
@@ -169,10 +168,11 @@ class PointReader {
 
 }  // namespace
 
-Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling) {
+Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling,
+                                otlp::RequestBudget budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
-  PointReader reader(labelling, encoded.size());
+  PointReader reader(labelling, budget);
   for (const auto& resource : metrics.read().resources) reader.add_resource(resource.read());
   return reader.finish();
 }

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
 #include "components/otelcol/exporter/prometheus_endpoint/served_point.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
@@ -44,6 +45,7 @@ struct ReadRequest {
 };
 
 // Fails if the resources, which each point repeats, make the result too large.
-Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling);
+Result<ReadRequest> read_points(std::string_view encoded, const Labelling& labelling,
+                                otlp::RequestBudget budget);
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

@@ -94,7 +94,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   explicit Input(const Options& options)
       : ExportedReceiver(options.global_id() + ".input"),
         metrics_(options.metrics),
-        served_(options.clock),
+        limits_(OutputLimits::of(options.services)),
+        served_(options.clock, limits_),
         taken_(options.metrics.counter("otelcol_exporter_prometheus_endpoint_points_total",
                                        "Data points that were taken to be served.",
                                        flow::out(flow::metrics))) {}
@@ -119,32 +120,56 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     if (batch.signal != otlp::Signal::metrics)
       return data_error(batch, "telemetry type is not supported");
     TRY(otlp::check_cost(batch));
-    TRY(ReadRequest read, read_points(batch.encoded, *labelling_.get()));
-    size_t conflicts = 0;
-    for (ReadMetric& metric : read.metrics) conflicts += served_.add(std::move(metric));
-    served_.add(std::move(read.target_info));
-    count_dropped("delta", read.deltas);
-    count_dropped("invalid", read.invalid);
-    count_dropped("type_conflict", conflicts);
-    const size_t dropped = read.deltas + read.invalid + conflicts;
+    TRY(ReadRequest read, read_points(batch.encoded, *labelling_.get(),
+                                      limits_.budget_to_convert(batch.encoded.size())));
+    ServedSeries::Dropped points;
+    for (ReadMetric& metric : read.metrics) served_.add(std::move(metric), points);
+    ServedSeries::Dropped descriptions;  // They are no points of the batch.
+    served_.add(std::move(read.target_info), descriptions);
+    const size_t dropped =
+        count_dropped("delta", read.deltas) + count_dropped("invalid", read.invalid) +
+        count_dropped("type_conflict", points.type_conflict) +
+        count_dropped("too_large", points.too_large) + count_dropped("page_full", points.page_full);
     taken_.add(static_cast<double>(batch.items - std::min(dropped, batch.items)));
     return {};
   }
 
-  void count_dropped(const char* reason, size_t points) {
-    if (points == 0) return;
+  size_t count_dropped(const char* reason, size_t points) {
+    if (points == 0) return 0;
     metrics_
         .counter("otelcol_exporter_prometheus_endpoint_dropped_points_total",
                  "Data points that can't be served.", flow::lost(flow::metrics),
                  {{"reason", reason}})
         .add(static_cast<double>(points));
+    return points;
   }
 
   MetricRegistry& metrics_;
+  const OutputLimits limits_;
   ServedSeries served_;
   Current<Labelling> labelling_;
   Counter& taken_;
 };
+
+struct Scrape {
+  Page page;
+  std::optional<GzipStream> packer = std::nullopt;
+
+  std::string next_piece() {
+    std::string piece = page.next_piece();
+    if (!packer) return piece;
+    piece = packer->add(piece);
+    return page.is_done() ? piece + packer->finish() : piece;
+  }
+};
+
+Task<Result<>> send_page(std::shared_ptr<Scrape> scrape, std::string piece,
+                         std::shared_ptr<net::BodyWriter> writer) {
+  for (;; piece = scrape->next_piece()) {
+    if (!piece.empty()) CO_TRY(co_await writer->write(std::exchange(piece, {})));
+    if (scrape->page.is_done()) co_return Result<>();
+  }
+}
 
 Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments arguments,
                                         net::ServerRequest request) {
@@ -152,24 +177,26 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   auto [format, content_type] = accepted_metrics_format(
       request.headers.get("Accept"),
       arguments.enable_open_metrics ? OpenMetrics::offered : OpenMetrics::not_offered);
-  const PageStyle style{.is_open_metrics = format == MetricsFormat::open_metrics,
+  const PageStyle style{.is_protobuf = format == MetricsFormat::protobuf,
+                        .is_open_metrics = format == MetricsFormat::open_metrics,
                         .has_timestamps = arguments.send_timestamps,
                         .escapes_names = !content_type.ends_with("allow-utf-8")};
   // The type ends with the way of escaping that the scraper wants, but there is only this one.
   if (style.escapes_names)
     content_type = content_type.substr(0, content_type.rfind('=')) + "=underscores";
-  const auto append =
-      format == MetricsFormat::protobuf ? append_family_message : append_family_text;
+  const auto scrape = std::make_shared<Scrape>(Scrape{Page(input->served().snapshot(), style)});
   net::ServerResponse response;
-  input->served().visit([&](std::string_view name, const ServedFamily& family) {
-    append(name, family, style, response.body);
-  });
-  if (style.is_open_metrics) response.body += "# EOF\n";
   response.headers.set("Content-Type", content_type);
   if (net::takes_coding(request.headers.get("Accept-Encoding"), "gzip")) {
     response.headers.set("Content-Encoding", "gzip");
-    response.body = gzip(response.body);
+    scrape->packer.emplace();
   }
+  response.body = scrape->next_piece();
+  if (scrape->page.is_done()) co_return response;
+  response.stream =
+      [scrape, first = std::exchange(response.body, {})](std::shared_ptr<net::BodyWriter> writer) {
+        return send_page(scrape, first, std::move(writer));
+      };
   co_return response;
 }
 

@@ -1,4 +1,6 @@
 #include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
+#include "components/otelcol/exporter/prometheus_endpoint/served_series.h"
+#include "components/otelcol/shared/testing/test_large_resource.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
 #include "wire/protobuf_histogram.h"
@@ -86,6 +88,43 @@ TEST_CASE("otelcol.exporter.prometheus_endpoint serves the newest value until it
   f.send(gauge("c", R"("flags":1)"));
   CHECK(f.page().empty());
   CHECK(f.endpoint.fetch("GET", "/other", "").status == 404);
+}
+
+TEST_CASE(
+    "otelcol.exporter.prometheus_endpoint streams a long page, without a point that is too long") {
+  Fixture f;
+  for (const std::string& encoded :
+       {histogram_with_long_label(1'000'000, 2000, "huge"),
+        histogram_with_long_label(1000, 400, "a"), histogram_with_long_label(1000, 400, "b")}) {
+    REQUIRE(f.endpoint.harness.exports<ConsumerExports>()->input->receive(
+        {.signal = otlp::Signal::metrics, .encoded = encoded, .items = 1}));
+  }
+  CHECK(f.endpoint.harness.metric("otelcol_exporter_prometheus_endpoint_dropped_points_total") ==
+        1);
+  const std::string page = f.page();
+  CHECK(std::ranges::count(page, '\n') == 2 * (2 + 401 + 2));
+  // The client unpacks the body.
+  CHECK((f.endpoint.fetch("GET", "/metrics", "", {{"Accept-Encoding", "gzip"}}).body == page));
+  CHECK(f.endpoint.exchange("GET /metrics HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n\r\n")
+            .contains("Content-Encoding: gzip"));
+}
+
+TEST_CASE("a full page takes new values, and new series when old ones have expired") {
+  using namespace exporter_prometheus_endpoint;
+  ManualClock clock;
+  ServedSeries served(clock, {.page_bytes = 25'000});
+  served.set_expiration(1min);
+  ServedSeries::Dropped dropped;
+  const auto add = [&](const char* name) {
+    auto read = read_points(histogram_with_long_label(1000, 7, name), {}, otlp::RequestBudget());
+    served.add(std::move(read.value().metrics.at(0)), dropped);
+  };
+  for (const char* name : {"a", "b", "c", "a", "b"}) add(name);
+  CHECK(dropped.page_full == 1);
+  CHECK(served.snapshot().size() == 2);
+  clock.advance(1min);
+  add("c");
+  CHECK(served.snapshot().at(0).name == "c");
 }
 
 TEST_CASE("a served name follows the strategy") {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -42,12 +41,18 @@ struct ServedPoint {
   PackedLabels description;  // These labels may change without making it another series.
 };
 
-struct ServedFamily {
-  MetricType type = MetricType::gauge;
-  std::string help;
-  std::map<PackedLabels, ServedPoint> points;
+// A scrape shares it with the table of series, so it never changes.
+struct LabelledPoint {
+  PackedLabels labels;
+  ServedPoint point;
+  size_t page_bytes = 0;  // This is about the size of its lines.
 };
 
-using ServedFamilies = std::map<std::string, ServedFamily, std::less<>>;  // The key is the name.
+struct ServedFamily {
+  std::string name;
+  MetricType type = MetricType::gauge;
+  std::string help;
+  std::vector<std::shared_ptr<const LabelledPoint>> points = {};
+};
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

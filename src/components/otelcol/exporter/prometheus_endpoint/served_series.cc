@@ -1,51 +1,98 @@
 #include "components/otelcol/exporter/prometheus_endpoint/served_series.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
+namespace {
+
+// Each line has the name and all labels. The memory of a point counts too.
+size_t page_bytes_of(std::string_view name, const PackedLabels& labels, const ServedPoint& point) {
+  constexpr size_t numbers_bytes = 32;
+  const size_t lines = point.steps.empty() ? 1 : point.steps.size() + 2;
+  size_t bytes = sizeof(LabelledPoint) +
+                 lines * (name.size() + labels.size() + point.description.size() + numbers_bytes);
+  if (point.exemplar) bytes += point.exemplar->labels.size();
+  for (const ServedStep& step : point.steps)
+    if (step.exemplar) bytes += step.exemplar->labels.size();
+  if (point.native)
+    bytes += sizeof(int64_t) *
+             (point.native->positive_deltas.size() + point.native->negative_deltas.size());
+  return bytes;
+}
+
+}  // namespace
 
 void ServedSeries::set_expiration(Duration expiration) {
   const MutexLock lock(mutex_);
   expiration_ = expiration;
 }
 
-size_t ServedSeries::add(ReadMetric metric) {
-  if (metric.points.empty()) return 0;
+void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
+  if (metric.points.empty()) return;
   const SteadyTime now = clock_.steady();
   const MutexLock lock(mutex_);
   // Memory must not grow while nobody scrapes.
   if (now - tidied_at_ >= expiration_) remove_expired(now);
-  ServedFamily& family = families_[metric.name];
-  if (family.points.empty()) family = {.type = metric.type, .help = std::move(metric.help)};
-  if (family.type != metric.type) return metric.points.size();
+  const auto [named, is_new] =
+      families_.try_emplace(metric.name, Family{metric.type, std::move(metric.help)});
+  Family& family = named->second;
+  if (family.type != metric.type) {
+    dropped.type_conflict += metric.points.size();
+    return;
+  }
+  const size_t head_bytes = metric.name.size() + family.help.size();
+  if (is_new) page_bytes_ += head_bytes;
   for (auto& [labels, point, is_gone] : metric.points) {
-    const auto newest = family.points.try_emplace(std::move(labels)).first;
-    if (point.time_ns < newest->second.time_ns) continue;
-    if (is_gone) {
-      family.points.erase(newest);
+    auto known = family.points.find(labels);
+    const LabelledPoint* const former =
+        known == family.points.end() ? nullptr : known->second.get();
+    if (former != nullptr && point.time_ns < former->point.time_ns) continue;
+    const size_t bytes = is_gone ? 0 : page_bytes_of(metric.name, labels, point);
+    const size_t total = page_bytes_ - (former != nullptr ? former->page_bytes : 0) + bytes;
+    if (bytes > limits_.point_bytes) {
+      ++dropped.too_large;
+    } else if (total > limits_.page_bytes && total > page_bytes_) {
+      ++dropped.page_full;
     } else {
-      newest->second = std::move(point);
-      newest->second.arrival = now;
+      page_bytes_ = total;
+      if (former != nullptr) known = family.points.erase(known);
+      if (is_gone) continue;
+      point.arrival = now;
+      const auto newest = std::make_shared<const LabelledPoint>(
+          LabelledPoint{std::move(labels), std::move(point), bytes});
+      family.points.emplace_hint(known, newest->labels, newest);
     }
   }
-  return 0;
+  if (!family.points.empty()) return;
+  page_bytes_ -= head_bytes;
+  families_.erase(named);
 }
 
 void ServedSeries::clear() {
   const MutexLock lock(mutex_);
   families_.clear();
+  page_bytes_ = 0;
 }
 
-void ServedSeries::visit(
-    const std::function<void(std::string_view name, const ServedFamily&)>& write) {
+std::vector<ServedFamily> ServedSeries::snapshot() {
   const MutexLock lock(mutex_);
   remove_expired(clock_.steady());
-  for (const auto& [name, family] : families_) write(name, family);
+  std::vector<ServedFamily> all;
+  for (const auto& [name, family] : families_) {
+    all.push_back({name, family.type, family.help});
+    for (const auto& [labels, point] : family.points) all.back().points.push_back(point);
+  }
+  return all;
 }
 
 void ServedSeries::remove_expired(SteadyTime now) {
   const auto has_expired = [now, expiration = expiration_](const auto& each) {
-    return now - each.second.arrival >= expiration;
+    return now - each.second->point.arrival >= expiration;
   };
-  for (auto& [name, family] : families_) std::erase_if(family.points, has_expired);
+  page_bytes_ = 0;
+  for (auto& [name, family] : families_) {
+    std::erase_if(family.points, has_expired);
+    if (!family.points.empty()) page_bytes_ += name.size() + family.help.size();
+    for (const auto& [labels, point] : family.points) page_bytes_ += point->page_bytes;
+  }
   std::erase_if(families_, [](const auto& each) { return each.second.points.empty(); });
   tidied_at_ = now;
 }

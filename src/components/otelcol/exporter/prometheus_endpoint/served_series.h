@@ -1,33 +1,50 @@
 // The newest point of each series that has had one lately.
 #pragma once
 
-#include <functional>
+#include <map>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "components/otelcol/exporter/prometheus_endpoint/point_reader.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
 // It is thread-safe.
 class ServedSeries {
  public:
-  explicit ServedSeries(Clock& clock) : clock_(clock) {}
+  ServedSeries(Clock& clock, const OutputLimits& limits) : clock_(clock), limits_(limits) {}
+
+  // These count the points that are left out.
+  struct Dropped {
+    size_t type_conflict = 0;  // Their name has another type.
+    size_t too_large = 0;
+    size_t page_full = 0;
+  };
 
   void set_expiration(Duration expiration);
-  // Returns the number of points that it leaves out because their name has another type.
-  size_t add(ReadMetric metric);
+  void add(ReadMetric metric, Dropped& dropped);
   void clear();
-  // Calls `write` for each family, in the order of their names.
-  void visit(const std::function<void(std::string_view name, const ServedFamily&)>& write);
+  // Returns the families that have points, in the order of their names.
+  std::vector<ServedFamily> snapshot();
 
  private:
+  struct Family {
+    MetricType type = MetricType::gauge;
+    std::string help;
+    // Each key is the labels of its value.
+    std::map<std::string_view, std::shared_ptr<const LabelledPoint>> points = {};
+  };
+
   void remove_expired(SteadyTime now) REQUIRES(mutex_);
 
   Clock& clock_;
+  const OutputLimits limits_;
   Mutex mutex_;
   Duration expiration_ GUARDED_BY(mutex_){};
-  ServedFamilies families_ GUARDED_BY(mutex_);
+  std::map<std::string, Family, std::less<>> families_ GUARDED_BY(mutex_);
+  size_t page_bytes_ GUARDED_BY(mutex_) = 0;
   SteadyTime tidied_at_ GUARDED_BY(mutex_);
 };
 

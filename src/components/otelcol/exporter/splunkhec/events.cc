@@ -15,7 +15,7 @@ bool has_body(const otlp::LogRecord& record) {
 }
 
 HecEvent log_event(const otlp::Resource& resource, const otlp::LogRecord& record,
-                   const EventSettings& settings) {
+                   const EventSettings& settings, OutputBudget& budget) {
   Fields fields;
   if (!record.span_id.empty()) fields["span_id"] = json_text(to_hex(record.span_id));
   if (!record.trace_id.empty()) fields["trace_id"] = json_text(to_hex(record.trace_id));
@@ -26,7 +26,7 @@ HecEvent log_event(const otlp::Resource& resource, const otlp::LogRecord& record
     fields[settings.severity_number_field] = std::to_string(record.severity_number);
   }
   if (!record.event_name.empty()) fields["otel.log.name"] = json_text(record.event_name);
-  Origin origin(settings);
+  Origin origin(settings, budget);
   origin.take(resource.attributes, Origin::Values::as_they_are, fields);
   origin.take(record.attributes, Origin::Values::as_they_are, fields);
   std::string body;
@@ -40,7 +40,8 @@ HecEvent log_event(const otlp::Resource& resource, const otlp::LogRecord& record
   return {.json = origin.event(time, body, fields), .token = origin.token(), .items = 1};
 }
 
-void add_log_events(std::string_view encoded, const EventSettings& settings, HecEvents& out) {
+void add_log_events(std::string_view encoded, const EventSettings& settings,
+                    OutputList<HecEvent>& events, HecEvents& out) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
   for (const auto& resource : logs.read().resources) {
@@ -55,9 +56,10 @@ void add_log_events(std::string_view encoded, const EventSettings& settings, Hec
           ++out.refused;
           continue;
         }
-        HecEvent event = log_event(resource.read().resource.read(), record.read(), settings);
+        HecEvent event =
+            log_event(resource.read().resource.read(), record.read(), settings, events.budget());
         event.is_profile = is_profile;
-        out.events.push_back(std::move(event));
+        if (!events.add(std::move(event))) return;
       }
     }
   }
@@ -65,12 +67,13 @@ void add_log_events(std::string_view encoded, const EventSettings& settings, Hec
 
 }  // namespace
 
-HecEvents make_events(otlp::Signal signal, std::string_view encoded,
-                      const EventSettings& settings) {
-  HecEvents events;
+HecEvents make_events(otlp::Signal signal, std::string_view encoded, const EventSettings& settings,
+                      OutputBudget& budget) {
+  HecEvents made;
+  OutputList<HecEvent> events(budget);
   switch (signal) {
     case otlp::Signal::logs:
-      add_log_events(encoded, settings, events);
+      add_log_events(encoded, settings, events, made);
       break;
     case otlp::Signal::metrics:
       add_metric_events(encoded, settings, events);
@@ -79,7 +82,8 @@ HecEvents make_events(otlp::Signal signal, std::string_view encoded,
       add_span_events(encoded, settings, events);
       break;
   }
-  return events;
+  made.events = events.take();
+  return made;
 }
 
 }  // namespace alloy::otelcol::exporter_splunkhec

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_splunkhec {
@@ -34,6 +35,8 @@ struct HecEvent {
   std::string token;  // A token in the telemetry, which replaces the exporter's. Usually empty.
   bool is_profile = false;  // Splunk wants profiles in requests of their own.
   size_t items = 0;         // The number of spans, points or records in it.
+
+  size_t bytes() const { return json.size() + token.size(); }
 };
 
 struct HecEvents {
@@ -42,6 +45,7 @@ struct HecEvents {
   size_t disabled = 0;  // Items that the settings leave out.
 };
 
-HecEvents make_events(otlp::Signal signal, std::string_view encoded, const EventSettings& settings);
+HecEvents make_events(otlp::Signal signal, std::string_view encoded, const EventSettings& settings,
+                      OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_splunkhec

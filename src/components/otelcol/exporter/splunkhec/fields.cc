@@ -49,11 +49,13 @@ void append_value(const otlp::AnyValue& value, std::string& out) {
 }
 
 // Fields are flat: what is in maps gets longer names, and lists of anything but scalars are texts.
-void add_field(std::string name, const otlp::AnyValue& value, Fields& fields) {
+void add_field(std::string name, const otlp::AnyValue& value, Fields& fields,
+               OutputBudget& budget) {
   using otlp::AnyKind;
   if (value.is(AnyKind::map)) {
     for (const otlp::KeyValue& pair : value.as_map()) {
-      add_field(fmt::format("{}.{}", name, pair.key), pair.value, fields);
+      if (!budget.take(name.size())) return;
+      add_field(fmt::format("{}.{}", name, pair.key), pair.value, fields, budget);
     }
     return;
   }
@@ -100,7 +102,7 @@ void Origin::take(const otlp::Attributes& attributes, Values values, Fields& fie
     } else if (values == Values::texts) {
       fields[std::string(pair.key)] = json_text(pair.value.to_text());
     } else {
-      add_field(std::string(pair.key), pair.value, fields);
+      add_field(std::string(pair.key), pair.value, fields, budget_);
     }
   }
 }

@@ -18,8 +18,9 @@ std::string json_of(const otlp::AnyValue& value);
 
 class Origin {
  public:
-  explicit Origin(const EventSettings& settings)
+  Origin(const EventSettings& settings, OutputBudget& budget)
       : settings_(settings),
+        budget_(budget),
         source_(settings.source),
         source_type_(settings.source_type),
         index_(settings.index) {}
@@ -29,12 +30,16 @@ class Origin {
   enum class Values : unsigned char { as_they_are, texts };
   void take(const otlp::Attributes& attributes, Values values, Fields& fields);
 
+  size_t bytes() const {
+    return host_.size() + source_.size() + source_type_.size() + index_.size() + token_.size();
+  }
   const std::string& token() const { return token_; }
   // `event` is JSON; no time (0): Splunk sets it.
   std::string event(uint64_t time_unix_nano, std::string_view event, const Fields& fields) const;
 
  private:
   const EventSettings& settings_;
+  OutputBudget& budget_;
   std::string host_ = "unknown";
   std::string source_;
   std::string source_type_;
@@ -43,7 +48,9 @@ class Origin {
 };
 
 // The events of metrics and of spans; logs are events.cc's.
-void add_metric_events(std::string_view encoded, const EventSettings& settings, HecEvents& out);
-void add_span_events(std::string_view encoded, const EventSettings& settings, HecEvents& out);
+void add_metric_events(std::string_view encoded, const EventSettings& settings,
+                       OutputList<HecEvent>& out);
+void add_span_events(std::string_view encoded, const EventSettings& settings,
+                     OutputList<HecEvent>& out);
 
 }  // namespace alloy::otelcol::exporter_splunkhec

@@ -30,36 +30,35 @@ std::string json_number(const otlp::NumberValue& value) {
 
 // One value of a data point.
 struct NamedValue {
-  std::string name;
+  std::string suffix;          // It follows the name of the metric.
   std::string value;           // JSON
   std::string dimension = {};  // Besides those of the point; empty: none.
   std::string dimension_value = {};
 };
 
-std::vector<NamedValue> values_of(std::string_view name, const otlp::NumberDataPoint& point) {
+std::vector<NamedValue> values_of(const otlp::NumberDataPoint& point) {
   if (point.value.kind == otlp::NumberValue::Kind::none) return {};
-  return {{std::string(name), json_number(point.value)}};
+  return {{"", json_number(point.value)}};
 }
 
 // The sum, unless there is none, and the count.
 template <class Point>
-std::vector<NamedValue> totals_of(std::string_view name, const Point& point,
-                                  std::optional<double> sum) {
+std::vector<NamedValue> totals_of(const Point& point, std::optional<double> sum) {
   std::vector<NamedValue> values;
   if (sum && !std::isnan(*sum)) {
-    values.push_back({fmt::format("{}_sum", name), json_number(*sum)});
+    values.push_back({"_sum", json_number(*sum)});
   }
-  values.push_back({fmt::format("{}_count", name), std::to_string(point.count)});
+  values.push_back({"_count", std::to_string(point.count)});
   return values;
 }
 
-std::vector<NamedValue> values_of(std::string_view name, const otlp::HistogramDataPoint& point) {
-  std::vector<NamedValue> values = totals_of(name, point, point.sum);
+std::vector<NamedValue> values_of(const otlp::HistogramDataPoint& point) {
+  std::vector<NamedValue> values = totals_of(point, point.sum);
   if (point.bucket_counts.size() != point.explicit_bounds.size() + 1) return values;
   uint64_t total = 0;
   for (uint32_t i = 0; i < point.bucket_counts.size(); ++i) {
     total += point.bucket_counts[i];
-    values.push_back({fmt::format("{}_bucket", name), std::to_string(total), "le",
+    values.push_back({"_bucket", std::to_string(total), "le",
                       i < point.explicit_bounds.size()
                           ? wire::format_float(point.explicit_bounds[i])
                           : std::string("+Inf")});
@@ -68,16 +67,14 @@ std::vector<NamedValue> values_of(std::string_view name, const otlp::HistogramDa
 }
 
 // Splunk has no such histograms; their buckets become those of ordinary ones.
-std::vector<NamedValue> values_of(std::string_view name,
-                                  const otlp::ExponentialHistogramDataPoint& point) {
-  std::vector<NamedValue> values = totals_of(name, point, point.sum);
+std::vector<NamedValue> values_of(const otlp::ExponentialHistogramDataPoint& point) {
+  std::vector<NamedValue> values = totals_of(point, point.sum);
   const double base = std::exp2(std::exp2(-point.scale));
   uint64_t total = 0;
   const auto add = [&](double bound, uint64_t count) {
     if (count == 0) return;
     total += count;
-    values.push_back(
-        {fmt::format("{}_bucket", name), std::to_string(total), "le", wire::format_float(bound)});
+    values.push_back({"_bucket", std::to_string(total), "le", wire::format_float(bound)});
   };
   const otlp::ExponentialBuckets& negative = point.negative.read();
   for (uint32_t i = negative.bucket_counts.size(); i > 0; --i) {
@@ -89,16 +86,16 @@ std::vector<NamedValue> values_of(std::string_view name,
   for (uint32_t i = 0; i < positive.bucket_counts.size(); ++i) {
     add(std::pow(base, positive.offset + static_cast<int32_t>(i) + 1), positive.bucket_counts[i]);
   }
-  values.push_back({fmt::format("{}_bucket", name), std::to_string(point.count), "le", "+Inf"});
+  values.push_back({"_bucket", std::to_string(point.count), "le", "+Inf"});
   return values;
 }
 
-std::vector<NamedValue> values_of(std::string_view name, const otlp::SummaryDataPoint& point) {
-  std::vector<NamedValue> values = totals_of(name, point, point.sum);
+std::vector<NamedValue> values_of(const otlp::SummaryDataPoint& point) {
+  std::vector<NamedValue> values = totals_of(point, point.sum);
   for (const auto& quantile : point.quantile_values) {
     std::string text;
     append_fixed(quantile.read().quantile, text);
-    values.push_back({fmt::format("{}_{}", name, text), json_number(quantile.read().value), "qt",
+    values.push_back({"_" + text, json_number(quantile.read().value), "qt",
                       wire::format_float(quantile.read().quantile)});
   }
   return values;
@@ -114,27 +111,32 @@ constexpr std::string_view type_name(otlp::MetricType type) {
 // whatever their metrics.
 class MetricEvents {
  public:
-  explicit MetricEvents(bool joins) : joins_(joins) {}
+  MetricEvents(bool joins, OutputBudget& budget) : joins_(joins), budget_(budget) {}
 
-  void add(const Origin& origin, uint64_t time, const Fields& dimensions,
+  void add(const Origin& origin, uint64_t time, const Fields& dimensions, std::string_view name,
            const std::vector<NamedValue>& values) {
+    size_t bytes = sizeof(Event) + origin.bytes() + name.size();
+    for (const auto& [key, text] : dimensions)
+      bytes += sizeof(Fields::value_type) + key.size() + text.size();
     size_t items = 1;  // Only the first event of a point is counted.
     for (const NamedValue& value : values) {
+      if (!budget_.take(bytes)) return;
       Fields fields = dimensions;
       if (!value.dimension.empty()) fields[value.dimension] = json_text(value.dimension_value);
       size_t place = events_.size();
       if (joins_) place = places_.try_emplace(origin.event(time, "", fields), place).first->second;
       if (place == events_.size()) events_.push_back({origin, time, std::move(fields), 0});
-      events_[place].fields["metric_name:" + value.name] = value.value;
+      events_[place].fields[fmt::format("metric_name:{}{}", name, value.suffix)] = value.value;
       events_[place].items += std::exchange(items, 0);
     }
   }
 
-  void move_to(HecEvents& out) const {
+  void move_to(OutputList<HecEvent>& out) const {
     for (const Event& event : events_) {
-      out.events.push_back({.json = event.origin.event(event.time, metric_event, event.fields),
-                            .token = event.origin.token(),
-                            .items = event.items});
+      const bool fits = out.add({.json = event.origin.event(event.time, metric_event, event.fields),
+                                 .token = event.origin.token(),
+                                 .items = event.items});
+      if (!fits) return;
     }
   }
 
@@ -147,19 +149,21 @@ class MetricEvents {
   };
 
   const bool joins_;
+  OutputBudget& budget_;
   std::vector<Event> events_;
   std::unordered_map<std::string, size_t> places_;  // By everything but the values.
 };
 
 }  // namespace
 
-void add_metric_events(std::string_view encoded, const EventSettings& settings, HecEvents& out) {
+void add_metric_events(std::string_view encoded, const EventSettings& settings,
+                       OutputList<HecEvent>& out) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
-  MetricEvents events(settings.joins_metrics);
+  MetricEvents events(settings.joins_metrics, out.budget());
   for (const auto& resource : metrics.read().resources) {
     Fields common;
-    Origin origin(settings);
+    Origin origin(settings, out.budget());
     origin.take(resource.read().resource.read().attributes, Origin::Values::texts, common);
     for (const auto& scope : resource.read().scopes) {
       for (const auto& item : scope.read().items) {
@@ -167,13 +171,14 @@ void add_metric_events(std::string_view encoded, const EventSettings& settings, 
         otlp::visit_data(metric, [&](const auto& data) {
           for (const auto& point : data.read().points) {
             if ((point.read().flags & otlp::no_recorded_value) != 0) continue;
+            if (out.budget().is_exceeded()) return;
             Fields fields = common;
             for (const otlp::KeyValue& pair : point.read().attributes) {
               fields[std::string(pair.key)] = json_text(pair.value.to_text());
             }
             fields["metric_type"] = json_text(type_name(otlp::type_of(metric)));
-            events.add(origin, point.read().time_unix_nano, fields,
-                       values_of(metric.name, point.read()));
+            events.add(origin, point.read().time_unix_nano, fields, metric.name,
+                       values_of(point.read()));
           }
         });
       }

@@ -69,19 +69,21 @@ std::string span_json(const otlp::Span& span) {
 
 }  // namespace
 
-void add_span_events(std::string_view encoded, const EventSettings& settings, HecEvents& out) {
+void add_span_events(std::string_view encoded, const EventSettings& settings,
+                     OutputList<HecEvent>& out) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> spans(encoded, scratch);
   for (const auto& resource : spans.read().resources) {
     Fields fields;
-    Origin origin(settings);
+    Origin origin(settings, out.budget());
     origin.take(resource.read().resource.read().attributes, Origin::Values::texts, fields);
     for (const auto& scope : resource.read().scopes) {
       for (const auto& span : scope.read().items) {
-        out.events.push_back(
+        const bool fits = out.add(
             {.json = origin.event(span.read().start_time_unix_nano, span_json(span.read()), fields),
              .token = origin.token(),
              .items = 1});
+        if (!fits) return;
       }
     }
   }

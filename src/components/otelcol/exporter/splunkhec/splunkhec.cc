@@ -51,7 +51,7 @@ struct Post {
   size_t items = 0;
 };
 
-class HecSender final : public RequestSender {
+class HecSender final : public PieceWriter {
  public:
   struct Parts {
     std::unique_ptr<net::HttpClient> client;
@@ -67,8 +67,11 @@ class HecSender final : public RequestSender {
         clock_(component.clock),
         logger_(component.logger) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    HecEvents events = make_events(request.signal, request.encoded, events_);
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    return send(piece, make_events(piece.signal, piece.encoded, events_, budget), stop);
+  }
+
+  Sending send(ExportRequest request, HecEvents events, StopToken stop) {
     const std::vector<Post> posts = pack(request.signal, events);
     while (*request.parts_sent < posts.size()) {
       const Post& next = posts[*request.parts_sent];
@@ -214,7 +217,7 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
         arguments, options());
     splunk_ = arguments.splunk;
     changed_.notify();
-    return std::make_shared<PiecewiseSender>(sender_);
+    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
   }
 
   Task<> support(StopToken stop) override {

@@ -3,6 +3,7 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
 
@@ -28,7 +29,7 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-class ZipkinSender final : public RequestSender {
+class ZipkinSender final : public PieceWriter {
  public:
   ZipkinSender(std::unique_ptr<HttpPoster> poster, const Arguments& arguments, Clock& clock)
       : poster_(std::move(poster)),
@@ -37,18 +38,17 @@ class ZipkinSender final : public RequestSender {
         default_service_(arguments.default_service_name),
         clock_(clock) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const auto spans = to_zipkin_body(request.encoded, format_, default_service_);
-    if (!spans) {
-      co_return Refusal{.code = StatusCode::invalid_argument,
-                        .message = spans.error().message(),
-                        .retry_after = std::nullopt,
-                        .is_permanent = true,
-                        .is_too_large = true};
-    }
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    return send(piece, to_zipkin_body(piece.encoded, format_, default_service_, budget), stop);
+  }
+
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
+ private:
+  Sending send(ExportRequest request, ZipkinBody spans, StopToken stop) {
     const auto response = co_await poster_->send({.url = url_,
-                                                  .body = spans->bytes,
-                                                  .content_type = spans->content_type,
+                                                  .body = spans.bytes,
+                                                  .content_type = spans.content_type,
                                                   .client = request.client},
                                                  std::move(stop));
     if (!response) co_return refusal_of(response.error());
@@ -58,14 +58,11 @@ class ZipkinSender final : public RequestSender {
       refusal.is_permanent = response->status == 400 || refusal.is_too_large;
       co_return refusal;
     }
-    if (request.left_out != nullptr)
-      request.left_out->add(spans->without_id, "the spans have no id");
+    request.is_done_with_part(request.items - spans.without_id, std::nullopt);
+    request.left_out->add(spans.without_id, "the spans have no id");
     co_return std::nullopt;
   }
 
-  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
-
- private:
   const std::unique_ptr<HttpPoster> poster_;
   const std::string url_;
   const Format format_;
@@ -87,7 +84,9 @@ class ZipkinExporter final : public ExporterComponent<Arguments> {
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
-    return std::make_shared<ZipkinSender>(std::move(poster), arguments, clock());
+    return std::make_shared<PiecewiseSender>(
+        std::make_shared<ZipkinSender>(std::move(poster), arguments, clock()),
+        OutputLimits::of(options().services));
   }
 };
 

@@ -100,19 +100,19 @@ void append_span_message(const ZipkinSpan& span, std::string& out) {
 
 }  // namespace
 
-Result<ZipkinBody> to_zipkin_body(std::string_view encoded, Format format,
-                                  std::string_view default_service) {
+ZipkinBody to_zipkin_body(std::string_view encoded, Format format, std::string_view default_service,
+                          OutputBudget& budget) {
   const bool is_json = format == Format::json;
-  ZipkinBody body{.bytes = is_json ? "[" : "",
-                  .content_type = is_json ? "application/json" : "application/x-protobuf"};
-  const auto append = [&](const ZipkinSpan& span) {
-    if (!is_json) return append_span_message(span, body.bytes);
-    if (body.bytes.size() > 1) body.bytes += ',';
-    append_span_json(span, body.bytes);
-  };
-  TRY(body.without_id, for_each_zipkin_span(encoded, default_service, append));
-  if (is_json) body.bytes += ']';
-  return body;
+  OutputText spans(budget);
+  std::string one;
+  const size_t without_id =
+      for_each_zipkin_span(encoded, default_service, [&](const ZipkinSpan& span) {
+        one = !is_json ? "" : spans.empty() ? "[" : ",";
+        (is_json ? append_span_json : append_span_message)(span, one);
+        return spans.add(one);
+      });
+  if (is_json && !spans.add(spans.empty() ? "[]" : "]")) return {};
+  return {spans.take(), is_json ? "application/json" : "application/x-protobuf", without_id};
 }
 
 }  // namespace alloy::otelcol::exporter_zipkin

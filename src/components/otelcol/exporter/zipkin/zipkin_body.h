@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/error.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "schema/fields.h"
 
 namespace alloy::otelcol::exporter_zipkin {
@@ -21,8 +21,7 @@ struct ZipkinBody {
   size_t without_id = 0;  // These spans are left out.
 };
 
-// Fails as for_each_zipkin_span() does.
-Result<ZipkinBody> to_zipkin_body(std::string_view encoded, Format format,
-                                  std::string_view default_service);
+ZipkinBody to_zipkin_body(std::string_view encoded, Format format, std::string_view default_service,
+                          OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_zipkin

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "signals/otlp/messages.h"
-#include "signals/otlp/request_budget.h"
 #include "text/hex.h"
 
 namespace alloy::otelcol::exporter_zipkin {
@@ -143,20 +142,12 @@ Tags with_scope(Tags tags, const otlp::Scope& scope) {
   return tags;
 }
 
-size_t bytes_of_tags(const Tags& tags) {
-  size_t bytes = 0;
-  for (const auto& [name, value] : tags)
-    bytes += name.size() + value.size() + otlp::RequestBudget::part_bytes;
-  return bytes;
-}
-
 }  // namespace
 
-Result<size_t> for_each_zipkin_span(std::string_view encoded, std::string_view default_service,
-                                    const std::function<void(const ZipkinSpan&)>& take) {
+size_t for_each_zipkin_span(std::string_view encoded, std::string_view default_service,
+                            const std::function<bool(const ZipkinSpan&)>& take) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> traces(encoded, scratch);
-  otlp::RequestBudget budget(encoded.size());
   size_t without_id = 0;
   for (const auto& resource : traces.read().resources) {
     Tags of_resource = tags_of_resource(resource.read().resource.read().attributes);
@@ -164,11 +155,9 @@ Result<size_t> for_each_zipkin_span(std::string_view encoded, std::string_view d
     for (const auto& scope : resource.read().scopes) {
       if (scope.read().items.empty()) continue;
       const Tags tags = with_scope(of_resource, scope.read().scope.read());
-      const size_t repeated_bytes = service.size() + bytes_of_tags(tags);
       for (const auto& span : scope.read().items) {
-        if (!budget.add_repeated(repeated_bytes)) return std::unexpected(budget.check().error());
         if (is_id(span.read().trace_id) && is_id(span.read().span_id)) {
-          take(convert_span(span.read(), service, tags));
+          if (!take(convert_span(span.read(), service, tags))) return without_id;
         } else {
           ++without_id;
         }

@@ -41,10 +41,9 @@ struct ZipkinSpan {
   std::map<std::string, std::string> tags;
 };
 
-// Calls `take` for each span. Returns the number of spans that are left out for lack of an id,
-// since Zipkin would refuse the whole request for them. Fails if the resources, which each span
-// repeats, make the result too large.
-Result<size_t> for_each_zipkin_span(std::string_view encoded, std::string_view default_service,
-                                    const std::function<void(const ZipkinSpan&)>& take);
+// Calls `take` for each span, until it returns false. Returns the number of spans that are left out
+// for lack of an id, since Zipkin would refuse the whole request for them.
+size_t for_each_zipkin_span(std::string_view encoded, std::string_view default_service,
+                            const std::function<bool(const ZipkinSpan&)>& take);
 
 }  // namespace alloy::otelcol::exporter_zipkin

@@ -29,7 +29,8 @@ std::string attributes(const Pairs& pairs) {
 exporter_zipkin::ZipkinBody body_of(const std::string& json, Format format = Format::json) {
   const auto encoded = wire::otlp_from_json(otlp::Signal::traces, json);
   REQUIRE(encoded);
-  return exporter_zipkin::to_zipkin_body(*encoded, format, "other").value();
+  OutputBudget budget(1 << 20);
+  return exporter_zipkin::to_zipkin_body(*encoded, format, "other", budget);
 }
 
 // Returns the JSON of a span with these members, from its local endpoint on.

@@ -20,18 +20,19 @@ constexpr size_t bulk_bytes_max = 5'000'000;
 
 template <class Item>
 std::vector<BulkDocument> documents_of(std::string_view encoded, const DocumentMapping& mapping,
-                                       WallTime now) {
+                                       WallTime now, OutputBudget& budget) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<Item>> telemetry(encoded, scratch);
-  std::vector<BulkDocument> documents;
+  OutputList<BulkDocument> documents(budget);
   for (const auto& resource : telemetry.read().resources) {
     for (const auto& scope : resource.read().scopes) {
       const ItemOrigin origin{resource.read().resource.read(), resource.read().schema_url,
                               scope.read().scope.read(), scope.read().schema_url, now};
-      for (const auto& item : scope.read().items) mapping.add(origin, item.read(), documents);
+      for (const auto& item : scope.read().items)
+        if (!mapping.add(origin, item.read(), documents)) return {};
     }
   }
-  return documents;
+  return documents.take();
 }
 
 // Has the documents of one attempt, and notes their fate where the next attempt finds it.
@@ -86,7 +87,7 @@ class BulkAttempt {
   bool has_logged_ = false;
 };
 
-class BulkSender final : public RequestSender {
+class BulkSender final : public PieceWriter {
  public:
   BulkSender(std::unique_ptr<HttpPoster> poster, BulkOptions options, const Options& component)
       : poster_(std::move(poster)),
@@ -97,10 +98,17 @@ class BulkSender final : public RequestSender {
     for (const std::string& endpoint : options_.other_endpoints) add_url(endpoint);
   }
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const auto make = request.signal == otlp::Signal::logs ? documents_of<otlp::LogRecord>
-                                                           : documents_of<otlp::Span>;
-    BulkAttempt attempt(make(request.encoded, *options_.mapping, clock_.wall()), request, logger_);
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    const auto make = piece.signal == otlp::Signal::logs ? documents_of<otlp::LogRecord>
+                                                         : documents_of<otlp::Span>;
+    return send(piece, make(piece.encoded, *options_.mapping, clock_.wall(), budget), stop);
+  }
+
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
+ private:
+  Sending send(ExportRequest request, std::vector<BulkDocument> documents, StopToken stop) {
+    BulkAttempt attempt(std::move(documents), request, logger_);
     std::optional<Refusal> postponed;
     size_t bytes_max = bulk_bytes_max;
     for (std::span<const size_t> rest = attempt.open(); !rest.empty();) {
@@ -126,9 +134,6 @@ class BulkSender final : public RequestSender {
     co_return postponed;
   }
 
-  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
-
- private:
   void add_url(std::string_view endpoint) {
     while (endpoint.ends_with('/')) endpoint.remove_suffix(1);
     urls_.push_back(fmt::format("{}/_bulk?{}", endpoint, bulk_answer_query));
@@ -216,7 +221,8 @@ Result<std::shared_ptr<RequestSender>> make_bulk_sender(BulkOptions options,
                                                         const Options& component) {
   TRY(auto poster, HttpPoster::create(options.client, component));
   return std::make_shared<PiecewiseSender>(
-      std::make_shared<BulkSender>(std::move(poster), std::move(options), component));
+      std::make_shared<BulkSender>(std::move(poster), std::move(options), component),
+      OutputLimits::of(component.services));
 }
 
 }  // namespace alloy::otelcol

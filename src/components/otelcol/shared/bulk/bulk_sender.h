@@ -8,6 +8,7 @@
 
 #include "component/component.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
 #include "signals/otlp/messages.h"
 
@@ -19,6 +20,8 @@ struct BulkDocument {
   std::string id = {};       // If it is empty, the server chooses one.
   std::string problem = {};  // Says why there is no document for the item.
   bool is_item = true;       // A further document of an item doesn't count as one.
+
+  size_t bytes() const { return index.size() + json.size() + id.size() + problem.size(); }
 };
 
 // Has what stands around an item. The batch owns all of it.
@@ -37,10 +40,11 @@ struct ItemOrigin {
 class DocumentMapping {
  public:
   virtual ~DocumentMapping() = default;
-  virtual void add(const ItemOrigin& origin, const otlp::LogRecord& record,
-                   std::vector<BulkDocument>& documents) const = 0;
-  virtual void add(const ItemOrigin& origin, const otlp::Span& span,
-                   std::vector<BulkDocument>& documents) const = 0;
+  // They return false when the budget is exceeded.
+  virtual bool add(const ItemOrigin& origin, const otlp::LogRecord& record,
+                   OutputList<BulkDocument>& documents) const = 0;
+  virtual bool add(const ItemOrigin& origin, const otlp::Span& span,
+                   OutputList<BulkDocument>& documents) const = 0;
 };
 
 struct BulkOptions {

@@ -3,150 +3,145 @@
 #include <algorithm>
 
 #include "base/protobuf.h"
+#include "signals/otlp/batch_cost.h"
 
 namespace alloy::otelcol {
 namespace {
 
-// Senders need several times this much for a piece: the text, the request and its compressed form.
-constexpr uint64_t piece_bytes_max = uint64_t{64} << 20;
-// The size of an empty item in such a format, at least.
-constexpr uint64_t item_bytes = 256;
-// A resource that comes to more is refused: each of its pieces contains it again.
-constexpr uint64_t resource_bytes_max = uint64_t{1} << 30;
-
-// The levels of a message, from TracesData, MetricsData or LogsData down to what contains the
-// items.
-enum class Level : uint8_t { data, resource, scope, metric, points };
-
-constexpr uint32_t histogram_field = 9;
-constexpr uint32_t summary_field = 11;
-
-// Tells whether a field contains items, as opposed to what they share.
-bool is_part(Level level, uint32_t field) {
-  switch (level) {
-    case Level::data:
-    case Level::points:
-      return field == 1;
-    case Level::resource:
-    case Level::scope:
-      return field == 2;
-    case Level::metric:
-      return field == 5 || field == 7 || (field >= histogram_field && field <= summary_field);
-  }
-  return false;
+std::vector<std::string_view> resource_fields_of(std::string_view encoded) {
+  std::vector<std::string_view> resources;
+  for (ProtobufReader fields(encoded); fields.next();)
+    if (fields.field() == 1) resources.push_back(fields.whole_field());
+  return resources;
 }
 
-// Some backends get the buckets and quantiles of a point as points of their own.
-uint64_t copies_of(std::string_view point) {
-  constexpr uint32_t buckets_or_quantiles = 6;
-  uint64_t copies = 1;
-  for (ProtobufReader fields(point); fields.next();) {
-    if (fields.field() == buckets_or_quantiles) copies += 1 + fields.bytes().size() / 8;
-  }
-  return copies;
+void begin_next_piece(const ExportRequest& request) {
+  *request.parts_sent = 0;
+  request.left_out->done_parts.clear();
 }
 
-struct Unfolding {
-  otlp::Signal signal;
-  uint64_t bytes = 0;
+}  // namespace
 
-  // `shared` is the size of what the levels above have in common.
-  void add(Level level, std::string_view message, uint64_t shared, bool has_copies = false) {
-    for (ProtobufReader fields(message); fields.next();) {
-      if (!is_part(level, fields.field())) shared += fields.whole_field().size();
-    }
-    const Level last = signal == otlp::Signal::metrics ? Level::points : Level::scope;
-    for (ProtobufReader fields(message); fields.next();) {
-      if (!is_part(level, fields.field())) continue;
-      const std::string_view part = fields.bytes();
-      if (level == last) {
-        bytes += part.size() + (shared + item_bytes) * (has_copies ? copies_of(part) : 1);
-      } else {
-        const bool is_split = level == Level::metric && (fields.field() == histogram_field ||
-                                                         fields.field() == summary_field);
-        add(static_cast<Level>(static_cast<uint8_t>(level) + 1), part, shared, is_split);
+struct PiecewiseSender::Written {
+  Sending sending = {};  // It is invalid if the piece doesn't fit.
+  size_t bytes = 0;
+};
+
+// What is left of a request that didn't fit. It is kept from one attempt to the next.
+struct PiecewiseSender::Cutting {
+  struct Piece {
+    std::string encoded;
+    size_t items = 0;
+    bool is_part_of_resource = false;
+  };
+
+  std::vector<Piece> open = {};  // The next one is the last.
+  // These say how much has been made so far.
+  size_t resource_bytes = 0;
+  size_t request_bytes = 0;
+
+  // Resources are kept apart first, so that one that is too large doesn't take others with it.
+  void cut(const ExportRequest& whole, bool is_part_of_resource, size_t least_bytes,
+           const OutputLimits& limits) {
+    const std::vector<std::string_view> resources = resource_fields_of(whole.encoded);
+    if (resources.size() > 1) {
+      const size_t middle = resources.size() / 2;
+      for (const auto half :
+           {std::span(resources).subspan(middle), std::span(resources).first(middle)}) {
+        Piece piece;
+        for (const std::string_view resource : half) piece.encoded += resource;
+        piece.items = otlp::count_items(whole.signal, piece.encoded);
+        if (piece.items > 0) open.push_back(std::move(piece));
       }
+      return;
     }
+    if (!is_part_of_resource) resource_bytes = 0;
+    if (whole.items <= 1) {
+      spend(limits.piece_bytes);
+      return whole.left_out->add(whole.items, "an item becomes too large in the backend's format");
+    }
+    if (least_bytes > limits.resource_bytes)
+      return whole.left_out->add(whole.items,
+                                 "their resource is too large to be sent with each of them");
+    std::vector<otlp::Part> halves =
+        otlp::split(whole.signal, whole.encoded, (whole.items + 1) / 2);
+    for (auto half = halves.rbegin(); half != halves.rend(); ++half)
+      open.push_back({std::move(half->encoded), half->items, true});
+  }
+
+  void spend(size_t bytes) {
+    resource_bytes += bytes;
+    request_bytes += bytes;
+  }
+  bool has_room_for(const Piece& piece, const OutputLimits& limits) const {
+    return request_bytes < limits.request_bytes &&
+           (!piece.is_part_of_resource || resource_bytes < limits.resource_bytes);
   }
 };
 
-}  // namespace
-
-uint64_t unfolded_size(otlp::Signal signal, std::string_view encoded) {
-  Unfolding unfolding{.signal = signal};
-  unfolding.add(Level::data, encoded, 0);
-  return unfolding.bytes;
+// A piece that isn't written at all has the bytes that it would take at least.
+PiecewiseSender::Written PiecewiseSender::write(const ExportRequest& piece, const StopToken& stop) {
+  const size_t bytes_max =
+      piece.items <= 1 ? limits_.bytes_for_whole(piece.encoded.size()) : limits_.piece_bytes;
+  const size_t least =
+      writer_->repeats_resources(piece.signal)
+          ? otlp::repeated_bytes({.signal = piece.signal, .encoded = piece.encoded})
+          : 0;
+  if (least > bytes_max) return {.bytes = least};
+  OutputBudget budget(bytes_max);
+  Sending sending = writer_->write(piece, budget, stop);
+  if (budget.is_exceeded()) return {.bytes = least};
+  return {std::move(sending), std::max(least, budget.taken())};
 }
 
-namespace {
-
-// Items differ in size, so what is still too large is cut again.
-void cut_resource(otlp::Signal signal, std::string_view encoded, size_t items,
-                  std::vector<otlp::Part>& parts) {
-  const uint64_t bytes = unfolded_size(signal, encoded);
-  if (bytes <= piece_bytes_max || items <= 1) {
-    parts.push_back({std::string(encoded), items});
-    return;
+Sending PiecewiseSender::send(ExportRequest request, StopToken stop) {
+  if (auto refusal = co_await writer_->prepare(stop)) co_return refusal;
+  std::shared_ptr<void> for_one_attempt;
+  std::shared_ptr<void>& kept = request.kept != nullptr ? *request.kept : for_one_attempt;
+  request.kept = nullptr;
+  if (kept == nullptr) {
+    Written whole = write(request, stop);
+    if (whole.sending.valid()) co_return co_await std::move(whole.sending);
+    const auto cutting = std::make_shared<Cutting>();
+    cutting->cut(request, /*is_part_of_resource=*/false, whole.bytes, limits_);
+    begin_next_piece(request);
+    kept = cutting;
   }
-  const size_t items_max = std::max<size_t>(1, items * piece_bytes_max / bytes);
-  for (const otlp::Part& part : otlp::split(signal, encoded, items_max)) {
-    cut_resource(signal, part.encoded, part.items, parts);
-  }
+  co_return co_await send_pieces(request, static_cast<Cutting*>(kept.get()), stop);
 }
 
-}  // namespace
-
-Pieces cut_to_unfolded_size(otlp::Signal signal, std::string_view encoded) {
-  Pieces pieces;
-  uint64_t open_bytes = piece_bytes_max;  // The unfolded size of the last piece.
-  for (ProtobufReader fields(encoded); fields.next();) {
-    const std::string_view resource = fields.whole_field();  // A message with only this one.
-    const uint64_t bytes = unfolded_size(signal, resource);
-    const size_t items = otlp::count_items(signal, resource);
-    if (items == 0) continue;
-    if (bytes > resource_bytes_max) {
-      pieces.refused += items;
-    } else if (bytes > piece_bytes_max) {
-      cut_resource(signal, resource, items, pieces.parts);
-      open_bytes = piece_bytes_max;
-    } else {
-      if (open_bytes + bytes > piece_bytes_max) {
-        pieces.parts.emplace_back();
-        open_bytes = 0;
-      }
-      pieces.parts.back().encoded += resource;
-      pieces.parts.back().items += items;
-      open_bytes += bytes;
-    }
-  }
-  return pieces;
-}
-
-Task<std::optional<Refusal>> PiecewiseSender::send(ExportRequest request, StopToken stop) {
-  const bool is_concerned = std::ranges::find(signals_, request.signal) != signals_.end();
-  if (!is_concerned || unfolded_size(request.signal, request.encoded) <= piece_bytes_max) {
-    co_return co_await sender_->send(request, stop);
-  }
-  const Pieces pieces = cut_to_unfolded_size(request.signal, request.encoded);
+Sending PiecewiseSender::send_pieces(ExportRequest request, Cutting* cutting, StopToken stop) {
   LeftOut& left_out = *request.left_out;
-  while (left_out.done_pieces < pieces.parts.size()) {
-    const otlp::Part& piece = pieces.parts[left_out.done_pieces];
-    ExportRequest part = request;
-    part.encoded = piece.encoded;
-    part.items = piece.items;
-    part.memory = nullptr;
-    const auto refusal = co_await sender_->send(part, stop);
-    if (refusal && !refusal->is_permanent) co_return refusal;
-    if (refusal) {
-      left_out.items += piece.items;
-      left_out.why = *refusal;
-      left_out.has_refused_parts = true;
+  request.memory = nullptr;
+  while (!cutting->open.empty()) {
+    if (stop.stop_requested())
+      co_return Refusal{.message = "context canceled", .retry_after = std::nullopt};
+    Cutting::Piece piece = std::move(cutting->open.back());
+    cutting->open.pop_back();
+    if (!cutting->has_room_for(piece, limits_)) {
+      left_out.add(piece.items, "their request becomes too large in the backend's format");
+      continue;
     }
-    ++left_out.done_pieces;
-    *request.parts_sent = 0;
-    left_out.done_parts.clear();
+    request.encoded = piece.encoded;
+    request.items = piece.items;
+    Written written = write(request, stop);
+    bool is_too_large = !written.sending.valid();
+    std::optional<Refusal> refusal;
+    if (!is_too_large) refusal = co_await std::move(written.sending);
+    if (refusal && refusal->is_too_large && piece.items > 1 && *request.parts_sent == 0)
+      is_too_large = true;
+    if (is_too_large) {
+      cutting->cut(request, piece.is_part_of_resource, written.bytes, limits_);
+    } else if (refusal && !refusal->is_permanent) {
+      cutting->open.push_back(std::move(piece));
+      co_return refusal;
+    } else {
+      if (refusal) request.is_done_with_part(piece.items, refusal);
+      cutting->spend(written.bytes);
+      ++left_out.done_pieces;
+    }
+    begin_next_piece(request);
   }
-  left_out.add(pieces.refused, "their resource is too large to be sent with each of them");
   co_return std::nullopt;
 }
 

@@ -1,40 +1,50 @@
-// For backends whose format repeats the resource with each item: a request with a large resource
-// and many small items would become far more than there is memory.
+// For backends with a format of their own, in which a small request may become far more than there
+// is memory. Such a request is halved until each piece fits into an OutputBudget.
 #pragma once
 
 #include <memory>
-#include <string_view>
-#include <vector>
 
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
 
 namespace alloy::otelcol {
 
-// Returns the size of the telemetry if each item has its own copy of what it shares with others.
-uint64_t unfolded_size(otlp::Signal signal, std::string_view encoded);
+// Its result is nothing if the backend took the piece.
+using Sending = Task<std::optional<Refusal>>;
 
-struct Pieces {
-  std::vector<otlp::Part> parts;  // In order. Each is small even when it is unfolded.
-  size_t refused = 0;  // Items of resources that are too large for their number of items.
+class PieceWriter {
+ public:
+  virtual ~PieceWriter() = default;
+
+  // Makes the backend's form of a piece, and returns the task that sends it. That task never runs
+  // if the budget is exceeded, so writing alone must change nothing. It is called side by side.
+  virtual Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) = 0;
+  // Looks up what write() needs from elsewhere. It comes first in each attempt.
+  virtual Sending prepare(StopToken /*stop*/) { co_return std::nullopt; }
+  // Tells whether write() reads the resource and the scope again for each item. That takes time
+  // even if little of them is written, so a piece costs at least so much.
+  virtual bool repeats_resources(otlp::Signal /*signal*/) const { return true; }
+  virtual otlp::ClientKeys client_keys() const { return {}; }
 };
-Pieces cut_to_unfolded_size(otlp::Signal signal, std::string_view encoded);
 
-// Gives large requests to another sender in pieces, one after another. All others pass unchanged.
+// Sends the pieces one after another, and refuses the items that are beyond the limits.
 class PiecewiseSender final : public RequestSender {
  public:
-  // `signals` are those whose format repeats the resource.
-  explicit PiecewiseSender(std::shared_ptr<RequestSender> sender,
-                           std::vector<otlp::Signal> signals = {otlp::Signal::traces,
-                                                                otlp::Signal::metrics,
-                                                                otlp::Signal::logs})
-      : sender_(std::move(sender)), signals_(std::move(signals)) {}
+  PiecewiseSender(std::shared_ptr<PieceWriter> writer, const OutputLimits& limits)
+      : writer_(std::move(writer)), limits_(limits) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
-  otlp::ClientKeys client_keys() const override { return sender_->client_keys(); }
+  Sending send(ExportRequest request, StopToken stop) override;
+  otlp::ClientKeys client_keys() const override { return writer_->client_keys(); }
 
  private:
-  const std::shared_ptr<RequestSender> sender_;
-  const std::vector<otlp::Signal> signals_;
+  struct Written;
+  struct Cutting;
+
+  Written write(const ExportRequest& piece, const StopToken& stop);
+  Sending send_pieces(ExportRequest request, Cutting* cutting, StopToken stop);
+
+  const std::shared_ptr<PieceWriter> writer_;
+  const OutputLimits limits_;
 };
 
 }  // namespace alloy::otelcol

@@ -8,98 +8,110 @@
 namespace alloy::otelcol {
 namespace {
 
-// Takes everything except for the request with this number, which it refuses for now.
-class CountingSender final : public RequestSender {
+// Each item becomes 1,000 bytes. It takes all pieces but the one with the number `postponed`.
+class CountingWriter final : public PieceWriter {
  public:
-  explicit CountingSender(size_t refused) : refused_(refused) {}
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken) override {
-    unfolded_max = std::max(unfolded_max, unfolded_size(request.signal, request.encoded));
-    if (++requests == refused_) co_return Refusal{.message = "later", .retry_after = std::nullopt};
-    CHECK(request.items == otlp::count_items(request.signal, request.encoded));
-    request.is_done_with_part(request.items, std::nullopt);
-    co_return std::nullopt;
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken) override {
+    CHECK(piece.items == otlp::count_items(piece.signal, piece.encoded));
+    const bool fits =
+        budget.take(piece.encoded.contains("xxxxxxx") ? huge_bytes : piece.items * 1000);
+    return send(piece, fits);
   }
 
-  size_t requests = 0;
-  uint64_t unfolded_max = 0;
+  size_t postponed = 0;
+  size_t huge_bytes = 1 << 20;  // What a piece with a long resource becomes.
+  size_t backend_items_max = SIZE_MAX;
+  std::vector<size_t> sent;  // The numbers of items.
 
  private:
-  const size_t refused_;
+  Sending send(ExportRequest piece, bool fits) {
+    CHECK(fits);
+    if (piece.items > backend_items_max)
+      co_return Refusal{.message = "413", .is_permanent = true, .is_too_large = true};
+    sent.push_back(piece.items);
+    if (sent.size() == postponed)
+      co_return Refusal{.message = "later", .retry_after = std::nullopt};
+    piece.is_done_with_part(piece.items, std::nullopt);
+    co_return std::nullopt;
+  }
 };
 
-struct Attempt {
+struct Pieces {
+  std::optional<Refusal> attempt(std::string_view encoded) {
+    PiecewiseSender sender(writer, limits);
+    std::optional<Refusal> refusal;
+    const auto wait = [](Sending sending, std::optional<Refusal>* answer) -> Task<> {
+      *answer = co_await std::move(sending);
+    };
+    Executor(1).run(wait(sender.send({.signal = otlp::Signal::logs,
+                                      .encoded = encoded,
+                                      .items = otlp::count_items(otlp::Signal::logs, encoded),
+                                      .parts_sent = &parts_sent,
+                                      .left_out = &left_out,
+                                      .kept = &kept},
+                                     {}),
+                         &refusal));
+    return refusal;
+  }
+
+  std::shared_ptr<CountingWriter> writer = std::make_shared<CountingWriter>();
+  OutputLimits limits{.piece_bytes = 10'000, .resource_bytes = 50'000, .request_bytes = 100'000};
   size_t parts_sent = 0;
   LeftOut left_out;
-  std::optional<Refusal> refusal;
-
-  static Task<> send(RequestSender* sender, std::string_view encoded, Attempt* attempt) {
-    attempt->refusal =
-        co_await sender->send({.signal = otlp::Signal::logs,
-                               .encoded = encoded,
-                               .items = otlp::count_items(otlp::Signal::logs, encoded),
-                               .parts_sent = &attempt->parts_sent,
-                               .left_out = &attempt->left_out},
-                              {});
-  }
+  std::shared_ptr<void> kept;
 };
 
 }  // namespace
 
-TEST_CASE("many items with a large resource are sent in pieces, each of them once") {
-  Executor executor{1};
-  const auto backend = std::make_shared<CountingSender>(2);
-  PiecewiseSender sender(backend);
-  const std::string encoded = records_of_large_resource(100'000, 2000);
-  CHECK(unfolded_size(otlp::Signal::logs, encoded) > 200'000'000);
-  Attempt attempt;
-  executor.run(Attempt::send(&sender, encoded, &attempt));
-  CHECK(attempt.refusal);
-  CHECK(attempt.left_out.taken_items < 2000);
-  executor.run(Attempt::send(&sender, encoded, &attempt));
-  CHECK_FALSE(attempt.refusal);
-  CHECK(attempt.left_out.taken_items == 2000);
-  CHECK(attempt.left_out.items == 0);
-  CHECK(backend->requests == 4);  // Three pieces, and one of them twice.
-  CHECK(backend->unfolded_max <= 64 << 20);
+TEST_CASE_FIXTURE(Pieces, "a request that fits into the budget stays whole") {
+  CHECK_FALSE(attempt(records_of_large_resource(1, 10)));
+  CHECK(writer->sent == std::vector<size_t>{10});
+  CHECK(kept == nullptr);
 }
 
-TEST_CASE("a resource that would fill the memory is refused, and others are sent") {
-  Executor executor{1};
-  const auto backend = std::make_shared<CountingSender>(0);
-  PiecewiseSender sender(backend);
-  Attempt attempt;
-  executor.run(Attempt::send(
-      &sender, records_of_large_resource(1 << 20, 1100) + records_of_large_resource(10, 3),
-      &attempt));
-  CHECK_FALSE(attempt.refusal);
-  CHECK(attempt.left_out.items == 1100);
-  CHECK(attempt.left_out.taken_items == 3);
+TEST_CASE_FIXTURE(Pieces, "a request that becomes too much is sent in pieces, each of them once") {
+  const std::string encoded = records_of_large_resource(1, 30);
+  writer->postponed = 2;
+  CHECK(attempt(encoded));
+  CHECK(left_out.taken_items == 8);
+  CHECK_FALSE(attempt(encoded));
+  CHECK(writer->sent == std::vector<size_t>{8, 7, 7, 8, 7});
+  CHECK(left_out.taken_items == 30);
+  CHECK(left_out.items == 0);
 }
 
-TEST_CASE("buckets count like points, because some backends get them so") {
-  const std::string resource(1000, 'x');
-  ProtobufWriter attribute;
-  attribute.text(1, resource);
-  ProtobufWriter attributes;
-  attributes.message(1, attribute);
-  ProtobufWriter point;
-  point.text(6, std::string(8 * 100, '\1'));
-  const auto size_as = [&](uint32_t field) {
-    ProtobufWriter points;
-    points.message(1, point);
-    ProtobufWriter metric;
-    metric.message(field, points);
-    ProtobufWriter scope;
-    scope.message(2, metric);
-    ProtobufWriter resource_metrics;
-    resource_metrics.message(1, attributes);
-    resource_metrics.message(2, scope);
-    ProtobufWriter data;
-    data.message(1, resource_metrics);
-    return unfolded_size(otlp::Signal::metrics, data.bytes());
-  };
-  CHECK(size_as(5) < 3'000);
-  CHECK(size_as(9) > 100'000);
+TEST_CASE_FIXTURE(Pieces, "a piece that is too large for the backend is halved again") {
+  writer->backend_items_max = 5;
+  CHECK_FALSE(attempt(records_of_large_resource(1, 20)));
+  CHECK(writer->sent == std::vector<size_t>{5, 5, 5, 5});
+}
+
+TEST_CASE_FIXTURE(Pieces, "an item that becomes too much is refused, and the others are sent") {
+  const std::string small = records_of_large_resource(1, 3);
+  CHECK_FALSE(attempt(small + records_of_large_resource(7, 1) + small));
+  CHECK(left_out.items == 1);
+  CHECK(left_out.taken_items == 6);
+}
+
+TEST_CASE_FIXTURE(Pieces, "a resource ends at its limit, and others are sent") {
+  CHECK_FALSE(attempt(records_of_large_resource(1, 80) + records_of_large_resource(1, 3)));
+  CHECK(left_out.taken_items == 50 + 3);
+  CHECK(left_out.items == 30);
+}
+
+TEST_CASE_FIXTURE(Pieces, "a resource whose copies alone are beyond its limit isn't written") {
+  writer->huge_bytes = 1;
+  CHECK_FALSE(attempt(records_of_large_resource(1000, 60) + records_of_large_resource(1, 3)));
+  CHECK(left_out.items == 60);
+  CHECK(writer->sent == std::vector<size_t>{3});
+}
+
+TEST_CASE_FIXTURE(Pieces, "a request ends at its limit") {
+  std::string encoded;
+  for (int i = 0; i < 4; ++i) encoded += records_of_large_resource(1, 40);
+  CHECK_FALSE(attempt(encoded));
+  CHECK(left_out.taken_items == 100);
+  CHECK(left_out.items == 60);
 }
 
 }  // namespace alloy::otelcol

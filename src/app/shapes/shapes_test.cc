@@ -1,0 +1,246 @@
+// Gives every shape of request to every otelcol exporter, whose limits are made small for it, and
+// watches the memory. Nothing listens at the backend's address: the first piece shows enough.
+#include <arpa/inet.h>
+#include <atomic>
+#include <map>
+#include <sys/socket.h>
+#include <thread>
+#include <unistd.h>
+
+#include <doctest/doctest.h>
+
+#include "app/shapes/request_shapes.h"
+#include "base/linux/heap.h"
+#include "base/system/is_sanitized.h"
+#include "base/testing/test_variable.h"
+#include "base/testing/wait_until.h"
+#include "component/registry.h"
+#include "component/testing/component_harness.h"
+#include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
+#include "net/http/client/http_client.h"
+#include "services/identity.h"
+#include "signals/series.h"
+
+extern "C" size_t __sanitizer_get_current_allocated_bytes();  // NOLINT
+
+namespace alloy::app {
+namespace {
+
+// A text that is repeated with each part makes 16 MiB.
+constexpr size_t shape_peak_bytes_max = 14 << 20;
+constexpr otelcol::OutputLimits small_limits = {.piece_bytes = 256 << 10,
+                                                .point_bytes = 256 << 10,
+                                                .page_bytes = 1 << 20,
+                                                .converted_bytes = 1 << 20};
+
+constexpr std::string_view http_client = "client {\n endpoint = \"http://ADDRESS\"\n}\n";
+constexpr std::string_view grpc_client =
+    "client {\n endpoint = \"ADDRESS\"\n tls {\n insecure = true\n}\n}\n";
+
+// The key is the last part of the name. A variant is listed if it has a writer of its own.
+std::multimap<std::string_view, std::string> exporter_arguments() {
+  const std::string http(http_client);
+  const std::string grpc(grpc_client);
+  const std::string kafka = "brokers = [\"ADDRESS\"]\n protocol_version = \"2.0.0\"\n";
+  const auto in_blocks = [](std::initializer_list<std::string_view> names, std::string_view body) {
+    std::string text;
+    for (const std::string_view name : names) text += fmt::format("{} {{\n{}\n}}\n", name, body);
+    return text;
+  };
+  const std::string google = "endpoint = \"ADDRESS\"\n use_insecure = true\n";
+  return {
+      {"awss3", in_blocks({"s3_uploader"},
+                          "s3_bucket = \"b\"\n s3_prefix = \"p\"\n endpoint = \"http://ADDRESS\"\n "
+                          "s3_force_path_style = true")},
+      {"clickhouse", "endpoint = \"http://ADDRESS\""},
+      {"datadog", "hostname = \"here\"\n api {\n api_key = \"k\"\n}\n" +
+                      in_blocks({"metrics", "logs", "traces"}, "endpoint = \"http://ADDRESS\"")},
+      {"debug", "verbosity = \"normal\""},
+      {"elasticsearch", http},
+      {"elasticsearch", http + "mapping {\n mode = \"none\"\n}"},
+      {"faro", http},
+      {"file", "path = \"FOLDER/out\""},
+      {"googlecloud", "project = \"p\"\n" + in_blocks({"metric", "trace"}, google) +
+                          in_blocks({"log"}, google + "default_log_name = \"l\"")},
+      {"googlecloudpubsub",
+       "topic = \"projects/p/topics/t\"\n endpoint = \"ADDRESS\"\n insecure = true"},
+      {"jaeger", grpc},
+      {"kafka",
+       kafka + "partition_logs_by_trace_id = true\n traces {\n encoding = \"jaeger_proto\"\n}"},
+      {"loadbalancing",
+       "resolver {\n static {\n hostnames = [\"ADDRESS\"]\n}\n}\n protocol {\n otlp {\n client {\n "
+       "tls {\n insecure = true\n}\n}\n}\n}"},
+      {"loki", "forward_to = []"},
+      {"nop", ""},
+      {"opensearch", http},
+      {"otlp", grpc},
+      {"otlphttp", http},
+      {"prometheus", "forward_to = []\n resource_to_telemetry_conversion = true"},
+      {"prometheus_endpoint", "endpoint = \"ADDRESS\"\n resource_to_telemetry_conversion = true"},
+      {"splunkhec", http + "splunk {\n token = \"t\"\n}"},
+      {"syslog", "endpoint = \"127.0.0.1\"\n port = PORT"},
+      {"zipkin", http}};
+}
+
+// A port that is bound but doesn't listen, so that no other test gets it. A server that sets
+// SO_REUSEADDR too can still listen there.
+class ReservedPort {
+ public:
+  ReservedPort() {
+    const int yes = 1;
+    ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    sockaddr_in address = {};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof address;
+    REQUIRE(::bind(socket_, reinterpret_cast<sockaddr*>(&address), size) == 0);
+    ::getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size);
+    number = std::to_string(ntohs(address.sin_port));
+  }
+  ~ReservedPort() { ::close(socket_); }
+
+  std::string number;
+
+ private:
+  const int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+};
+
+// It may miss a short peak, but never sees one that wasn't there.
+class HeapWatch {
+ public:
+  size_t peak() {
+    look();
+    return peak_ - before_;
+  }
+
+ private:
+  static size_t in_use() {
+    if constexpr (is_sanitized) return __sanitizer_get_current_allocated_bytes();
+    return heap_bytes_in_use();
+  }
+  void look() {
+    const size_t now = in_use();
+    for (size_t known = peak_; known < now && !peak_.compare_exchange_weak(known, now);) continue;
+  }
+
+  const size_t before_ = in_use();
+  std::atomic<size_t> peak_ = before_;
+  std::jthread thread_{[this](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); look()) std::this_thread::sleep_for(2ms);
+  }};
+};
+
+Task<> scrape_page(AnyExecutor executor, std::string url) {
+  const auto client = net::HttpClient::create(std::move(executor), {});
+  REQUIRE(client);
+  const auto response = co_await (*client)->fetch({.url = std::move(url)}, {});
+  CHECK((response && response->status == 200));
+}
+
+class ShapedExporter {
+ public:
+  ShapedExporter(const ComponentType& type, std::string arguments,
+                 const otelcol::OutputLimits& limits)
+      : limits_(limits), is_page_(type.name.ends_with("_endpoint")), harness_(type) {
+    harness_.services().add(identity_);
+    harness_.services().add(series_);
+    harness_.services().add(limits_);
+    REQUIRE(::mkdtemp(folder_.data()) != nullptr);
+    for (const auto& [mark, text] :
+         {std::pair{"ADDRESS", address()}, {"PORT", port_.number}, {"FOLDER", folder_}}) {
+      for (size_t at = 0; (at = arguments.find(mark)) != std::string::npos;)
+        arguments.replace(at, std::string_view(mark).size(), text);
+    }
+    const Result<> updated = harness_.update(arguments);
+    REQUIRE_MESSAGE(updated, type.name, ": ", updated.error().message());
+    harness_.start();
+    harness_.wait_until([] { return true; });
+  }
+  ~ShapedExporter() {
+    stop();
+    std::filesystem::remove_all(folder_);
+  }
+
+  // Returns nothing if it takes no telemetry of the signal.
+  std::optional<size_t> peak_for(const RequestShape& shape) {
+    HeapWatch heap;
+    const Result<> taken = harness_.exports<otelcol::ConsumerExports>()->input->receive(
+        {.signal = shape.signal,
+         .encoded = shape.encoded,
+         .items = otlp::count_items(shape.signal, shape.encoded)});
+    if (!taken && taken.error().message().contains("not supported")) return std::nullopt;
+    if (is_page_)
+      harness_.executor().run(
+          scrape_page(harness_.executor().any(), "http://" + address() + "/metrics"));
+    harness_.wait_until([] { return true; });
+    stop();  // On a busy machine, it may still be writing.
+    return heap.peak();
+  }
+
+ private:
+  // It would go on trying to send for a while.
+  void stop() {
+    const std::jthread hurry([this](const std::stop_token& end) {
+      for (; !end.stop_requested(); std::this_thread::sleep_for(1ms))
+        harness_.clock().advance(1min);
+    });
+    harness_.stop();
+  }
+
+  std::string address() const { return "127.0.0.1:" + port_.number; }
+
+  Identity identity_{.uid = "1", .version = "v1", .user_agent = "Alloy/v1"};
+  SeriesStore series_;
+  otelcol::OutputLimits limits_;
+  const bool is_page_;
+  const ReservedPort port_;
+  std::string folder_ = (std::filesystem::temp_directory_path() / "shapes.XXXXXX").string();
+  ComponentHarness harness_;
+};
+
+void check_shapes(const ComponentType& type, const std::string& arguments,
+                  const std::vector<RequestShape>& shapes) {
+  std::set<otlp::Signal> unsupported;
+  for (const RequestShape& shape : shapes) {
+    // Sanitizers make each request take several times as long.
+    if (unsupported.contains(shape.signal) || (is_sanitized && shape.is_alike)) continue;
+    const auto peak = ShapedExporter(type, arguments, small_limits).peak_for(shape);
+    if (!peak) unsupported.insert(shape.signal);
+    CHECK_MESSAGE(peak.value_or(0) <= shape_peak_bytes_max, type.name, ": ", shape.name);
+  }
+}
+
+}  // namespace
+
+TEST_CASE("Shapes: no exporter makes more of a request at once than its budget allows") {
+  const TestVariable access_key("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE");
+  const TestVariable secret_key("AWS_SECRET_ACCESS_KEY", "secret");
+  const std::vector<RequestShape> shapes = RequestShapes::all();
+  for (const RequestShape& shape : shapes)
+    REQUIRE_MESSAGE(otlp::check_and_count(shape.signal, shape.encoded), shape.name);
+  const auto arguments = exporter_arguments();
+  constexpr std::string_view prefix = "otelcol.exporter.";
+  for (const ComponentType* type : built_in_components()) {
+    if (!type->name.starts_with(prefix)) continue;
+    const auto [first, end] = arguments.equal_range(type->name.substr(prefix.size()));
+    CHECK_MESSAGE((first != end), type->name, " needs a row in exporter_arguments()");
+    for (auto each = first; each != end; ++each) check_shapes(*type, each->second, shapes);
+  }
+}
+
+TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {
+  const auto types = built_in_components();
+  const auto type =
+      std::ranges::find(types, "otelcol.exporter.elasticsearch", &ComponentType::name);
+  REQUIRE(type != types.end());
+  const std::vector<RequestShape> shapes = RequestShapes::all();
+  const auto events = std::ranges::find(shapes, "traces 1.2.2.11", &RequestShape::name);
+  REQUIRE(events != shapes.end());
+  CHECK(wait_until([&] {
+    return ShapedExporter(**type, std::string(http_client), {.piece_bytes = shape_peak_bytes_max})
+               .peak_for(*events) > shape_peak_bytes_max;
+  }));
+}
+
+}  // namespace alloy::app
