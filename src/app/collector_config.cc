@@ -57,6 +57,7 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
   CollectorConfig config{
       .source = runtime::config_from_text("translated.alloy", translation.text()),
       .warnings = translation.warnings(),
+      .replacements = merged.replacements,
       .describe = [translation](const syntax::Diagnostic& mistake) {
         return translation.describe(mistake.range.start.line, mistake.message);
       }};

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "convert/otelcol/sources.h"
 #include "runtime/config_source.h"
 #include "syntax/diagnostics.h"
 
@@ -19,6 +20,7 @@ struct CollectorSources {
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
+  std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
   // Returns an error in the source as one at its place in the YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };

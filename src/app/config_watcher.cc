@@ -1,10 +1,14 @@
 #include "app/config_watcher.h"
 
+#include <algorithm>
 #include <optional>
 
+#include "base/contains.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "runtime/config_source.h"
 #include "runtime/reload/config_watch.h"
+#include "syntax/parser.h"
 
 namespace alloy::app {
 namespace {
@@ -13,6 +17,17 @@ namespace {
 constexpr Duration config_poll_frequency = 5s;
 // A content must last this long. One that doesn't was a file that was still being written.
 constexpr Duration content_rest_time = 300ms;
+// The pause between the attempts for one content doubles up to this.
+constexpr Duration config_retry_pause_max = 5min;
+
+// Tells whether the file has only blanks and comments, in our language or in YAML.
+bool has_no_blocks(const syntax::SourcePointer& source) {
+  if (const auto file = syntax::parse_file(source)) return (*file)->body().empty();
+  return std::ranges::all_of(split(source->text, '\n'), [](std::string_view line) {
+    line = trim(line);
+    return line.empty() || line.starts_with('#') || line == "---";
+  });
+}
 
 }  // namespace
 
@@ -20,7 +35,10 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
   return run_blocking(options_.executor.blocking(), [this] {
     const auto source = runtime::read_config(options_.path);
     if (!source) return Contents{.hash = source.error().message()};
-    Contents contents{.hash = source->sha256(), .is_empty = source->size() == 0};
+    Contents contents{.hash = source->sha256()};
+    for (const syntax::SourcePointer& file : source->files)
+      if (has_no_blocks(file)) contents.files_without_blocks.push_back(file->name);
+    contents.is_empty = contents.files_without_blocks.size() == source->files.size();
     if (!options_.lock_file.empty()) contents.hash += read_file(options_.lock_file).value_or("");
     return contents;
   });
@@ -38,7 +56,10 @@ Task<> ConfigWatcher::run(StopToken stop) {
                       options_.clock, changed);
   while (co_await files.wait(stop)) {
     const Contents found = co_await read();
-    if (found == seen_) continue;
+    if (found == seen_) {
+      if (is_retry_due()) request_reload(found, "trying the refused configuration again");
+      continue;
+    }
     if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed) break;
     const Contents again = co_await read();
     if (again != found) {
@@ -46,16 +67,34 @@ Task<> ConfigWatcher::run(StopToken stop) {
       continue;
     }
     seen_ = found;
-    // `generator > config.alloy` leaves the file empty for as long as the generator needs.
-    if (found.is_empty) {
-      options_.logger.warn("the configuration is empty; only a requested reload would load it");
-      continue;
-    }
-    options_.logger.info("reload requested by a change of the files");
-    options_.reload_requested.notify();
+    retry_pause_ = 0s;
+    request_reload(found, "reload requested by a change of the files");
   }
   co_await files.end();
   if (lock_file) co_await lock_file->end();
+}
+
+bool ConfigWatcher::is_retry_due() {
+  return retry_ == Retry::may_help && options_.clock.steady() - requested_at_ >= retry_pause_;
+}
+
+// `generator > config.alloy` leaves the file without blocks for as long as the generator needs, and
+// for good if it fails. One of the missing blocks may be a guard.
+void ConfigWatcher::request_reload(const Contents& contents, std::string_view why) {
+  retry_ = Retry::useless;
+  if (contents.is_empty)
+    return options_.logger.warn(
+        "the configuration is empty; only a requested reload would load it");
+  for (const syntax::SourcePointer& file : options_.files_in_force()) {
+    if (!contains(contents.files_without_blocks, file->name) || has_no_blocks(file)) continue;
+    return options_.logger.warn(
+        "a file has lost all its blocks; only a requested reload would load it",
+        {{"file", file->name}});
+  }
+  requested_at_ = options_.clock.steady();
+  retry_pause_ = std::clamp<Duration>(retry_pause_ * 2, 2s, config_retry_pause_max);
+  options_.logger.info(why);
+  options_.reload_requested.notify();
 }
 
 }  // namespace alloy::app

@@ -1,12 +1,16 @@
 // --config.watch: asks for a reload when the configuration's files have a new content.
 #pragma once
 
+#include <atomic>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/task.h"
+#include "syntax/source.h"
 
 namespace alloy::app {
 
@@ -19,6 +23,7 @@ class ConfigWatcher {
     Clock& clock;
     Logger logger;
     Event& reload_requested;
+    std::function<std::vector<syntax::SourcePointer>()> files_in_force;
   };
 
   explicit ConfigWatcher(Options options) : options_(std::move(options)) {}
@@ -27,18 +32,29 @@ class ConfigWatcher {
   Task<> begin();
   Task<> run(StopToken stop);
 
+  // Says whether the last load was refused for a reason outside of the files, such as a file that
+  // `local.file` doesn't find yet. It may be called from any thread.
+  enum class Retry : unsigned char { useless, may_help };
+  void loaded(Retry retry) { retry_ = retry; }
+
  private:
   struct Contents {
     std::string hash;  // Of the texts, or of the error that prevents reading them.
+    std::vector<std::string> files_without_blocks = {};
     bool is_empty = false;
 
     bool operator==(const Contents&) const = default;
   };
 
   Task<Contents> read() const;
+  bool is_retry_due();
+  void request_reload(const Contents& contents, std::string_view why);
 
   const Options options_;
   Contents seen_;
+  std::atomic<Retry> retry_ = Retry::useless;
+  Duration retry_pause_{};
+  SteadyTime requested_at_;
 };
 
 }  // namespace alloy::app

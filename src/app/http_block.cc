@@ -13,7 +13,7 @@ namespace {
 
 struct BasicArguments {
   std::string username;
-  Secret password;
+  std::optional<Secret> password;  // It has no value if the empty password is a choice.
 
   static constexpr auto schema() {
     return fields(
@@ -239,7 +239,9 @@ struct HttpArguments {
 std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   if (!arguments.auth || !arguments.auth->basic) return std::nullopt;
   const BasicArguments& basic = *arguments.auth->basic;
-  HttpAuth auth{.username = basic.username, .password = basic.password.value};
+  HttpAuth auth{.username = basic.username,
+                .password = basic.password.value_or(Secret()).value,
+                .allows_empty_password = !basic.password};
   if (const auto& filter = arguments.auth->filter) {
     auth.paths = filter->paths;
     auth.authenticate_matching_paths = filter->authenticate_matching_paths;
@@ -263,6 +265,9 @@ class HttpBlock final : public runtime::ConfiguredService {
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
     warn_of_empty_guards(arguments);
+    for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
+      logger_.warn(warning);
+    applied_ = arguments;
     const bool knows_nodes = arguments.tls && arguments.tls->client_auth_type.policy ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     if (arguments.auth && http_.is_clustered() && !knows_nodes) {
@@ -285,6 +290,7 @@ class HttpBlock final : public runtime::ConfiguredService {
 
   HttpService& http_;
   Logger logger_;
+  HttpArguments applied_;
 };
 
 }  // namespace

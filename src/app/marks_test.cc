@@ -6,6 +6,7 @@
 
 #include "app/service_blocks.h"
 #include "base/contains.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "component/registry.h"
 #include "runtime/graph/blocks.h"
@@ -106,11 +107,23 @@ TEST_CASE("every argument that decides who is let in is a guard that can be told
     CHECK_MESSAGE((field.is_guard || !decides), path, " needs the mark guard()");
     if (!field.is_guard) return;
     ++guards;
-    CHECK_MESSAGE(
-        (field.presence == Presence::required || field.type->kind == MemberKind::optional), path,
-        " must be required or a std::optional");
+    CHECK_MESSAGE(field.type->kind == MemberKind::optional, path, " must be a std::optional");
   });
   CHECK(guards > 10);
+}
+
+// That file lists the doors at which tests/e2e/doors_test.py knocks.
+TEST_CASE("Doors: every guard is tried on every way in") {
+  std::set<std::string> guards;
+  visit_all_arguments([&](const std::string& path, const Field& field) {
+    // Only otelcol components have gRPC servers. The others ignore that block.
+    const bool is_served = path.starts_with("otelcol.") || !path.contains("/grpc/");
+    if (field.is_guard && is_served) guards.insert(path);
+  });
+  const std::string listed = "\n" + read_file(ALLOY_SOURCE_DIR "/tests/e2e/doors.txt").value();
+  for (const std::string& guard : guards)
+    CHECK_MESSAGE(listed.contains("\n" + guard + "\n"), guard,
+                  " is missing in tests/e2e/doors.txt");
 }
 
 }  // namespace alloy::app

@@ -11,6 +11,7 @@
 #include "app/config_watcher.h"
 #include "app/deploy_mode.h"
 #include "app/foreign_config.h"
+#include "app/metric_sources.h"
 #include "app/output/load_report.h"
 #include "app/output/masked_source.h"
 #include "app/pages/configuration_api.h"
@@ -47,7 +48,6 @@
 #include "services/memory_watch.h"
 #include "services/own_logs.h"
 #include "services/pages/cost_api.h"
-#include "services/pages/flow_counter_sink.h"
 #include "services/pages/page_files.h"
 #include "services/pages/recent_log.h"
 #include "services/program_metrics.h"
@@ -104,14 +104,7 @@ class Program {
     services_.add<CostMeter>(cost_meter_);
     services_.add<Tracer>(tracer_);
     if (options_.keeps_on_failure) services_.add<StartFailures>(start_failures_);
-    metrics_.registry().function("alloy_labelstore_global_ids_count",
-                                 "How many different series are known.", MetricType::gauge,
-                                 [this] { return static_cast<double>(series_.size()); });
-    // Nothing is kept for series that are gone: the check is always up to date.
-    metrics_.registry().function(
-        "alloy_labelstore_last_stale_check_timestamp", "When stale series were last looked for.",
-        MetricType::gauge,
-        [] { return static_cast<double>(to_unix_milliseconds(real_clock().wall())) / 1000; });
+    add_series_metrics(series_, metrics_.registry());
     remote_controller_ = Controller::create(remote_controller_options());
     remotecfg_ = std::make_unique<remotecfg::Service>(
         remotecfg::ServiceOptions{.executor = executor_,
@@ -124,11 +117,7 @@ class Program {
                                   .keeps_on_failure = options_.keeps_on_failure});
     controller_ = Controller::create(controller_options());
     for (const Controller* controller : {controller_.get(), remote_controller_.get()})
-      metrics_.add_source([=](MetricSink& out) {
-        pages::FlowCounterSink flow_counters(out);
-        controller->collect_metrics(flow_counters);
-        flow_counters.finish();
-      });
+      add_controller_metrics(*controller, references_, metrics_);
     http_.set_components(*controller_, *remote_controller_);
   }
 
@@ -141,6 +130,7 @@ class Program {
   runtime::ControllerOptions remote_controller_options();
   static Task<> live(Program* self);
   void give_up(const std::string& what, const Error& why);
+  void log_of_server(std::string_view message) const;
   void watch_load(TaskGroup& group, const StopToken& stop);
   Task<bool> load_first();
   Task<> work(TaskGroup* group);
@@ -152,6 +142,7 @@ class Program {
   const RunOptions& options_;
   const std::string config_path_;
   const OneShotRun* const one_shot_run_;
+  const ReferenceMask* const references_ = options_.source.references;
   const runtime::ValidateOptions validation_ = strict_validation(options_.source);
   Console& console_;
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
@@ -216,6 +207,7 @@ class Program {
        .recent_log = &recent_log_,
        .scraped_targets = &scraped_targets_,
        .last_load = [this] { return configuration_api_.summary(); },
+       .restate = masking(references_),
        .add_more_routes =
            [this](HttpRouter& router, const std::string& api) {
              configuration_api_.add_routes(router, api);
@@ -244,8 +236,8 @@ class Program {
                                    .metrics = metrics_.registry()}};
   StopSource stop_;
   Event reload_requested_;
-  ConfigWatcher watcher_{
-      {config_path_, options_.lock_file, executor_, real_clock(), logger_, reload_requested_}};
+  ConfigWatcher watcher_{{config_path_, options_.lock_file, executor_, real_clock(), logger_,
+                          reload_requested_, [this] { return controller_->sources(); }}};
   Result<int> status_ = 0;
 };
 
@@ -285,7 +277,10 @@ Task<LoadResult> Program::load(Program* self) {
     runtime::add_notes(failure.diagnostics, {.files = failure.sources}, self->validation_);
     if (self->options_.source.restate) self->options_.source.restate(failure);
   }
-  self->configuration_api_.loaded(loaded, self->controller_->sources());
+  self->configuration_api_.loaded(loaded, masked(self->references_, self->controller_->sources()));
+  const bool may_pass =
+      !loaded && loaded.error().may_pass && loaded.error().stage == LoadFailure::Stage::refused;
+  self->watcher_.loaded(may_pass ? ConfigWatcher::Retry::may_help : ConfigWatcher::Retry::useless);
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
@@ -342,14 +337,13 @@ Task<> Program::live(Program* self) {
     self->logger_.warn("failed to keep the installation's id", {{"err", seed.is_written.error()}});
   self->identity_ = {seed.uid, std::string(v.version),
                      fmt::format("Alloy/{} (linux; {})", v.version, deploy_mode())};
-  if (auto listening = self->http_.listen(); !listening)
+  if (auto listening = self->options_.listens ? self->http_.listen() : Result<>(); !listening)
     co_return self->give_up("failed to listen on " + self->options_.listen_address,
                             listening.error());
   StopSource http_stop;
   TaskGroup http_group(self->executor_.any());
   http_group.spawn(self->http_.run(http_stop.get_token()));
-  self->logger_.with({{"service", "http"}})
-      .info("now listening for http traffic", {{"addr", self->http_.address()}});
+  self->log_of_server("now listening for http traffic");
   http_group.spawn(keep_storage(*std::move(storage), self->options_.storage_path,
                                 self->identity_.uid, self->executor_, self->logger_,
                                 http_stop.get_token()));
@@ -386,9 +380,13 @@ Task<> Program::live(Program* self) {
   co_await load_group.join();
   http_stop.request_stop();
   co_await http_group.join();
-  self->logger_.with({{"service", "http"}})
-      .info("http server closed", {{"addr", self->http_.address()}});
+  self->log_of_server("http server closed");
   self->signals_.finish();
+}
+
+void Program::log_of_server(std::string_view message) const {
+  if (options_.listens)
+    logger_.with({{"service", "http"}}).info(message, {{"addr", http_.address()}});
 }
 
 void Program::watch_load(TaskGroup& group, const StopToken& stop) {
@@ -452,7 +450,7 @@ std::optional<SupportBundleParts> Program::support_bundle() {
   if (options_.disable_support_bundle) return std::nullopt;
   return SupportBundleParts{
       .version = std::string(version().version),
-      .components = [this] { return components_json(controller_.get()); },
+      .components = [this] { return masked(references_, components_json(controller_.get())); },
       .peers = [this] { return peers_json(describe_peers(cluster_)); },
       .metrics = [this] { return write_exposition(metrics_.collect()); },
       .runtime_flags = [this] { return describe_flags(options_); },
@@ -471,8 +469,8 @@ std::optional<SupportBundleParts> Program::support_bundle() {
           },
       .follow_log = [this](std::function<void(std::string_view)> follow) -> std::shared_ptr<void> {
         return log_sink_->add_listener(
-            [follow = std::move(follow)](LogLevel, WallTime, std::string_view line) {
-              follow(line);
+            [this, follow = std::move(follow)](LogLevel, WallTime, std::string_view line) {
+              follow(references_ ? references_->apply_within(std::string(line)) : line);
             });
       }};
 }

@@ -18,6 +18,8 @@ struct LoadFailure;
 
 namespace alloy::app {
 
+class ReferenceMask;
+
 // Options for reading and checking the configuration, which `run` and `validate` share.
 struct SourceOptions {
   std::string format = "alloy";
@@ -30,6 +32,8 @@ struct SourceOptions {
       read = {};
   // Rewrites the errors of a load for a user who has never seen the text that `read` returned.
   std::function<void(runtime::LoadFailure& failure)> restate = {};
+  // Hides the values that `read` has put into its text. It is null if there are none.
+  const ReferenceMask* references = nullptr;
 };
 
 struct ClusterOptions {
@@ -58,6 +62,7 @@ struct ClusterOptions {
 
 struct RunOptions {
   std::string listen_address = "127.0.0.1:12345";
+  bool listens = true;  // Otherwise, only the program itself can reach its HTTP server.
   std::string memory_address = "alloy.internal:12345";
   std::string ui_path_prefix = "/";
   bool enable_pprof = true;

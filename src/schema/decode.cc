@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "schema/find_field.h"
+#include "schema/guards.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
 #include "values/budget.h"
@@ -177,9 +178,7 @@ Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& 
   if (!decoded) {
     return std::unexpected(locate(*attribute.value, *value, decoded.error(), *decoding_));
   }
-  // A guard that is written as null is written all the same.
-  if (found.field->is_guard && value->is_null() && found.field->type->kind == MemberKind::optional)
-    found.field->type->optional->emplace(found.member());
+  if (found.field->is_guard) settle_guard(found, *attribute.value, decoding_->scope);
   return {};
 }
 

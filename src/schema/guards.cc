@@ -1,54 +1,139 @@
 #include "schema/guards.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "schema/member_access.h"
 
 namespace alloy {
 namespace {
 
-bool is_written_empty(const MemberType& type, const void* member) {
-  if (type.kind != MemberKind::optional) return is_zero(type, member);
-  const void* content = type.optional->get(const_cast<void*>(member));
-  return content != nullptr && is_zero(*type.element, content);
+struct WrittenGuard {
+  std::string name;  // "http.tls.client_ca_file"
+  bool is_empty = false;
+};
+
+void collect_guards(const Schema& schema, const void* object, const std::string& prefix,
+                    std::vector<WrittenGuard>& found);
+
+void collect_guards(const MemberType& type, const void* member, const std::string& prefix,
+                    std::vector<WrittenGuard>& found) {
+  if (type.kind == MemberKind::structure) {
+    collect_guards(type.schema(), member, prefix, found);
+  } else if (type.kind == MemberKind::optional) {
+    if (const void* content = type.optional->get(const_cast<void*>(member)))
+      collect_guards(*type.element, content, prefix, found);
+  } else if (type.kind == MemberKind::list) {
+    for (size_t i = 0; i < type.list->size(member); ++i) {
+      collect_guards(*type.element, type.list->element(const_cast<void*>(member), i), prefix,
+                     found);
+    }
+  }
 }
 
-// Returns the dotted name of the guard, or nothing.
-std::string find_empty_guard(const Schema& schema, const void* object);
-
-std::string find_empty_guard(const MemberType& type, const void* member) {
-  if (type.kind == MemberKind::structure) return find_empty_guard(type.schema(), member);
-  if (type.kind == MemberKind::optional) {
-    const void* content = type.optional->get(const_cast<void*>(member));
-    return content != nullptr ? find_empty_guard(*type.element, content) : std::string();
-  }
-  if (type.kind != MemberKind::list) return {};
-  for (size_t i = 0; i < type.list->size(member); ++i) {
-    const void* element = type.list->element(const_cast<void*>(member), i);
-    if (std::string name = find_empty_guard(*type.element, element); !name.empty()) return name;
-  }
-  return {};
-}
-
-std::string find_empty_guard(const Schema& schema, const void* object) {
+void collect_guards(const Schema& schema, const void* object, const std::string& prefix,
+                    std::vector<WrittenGuard>& found) {
   for (const Field& field : schema.fields) {
     const void* member = field.member_of(object);
-    if (field.is_guard && is_written_empty(*field.type, member)) return std::string(field.name);
-    if (field.kind == FieldKind::attribute) continue;
-    std::string inner = find_empty_guard(*field.type, member);
-    if (inner.empty()) continue;
-    return field.name.empty() ? inner : fmt::format("{}.{}", field.name, inner);
+    if (field.is_guard) {
+      if (const void* content = field.type->optional->get(const_cast<void*>(member)))
+        found.push_back({prefix + std::string(field.name), is_zero(*field.type->element, content)});
+    } else if (field.kind != FieldKind::attribute) {
+      collect_guards(*field.type, member,
+                     field.name.empty() ? prefix : prefix + std::string(field.name) + '.', found);
+    }
   }
-  return {};
+}
+
+std::vector<WrittenGuard> written_guards(const Schema& schema, const void* object) {
+  std::vector<WrittenGuard> found;
+  collect_guards(schema, object, "", found);
+  return found;
+}
+
+// Returns NAME for the expression `argument.NAME.value`, and otherwise an empty text.
+std::string_view module_argument_in(const syntax::Expression& expression) {
+  const auto* value = syntax::as<syntax::AccessExpression>(expression);
+  if (value == nullptr || value->name.name != "value") return {};
+  const auto* name = syntax::as<syntax::AccessExpression>(*value->value);
+  if (name == nullptr) return {};
+  const auto* first = syntax::as<syntax::IdentifierExpression>(*name->value);
+  return first != nullptr && first->identifier.name == "argument" ? name->name.name : "";
+}
+
+const syntax::Expression* expression_named(syntax::Body body, std::string_view name) {
+  const syntax::Expression* last = nullptr;
+  for (const syntax::Statement* statement : body) {
+    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    if (attribute != nullptr && attribute->name.name == name) last = attribute->value;
+  }
+  return last;
 }
 
 }  // namespace
 
+EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope) {
+  if (const auto* literal = syntax::as<syntax::LiteralExpression>(expression)) {
+    constexpr std::string_view empty_literals[] = {"null", "\"\"", "``"};
+    return contains(empty_literals, literal->text) ? EmptyChoice::literal : EmptyChoice::none;
+  }
+  const std::string_view argument = module_argument_in(expression);
+  if (argument.empty() || scope == nullptr) return EmptyChoice::none;
+  const Value choices = scope->resolve({&empty_choices_name, 1}).value;
+  const Value* is_literal = choices.is_object() ? choices.as_object()->find(argument) : nullptr;
+  if (is_literal == nullptr) return EmptyChoice::none;
+  return is_literal->as_boolean() ? EmptyChoice::literal : EmptyChoice::left_out;
+}
+
+Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& user) {
+  std::vector<Object::Member> choices;
+  for (const syntax::Statement* statement : declared) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+    if (block == nullptr || block->name != "argument") continue;
+    EmptyChoice choice = EmptyChoice::left_out;
+    if (const auto* value = expression_named(given, block->label)) {
+      choice = empty_choice_of(*value, &user);
+    } else if (const auto* otherwise = expression_named(block->body, "default")) {
+      if (empty_choice_of(*otherwise, nullptr) == EmptyChoice::none) choice = EmptyChoice::none;
+    }
+    if (choice != EmptyChoice::none)
+      choices.push_back(
+          {std::string(block->label), Value::boolean(choice == EmptyChoice::literal)});
+  }
+  return Value::object(Object::sorted(std::move(choices)));
+}
+
+void settle_guard(const FoundField& guard, const syntax::Expression& expression,
+                  const Scope& scope) {
+  const MemberType& type = *guard.field->type;
+  void* content = type.optional->get(guard.member());
+  if (content == nullptr) content = type.optional->emplace(guard.member());
+  if (is_zero(*type.element, content) && empty_choice_of(expression, &scope) != EmptyChoice::none)
+    set_zero(type, guard.member());
+}
+
 Result<> check_guards(const Schema& schema, const void* object) {
-  const std::string name = find_empty_guard(schema, object);
-  if (name.empty()) return {};
-  return fail(fmt::format("{} is set but empty, so every client is refused", name),
-              ErrorKind::invalid);
+  for (const WrittenGuard& guard : written_guards(schema, object)) {
+    if (!guard.is_empty) continue;
+    return fail(fmt::format("{} is set but empty, so every client is refused", guard.name),
+                ErrorKind::invalid);
+  }
+  return {};
+}
+
+std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,
+                                             const void* after) {
+  std::vector<WrittenGuard> removed = written_guards(schema, before);
+  if (removed.empty()) return {};
+  const std::vector<WrittenGuard> kept = written_guards(schema, after);
+  std::vector<std::string> warnings;
+  for (const WrittenGuard& guard : removed) {
+    if (std::ranges::find(kept, guard.name, &WrittenGuard::name) == kept.end())
+      warnings.push_back(fmt::format("the guard {} has been removed", guard.name));
+  }
+  return warnings;
 }
 
 }  // namespace alloy

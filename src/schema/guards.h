@@ -1,14 +1,44 @@
-// Finds guards that are written but empty: a key whose variable is not set, an `auth` that is null.
+// Decides what an empty guard means. A guard is a field with the mark guard(), and a std::optional.
 //
-// A guard is a field with the mark guard(). It is a std::optional that is empty if the field isn't
-// written, or a required field. Whoever serves clients refuses all of them while a guard is empty.
+// An empty value that shows in the file is a choice, and counts as not written. One from anywhere
+// else (a variable that isn't set, a file, an export) is an accident: the optional then holds the
+// empty value, and whoever serves clients refuses all of them.
 #pragma once
 
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "schema/fields.h"
+#include "schema/find_field.h"
+#include "syntax/ast.h"
+#include "values/scope.h"
 
 namespace alloy {
 
+enum class EmptyChoice : unsigned char {
+  none,      // The value may be anything.
+  literal,   // It is "" or null in the text, here or where the module is used.
+  left_out,  // It is an optional argument that the module's user has left out.
+};
+
+// `scope` is null where the module's user isn't known.
+EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope);
+
+// A module's scope has a variable of this name, which no expression can spell.
+inline constexpr std::string_view empty_choices_name = "empty choices";
+// Returns its value for the body of a `declare`, and the body of the block that uses it.
+Value empty_choices_of(syntax::Body declared, syntax::Body given, const Scope& user);
+
+// Gives a guard that has just been decoded from the expression its meaning, if it is empty.
+void settle_guard(const FoundField& guard, const syntax::Expression& expression,
+                  const Scope& scope);
+
 // The error names the first empty guard, in the struct or in any of its blocks.
 Result<> check_guards(const Schema& schema, const void* object);
+
+// Returns a warning for each guard that the first struct has and the second one lacks.
+std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,
+                                             const void* after);
 
 }  // namespace alloy

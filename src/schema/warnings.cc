@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "schema/find_field.h"
+#include "schema/guards.h"
 #include "schema/unsupported.h"
 #include "syntax/dynamic_block.h"
 
@@ -39,7 +40,7 @@ bool has_own_variables(std::string_view attribute) {
 
 class WarningFinder {
  public:
-  explicit WarningFinder(std::string_view file) : file_(file) {}
+  WarningFinder(std::string_view file, const Scope* scope) : file_(file), scope_(scope) {}
 
   syntax::Diagnostics take() { return std::move(found_); }
 
@@ -55,6 +56,8 @@ class WarningFinder {
     if (!found) return;
     if (found.field->support == Support::ignored)
       return warn(attribute.span(), unsupported_message(*found.field, name));
+    if (found.field->is_guard && empty_choice_of(*attribute.value, scope_) == EmptyChoice::literal)
+      return warn(attribute.span(), fmt::format("{} is empty, so it keeps nobody out", name));
     if (!has_own_variables(name)) find_variables(*attribute.value);
   }
 
@@ -95,20 +98,23 @@ class WarningFinder {
   }
 
   std::string_view file_;  // The caller of find_warnings() owns it.
+  const Scope* scope_;     // It is null if nothing runs.
   syntax::Diagnostics found_;
 };
 
 }  // namespace
 
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file) {
-  WarningFinder finder(file);
+  WarningFinder finder(file, nullptr);
   finder.visit(schema, body);
   return finder.take();
 }
 
 void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
-                  const Logger& logger) {
-  for (const syntax::Diagnostic& warning : find_warnings(schema, body, file)) {
+                  const Scope& scope, const Logger& logger) {
+  WarningFinder finder(file, &scope);
+  finder.visit(schema, body);
+  for (const syntax::Diagnostic& warning : finder.take()) {
     std::string message = warning.message;
     for (const std::string& note : warning.notes) message += "; " + note;
     logger.warn(message, {{"position", syntax::to_string(file, warning.range.start)}});

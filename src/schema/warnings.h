@@ -8,14 +8,15 @@
 #include "schema/fields.h"
 #include "syntax/ast.h"
 #include "syntax/diagnostics.h"
+#include "values/scope.h"
 
 namespace alloy {
 
-// Warns of fields that are marked as ignored, and of texts like "${NAME}", which nothing expands.
-// It evaluates nothing.
+// Warns of fields that are marked as ignored, of guards that are literally empty, and of texts like
+// "${NAME}", which nothing expands. It evaluates nothing.
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file);
 
 void log_warnings(const Schema& schema, syntax::Body body, std::string_view file,
-                  const Logger& logger);
+                  const Scope& scope, const Logger& logger);
 
 }  // namespace alloy

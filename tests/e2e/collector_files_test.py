@@ -3,6 +3,7 @@ import gzip
 import http.server
 import io
 import json
+import os
 import pathlib
 import re
 import socket
@@ -326,6 +327,30 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
             bundle = zipfile.ZipFile(io.BytesIO(response.read()))
         self.assertIn(b"otelcol.exporter.otlphttp", bundle.read("alloy-support-bundle/alloy-components.json"))
         self.assertEqual([name for name in bundle.namelist() if b"hunter2" in bundle.read(name)], [])
+
+    def test_pages_and_metrics_show_references_instead_of_their_values(self):
+        ui, dead = free_port(), f"http://127.0.0.1:{free_port()}"
+        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
+        config = {"receivers": {"nop": None},
+                  "exporters": {"otlp_http": {"endpoint": f"{dead}/{key}", "headers": {"X-License": key}},
+                                "prometheusremotewrite": {"endpoint": f"{dead}/write?license={key}"}},
+                  "service": {"pipelines": {"metrics": {"receivers": ["nop"],
+                                                        "exporters": ["otlp_http", "prometheusremotewrite"]}}}}
+        self.run_collector(json.dumps(config), NO_METRICS, f"--server.http.listen-addr=127.0.0.1:{ui}")
+        components = json.loads(self.get(ui, "/api/v0/web/components")[1])
+        shown = {path: self.get(ui, path)[1] for path in [
+            "/api/v1/configuration", "/metrics", *(f"/api/v0/web/components/{each['localID']}" for each in components)]}
+        self.assertEqual([path for path, text in shown.items() if "PRIVATE" in text], [])
+        self.assertIn(f'"X-License" = "{key}"', json.loads(shown["/api/v1/configuration"])["files"][0]["text"])
+        self.assertIn(f"?license={key}", shown["/metrics"])
+
+    def test_it_listens_only_where_it_is_told_to(self):
+        self.run_collector(SMALL.replace(":0", ":${env:PORT}"), NO_METRICS)
+        process = pathlib.Path(f"/proc/{self.collector.child.pid}")
+        sockets = {os.path.realpath(each).rsplit(":", 1)[-1].strip("[]") for each in (process / "fd").iterdir()}
+        rows = [line.split() for table in process.glob("net/tcp*") for line in table.read_text().splitlines()[1:]]
+        ports = {int(row[1].rsplit(":", 1)[1], 16) for row in rows if row[3] == "0A" and row[9] in sockets}
+        self.assertEqual(ports, {self.port, self.health})
 
     def test_own_metrics_and_logs_are_pushed_and_values_of_variables_stay_texts(self):
         url, requests = self.record()

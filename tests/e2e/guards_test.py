@@ -6,7 +6,7 @@ import urllib.error
 import urllib.request
 import zipfile
 
-from peers import Alloy, Story, eventually, free_port, http
+from peers import BUSY, Alloy, Story, eventually, free_port, http
 
 RECEIVER = """
 otelcol.receiver.otlp "in" {
@@ -73,9 +73,9 @@ class Guards(Story):
         eventually(lambda: send(port, "bob:second") == 200, 60, "the new users, without another reload")
         self.assertEqual((send(port), send(port, "ann:first")), (401, 401))
 
-    def test_a_guard_that_is_null_refuses_everybody(self):
+    def test_a_guard_that_turns_out_null_refuses_everybody(self):
         port = free_port()
-        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, "null")))
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, 'encoding.from_json("null")')))
         self.assertEqual(eventually(lambda: send(port)), 401)
         self.assertEqual(alloy.component("otelcol.receiver.otlp.in")["health"]["state"], "unhealthy")
         self.assertIn("http.auth is set but empty", alloy.log())
@@ -91,6 +91,20 @@ class Guards(Story):
         self.assertEqual(alloy.reload(PASSWORD % 'sys.env("NOT_SET_ANYWHERE")')[0], 200)
         self.assertEqual(statuses(), [401, 401])
         self.assertIn("auth.basic.password is set but empty", alloy.log())
+
+    def test_a_failed_start_shows_no_secrets_around_the_error(self):
+        for error in ("no_such_argument = 1", "= ="):
+            alloy = Alloy(self.folder, f"""
+remote.http "a" {{
+  url = "http://ann:PRIVATE@127.0.0.1:{free_port()}/"
+  client {{ {error} }}
+  headers = {{"Authorization" = "PRIVATE"}}
+}}
+""")
+            with self.subTest(error), alloy.start_only():
+                self.assertEqual(alloy.child.wait(60 * BUSY), 1)
+                self.assertIn(f"4 |   client {{ {error} }}", alloy.log())
+                self.assertNotIn("PRIVATE", alloy.log())
 
     def test_hidden_arguments_are_shown_nowhere(self):
         alloy = self.enter(Alloy(self.folder, f"""

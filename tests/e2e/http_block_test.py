@@ -88,7 +88,7 @@ class Tls(Story):
     def test_an_authority_that_is_empty_is_not_those_of_the_system(self):
         server = Certificate(self.folder, "server")
         client = Certificate(self.folder, "client")
-        more = 'client_ca_file = ""\n    client_auth_type = "RequireAndVerifyClientCert"'
+        more = 'client_ca_file = sys.env("NOT_SET_ANYWHERE")\n    client_auth_type = "RequireAndVerifyClientCert"'
         self.alloy = self.enter_only(Alloy(self.folder, TLS.format(cert=server.cert, key=server.key, more=more),
                                            wrap=["env", f"SSL_CERT_FILE={client.cert}"]))
         self.assertIn("tls.client_ca_file is set but empty", self.alloy.log())

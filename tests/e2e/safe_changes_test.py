@@ -301,10 +301,38 @@ class Watch(Story):
         (self.folder / "draft").write_text(note("renamed"))
         os.replace(self.folder / "draft", self.alloy.config_path)
         self.shows("renamed")
-        self.alloy.config_path.write_text("")
+        self.alloy.config_path.write_text("// Generated.\n")
         eventually(lambda: "the configuration is empty" in self.alloy.log(), what="a warning")
         self.shows("renamed")
         self.assertEqual(self.alloy.stop(), 0)
+
+    def test_a_file_that_is_being_written_keeps_its_guard(self):
+        self.alloy = Alloy(self.folder, "", args=["--config.watch"])
+        folder = self.alloy.config_path
+        folder.unlink()
+        folder.mkdir()
+        (folder / "note.alloy").write_text(note("first"))
+        (folder / "http.alloy").write_text('http {\n auth {\n basic {\n username = "me"\n password = "pw"\n }\n'
+                                           ' filter {\n paths = ["/metrics"]\n }\n }\n}\n')
+        self.enter(self.alloy)
+        for count, text in enumerate(("", "// Generated.\n"), 1):
+            (folder / "http.alloy").write_text(text)
+            eventually(lambda: self.alloy.log().count("has lost all its blocks") == count, what="a warning")
+            self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
+        self.assertEqual(http(self.alloy.url("/-/reload"), method="POST")[0], 200)
+        self.assertEqual(http(self.alloy.url("/metrics"))[0], 200)
+        self.assertIn("the guard auth.basic.password has been removed", self.alloy.log())
+        (folder / "note.alloy").write_text(note("second"))
+        self.shows("second")
+
+    def test_it_tries_again_what_was_refused_for_a_missing_file(self):
+        self.alloy = self.enter(Alloy(self.folder, note("first"), args=["--config.watch", "--config.on-failure=keep"]))
+        late = self.folder / "later" / "token"
+        late.parent.mkdir()
+        self.alloy.config_path.write_text(note("second") + f'local.file "late" {{\n filename = "{late}"\n}}\n')
+        eventually(lambda: "failed to reload config" in self.alloy.log(), what="the refusal")
+        late.write_text("here")
+        self.shows("second")
 
     def test_it_follows_a_folder_whose_links_change_as_in_a_config_map(self):
         self.alloy = Alloy(self.folder, "", args=["--config.watch"])

@@ -4,6 +4,7 @@
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
 #include "app/program.h"
+#include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "runtime/controller.h"
 
@@ -13,9 +14,9 @@ namespace {
 struct OtelOptions {
   CollectorSources sources;
   std::vector<std::string> feature_gates;
-  // A Collector has no port for a UI, so ours must not take one that somebody else may need.
-  RunOptions run{.listen_address = "127.0.0.1:0",
-                 .source = {.stability = Stability::experimental, .community_components = true}};
+  // A Collector has no UI, and ours has no password, so it only opens on request.
+  std::string ui_address;
+  RunOptions run{.source = {.stability = Stability::experimental, .community_components = true}};
 };
 
 // Each use of the flag adds one value, which may contain commas.
@@ -55,6 +56,10 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   TRY(std::optional<CollectorConfig> first, read_first_config(options));
   RunOptions run = options.run;
+  run.listen_address = options.ui_address;
+  run.listens = !options.ui_address.empty();
+  ReferenceMask references;
+  run.source.references = &references;
   std::function<std::string(const syntax::Diagnostic&)> describe;
   // Loads run one after the other, and the first one takes what has just been checked.
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
@@ -64,6 +69,7 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     }
     if (warn)
       for (const std::string& warning : config->warnings) warn(warning);
+    references.add(config->replacements);
     describe = std::move(config->describe);
     return std::move(config->source);
   };
@@ -93,8 +99,8 @@ Command otel_command(const std::string& name) {
   FlagSet flags = collector_flags(*options);
   flags.add(
       {"storage.path", &options->run.storage_path, "Directory where components keep their data"});
-  flags.add({"server.http.listen-addr", &options->run.listen_address,
-             "Address of the web UI; port 0 is any free one"});
+  flags.add({"server.http.listen-addr", &options->ui_address,
+             "Address of the web UI, which is closed without it; port 0 is any free one"});
   return {.use = name + " [flags]",
           .summary = "Run the configuration of an OpenTelemetry Collector",
           .description =

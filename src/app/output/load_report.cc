@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "app/output/masked_source.h"
+#include "app/service_blocks.h"
 #include "base/text.h"
 
 namespace alloy::app {
@@ -28,7 +30,12 @@ std::string describe_load_failure(const LoadFailure& failure, std::string_view p
 std::unexpected<Error> report_first_load(const LoadFailure& failure, std::string_view path,
                                          Console& console) {
   if (failure.diagnostics.empty()) return fail(describe_load_failure(failure, path));
-  print_diagnostics(failure.diagnostics, failure.sources, console);
+  // What a service prints ends up in logs that many can read.
+  std::vector<syntax::SourcePointer> shown;
+  for (const syntax::SourcePointer& source : failure.sources)
+    shown.push_back(
+        syntax::make_source(source->name, mask_for_excerpts(source->text, schema_of_block)));
+  print_diagnostics(failure.diagnostics, shown, console);
   return fail("could not perform the initial load successfully", ErrorKind::invalid);
 }
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <vector>
 
+#include "base/ascii.h"
 #include "base/formats/url_credentials.h"
 #include "syntax/parser.h"
 #include "syntax/parts.h"
@@ -201,9 +203,98 @@ std::optional<std::string> mask(const syntax::SourcePointer& source, const FindS
   return masker.apply((*file)->source()->text, lines);
 }
 
+// Goes by names alone, and takes comments for text: they often have an older secret.
+class ExcerptMasker {
+ public:
+  ExcerptMasker(std::string& text, const FindSchema& find_schema)
+      : text_(text), find_schema_(find_schema) {}
+
+  void run() {
+    for (size_t at = 0; at < text_.size();) {
+      const char c = text_[at];
+      if (c == '"' || c == '`') {
+        at = take_string(at);
+      } else if (is_part_of_name(c)) {
+        at = take_name(at);
+      } else {
+        take_sign(c);
+        ++at;
+      }
+    }
+  }
+
+ private:
+  static bool is_part_of_name(char c) {
+    return ascii::is_letter_or_digit(c) || c == '_' || c == '.';
+  }
+
+  size_t take_name(size_t begin) {
+    size_t end = begin;
+    while (end < text_.size() && is_part_of_name(text_[end])) ++end;
+    name_ = text_.substr(begin, end - begin);
+    last_sign_ = ' ';
+    if (name_.contains('.'))
+      if (const Schema* schema = find_schema_(name_)) learn_names(*schema);
+    return end;
+  }
+
+  size_t take_string(size_t begin) {
+    const char quote = text_[begin];
+    size_t end = begin + 1;
+    while (end < text_.size() && text_[end] != quote && (quote == '`' || text_[end] != '\n'))
+      end += quote == '"' && text_[end] == '\\' ? 2 : 1;
+    end = std::min(end, text_.size());
+    name_ = text_.substr(begin + 1, end - begin - 1);
+    for (size_t at = begin + 1; is_in_secret_ && at < end; ++at)
+      if (text_[at] != '\n') text_[at] = '*';
+    last_sign_ = quote;
+    return end < text_.size() && text_[end] == quote ? end + 1 : end;
+  }
+
+  // A value ends with its line, or with the comma behind it, unless a bracket is open.
+  void take_sign(char c) {
+    if (!is_in_secret_) {
+      is_in_secret_ = c == '=' && (secret_names_.contains(name_) || carries_credentials(name_));
+    } else if (c == '(' || c == '[' || c == '{') {
+      ++depth_;
+    } else if (c == ')' || c == ']' || c == '}') {
+      is_in_secret_ = depth_ > 0;
+      depth_ -= is_in_secret_ ? 1 : 0;
+    } else if (depth_ == 0 && (c == '\n' || c == ',') && last_sign_ != '+') {
+      is_in_secret_ = false;
+    }
+    if (c != ' ' && c != '\t' && c != '\r') last_sign_ = c;
+  }
+
+  void learn_names(const Schema& schema) {
+    if (!learned_.insert(&schema).second) return;
+    for (const Field& field : schema.fields) {
+      if (field.kind == FieldKind::attribute) {
+        if (may_be_secret(field)) secret_names_.insert(field.name);
+      } else if (const Schema* inner = block_schema(*field.type)) {
+        learn_names(*inner);
+      }
+    }
+  }
+
+  std::string& text_;
+  const FindSchema& find_schema_;
+  std::set<const Schema*> learned_;
+  std::set<std::string_view> secret_names_;  // The schemas own them.
+  std::string name_;                         // The last name or string.
+  bool is_in_secret_ = false;
+  size_t depth_ = 0;  // The number of open brackets in the secret.
+  char last_sign_ = ' ';
+};
+
 constexpr std::string_view unreadable = "// This file can't be parsed.\n";
 
 }  // namespace
+
+std::string mask_for_excerpts(std::string text, const FindSchema& find_schema) {
+  ExcerptMasker(text, find_schema).run();
+  return hide_url_secrets(std::move(text));
+}
 
 std::string mask_secrets_in_place(const syntax::SourcePointer& source,
                                   const FindSchema& find_schema) {

@@ -23,4 +23,8 @@ std::string mask_secrets(const syntax::SourcePointer& source, const FindSchema& 
 std::string mask_secrets_in_place(const syntax::SourcePointer& source,
                                   const FindSchema& find_schema);
 
+// The text for the lines around a mistake, which must stay readable even if it can't be parsed. The
+// strings of arguments whose names are those of secrets have stars for their characters.
+std::string mask_for_excerpts(std::string text, const FindSchema& find_schema);
+
 }  // namespace alloy::app

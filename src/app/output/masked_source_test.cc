@@ -40,6 +40,28 @@ std::string mask(std::string text) {
                       });
 }
 
+TEST_CASE("excerpts keep their columns and lose their secrets, also if they can't be parsed") {
+  const auto find_schema = [](std::string_view) { return &schema_of<Arguments>; };
+  CHECK(mask_for_excerpts(R"(known.kind "a" {
+  url = "https://ann:hunter2@host/" oops
+  word = "ab" +
+    `c
+d`
+  headers = {"X-Token" = "e", "Accept" = "f"}
+  // password = "old"
+  bearer_token = "open
+  username = "ann")",
+                          find_schema) == R"(known.kind "a" {
+  url = "https://ann:xxxxx@host/" oops
+  word = "**" +
+    `*
+*`
+  headers = {"X-Token" = "*", "Accept" = "f"}
+  // password = "***"
+  bearer_token = "****
+  username = "ann")");
+}
+
 TEST_CASE("what is masked in place leaves everything on its line") {
   const auto source = syntax::make_source("c.alloy", R"(/* a
 comment */ local.file "a" {

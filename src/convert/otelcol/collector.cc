@@ -25,6 +25,7 @@ void flatten_authenticators(YamlNode& node) {
     // With further keys it stays a map, which the reader refuses.
     if (id != nullptr && member.value.members.size() == 1) {
       YamlNode flat = *id;
+      if (flat.is_null()) flat.kind = YamlNode::Kind::scalar;  // It must not mean "no auth".
       member.value = std::move(flat);
     }
     flatten_authenticators(member.value);

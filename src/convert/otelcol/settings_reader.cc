@@ -7,6 +7,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/sources.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "values/stdlib/yaml_scalar.h"
@@ -209,6 +210,8 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
                                     Draft& into) const {
   const YamlNode& node = member.value;
   const MemberType& type = without_optional(*field.type);
+  if (field.is_guard && node.text.empty() && (node.is_null() || node.is_scalar()))
+    return read_empty_guard(member, field, into);
   if (type.value_type == ValueType::capsule && !is_text(type) && node.is_scalar()) {
     const std::string handler = find_handler_(node.text);
     if (handler.empty())
@@ -232,6 +235,21 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
   if (node.is_scalar() && has_variable(node.text) && !is_text(type))
     return into.set(field.name, Expression{variable_expression(node.text, type.value_type)});
   into.set(field.name, reader_.value(node, *field.type));
+}
+
+// Only a literal is a choice, so what a reference has left empty must not become one.
+void SettingsReader::read_empty_guard(const YamlMember& member, const Field& field,
+                                      Draft& into) const {
+  const bool is_choice = member.value.tag != empty_reference_tag;
+  if (is_text(without_optional(*field.type))) {
+    if (!is_choice) return into.set(field.name, Expression{R"(sys.env(""))"});
+    if (member.value.is_scalar()) return into.set(field.name, Value::string(""));
+  } else if (!is_choice || member.value.is_scalar()) {
+    return reader_.mistake(member.line,
+                           fmt::format("{}: {} names no authenticator", component_, field.name));
+  }
+  // A conversion has no use for it, but a running program has to warn.
+  if (wiring_ == Wiring::as_collector) into.set(field.name, Expression{"null"});
 }
 
 void SettingsReader::read_blocks(const YamlNode& list, const Field& field, Draft& into) const {

@@ -36,6 +36,7 @@ class SettingsReader {
  private:
   void read_member(const YamlMember& member, const Schema& schema, Draft& into) const;
   void read_attribute(const YamlMember& member, const Field& field, Draft& into) const;
+  void read_empty_guard(const YamlMember& member, const Field& field, Draft& into) const;
   void read_blocks(const YamlNode& list, const Field& field, Draft& into) const;
 
   SourceReader& reader_;

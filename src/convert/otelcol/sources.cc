@@ -112,7 +112,10 @@ class References {
     }
     if (!node.is_scalar()) return;
     const size_t line = node.line;
-    report(replace_scalar(node, depth), line);
+    if (node.text.contains('$')) {
+      report(replace_scalar(node, depth), line);
+      if (node.text.empty()) node.tag = empty_reference_tag;
+    }
     report(check_unmarked(node.text), line);
   }
 
@@ -135,9 +138,10 @@ class References {
 
   // A reference that is the whole value has the type that its text has in YAML.
   Result<> replace_scalar(YamlNode& node, size_t depth) {
-    if (!node.text.contains('$')) return {};
     if (reference_length(node.text) != node.text.size()) {
+      const size_t before = replacements_.size();
       TRY(node.text, replace_text(node.text, node.line, depth));
+      note_short_values(node, before);
       node.tag = "!";
       return {};
     }
@@ -149,10 +153,37 @@ class References {
     node = is_text ? YamlNode{.kind = YamlNode::Kind::scalar, .text = text, .tag = "!"}
                    : *std::move(parsed);
     // A password may look like a list or a map. A setting that takes a text finds it here.
-    if (node.is_list() || node.is_map()) node.text = text;
+    if (node.is_list() || node.is_map()) {
+      node.text = text;
+      note_parts(node, std::string(replacements_.back().reference), line);
+    }
     renumber(node, [line](size_t) { return line; });
     replace_in(node, depth + 1);
     return {};
+  }
+
+  // A short value can only be found again together with the text around it.
+  void note_short_values(const YamlNode& node, size_t first) {
+    constexpr size_t around_bytes = Replacement::distinct_bytes_min;
+    for (size_t i = first, end = replacements_.size(); i < end; ++i) {
+      const Replacement found = replacements_[i];
+      if (found.value.empty() || found.value.size() >= around_bytes) continue;
+      const size_t at = node.text.rfind(found.value);
+      if (at == std::string::npos) continue;
+      const size_t begin = at - std::min(at, around_bytes);
+      const std::string before = node.text.substr(begin, at - begin);
+      const std::string after =
+          node.text.substr(at + found.value.size(), around_bytes - before.size());
+      replacements_.push_back(
+          {before + found.reference + after, before + found.value + after, found.line});
+    }
+  }
+
+  // The parts of a list or a map become settings of their own.
+  void note_parts(const YamlNode& node, const std::string& reference, size_t line) {
+    if (node.is_scalar()) replacements_.push_back({reference, node.text, line});
+    for (const YamlNode& item : node.items) note_parts(item, reference, line);
+    for (const YamlMember& member : node.members) note_parts(member.value, reference, line);
   }
 
   static bool is_string(const YamlNode& scalar) {
@@ -275,7 +306,7 @@ std::string SourceLines::describe(size_t line, std::string_view message) const {
 // A short value may be a word of the message by chance, so it only counts in quotes and at its
 // line.
 std::string MergedSources::describe(size_t line, std::string_view message) const {
-  constexpr size_t long_bytes_min = 8;
+  constexpr size_t long_bytes_min = Replacement::distinct_bytes_min;
   constexpr size_t abridged_bytes = 7;  // A message about a type has this much of a long value.
   std::string text(message);
   for (const auto& [reference, value, own_line] : replacements) {

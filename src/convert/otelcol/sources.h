@@ -38,7 +38,14 @@ class SourceLines {
   size_t count_ = 0;
 };
 
+// A value has this tag if it is empty because its references are.
+inline constexpr std::string_view empty_reference_tag = "!empty-reference";
+
+// A reference, or a whole setting with references in it, and what it stands for.
 struct Replacement {
+  // A shorter value may be part of any text by chance.
+  static constexpr size_t distinct_bytes_min = 8;
+
   std::string reference;  // "${env:TOKEN}"
   std::string value;
   size_t line = 0;

@@ -85,11 +85,14 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (instance != nullptr && tentative.is_rehearsing() && !provides_values(type_))
     co_return co_await rehearse(std::move(instance), *std::move(decoded), std::move(context));
   if (instance == nullptr || context.occasion == Occasion::load)
-    log_warnings(*type_.arguments, context.block->body, context.file->name(), make_logger());
+    log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
+                 make_logger());
   if (instance == nullptr) co_return co_await build(*std::move(decoded));
   if (tentative.is_judging() && loses_output(type_, running.get(), decoded->get()) &&
       postpones_loss())
     co_return Outcome();
+  for (const auto& warning : find_removed_guards(*type_.arguments, running.get(), decoded->get()))
+    make_logger().warn(warning);
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/graph/blocks.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
+#include "schema/warnings.h"
 #include "services/own_logs.h"
 
 namespace alloy::runtime {
@@ -135,6 +136,8 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     co_return Outcome();
   if (tentative_.is_rehearsing()) co_return Outcome();
   const std::shared_ptr<const void> arguments = *std::move(decoded);
+  if (context.block != nullptr)
+    log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
   // A failed attempt may have left a partial state, which only another one can repair.
   arguments_.reset();
   if (const auto configured = co_await service_.configure(arguments); !configured) {

@@ -49,6 +49,8 @@ class ServiceNode final : public Node {
       : Node(Kind::service, service.block_name(), "", std::move(owner)),
         executor_(environment.options.executor),
         service_(service),
+        logger_(Logger(environment.options.log_sink)
+                    .with({{"service", std::string(service.block_name())}})),
         tentative_(environment.tentative) {}
   AnyExecutor strand() const override { return executor_.any(); }
   Task<Outcome> evaluate(BlockContext context) override;
@@ -56,6 +58,7 @@ class ServiceNode final : public Node {
  private:
   Executor& executor_;
   ConfiguredService& service_;
+  const Logger logger_;
   const TentativeLoad& tentative_;
   std::shared_ptr<const void> arguments_;  // The last ones applied.
 };

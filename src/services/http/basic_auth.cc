@@ -62,7 +62,7 @@ bool HttpAuth::allows(const net::ServerRequest& request) const {
   const std::string_view given = *credentials;
   const bool user_fits = equal_in_constant_time(given.substr(0, colon), username);
   const bool password_fits = equal_in_constant_time(given.substr(colon + 1), password);
-  return user_fits && password_fits && !password.empty();
+  return user_fits && password_fits && (allows_empty_password || !password.empty());
 }
 
 }  // namespace alloy

@@ -52,6 +52,13 @@ ServerResponse health(const ComponentDirectory* directory) {
                             fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
 }
 
+Task<ServerResponse> restated(Task<ServerResponse> answering, const HttpServiceOptions* options) {
+  ServerResponse response = co_await std::move(answering);
+  if (!response.headers.contains("Content-Encoding"))
+    response.body = options->restate(std::move(response.body));
+  co_return response;
+}
+
 }  // namespace
 
 struct HttpService::State {
@@ -264,9 +271,9 @@ void HttpService::register_metrics(MetricRegistry& registry) const {
   });
 }
 
-std::string HttpService::address() const { return state_->server->address(); }
+std::string HttpService::address() const { return state_->server ? state_->server->address() : ""; }
 
-uint16_t HttpService::port() const { return state_->server->port(); }
+uint16_t HttpService::port() const { return state_->server ? state_->server->port() : 0; }
 
 void HttpService::set_components(const ComponentDirectory& directory,
                                  const ComponentDirectory& remote) {
@@ -283,7 +290,7 @@ Task<> HttpService::run(StopToken stop) {
   std::stop_callback on_stop(stop, [&state] { state->closing.request_stop(); });
   TaskGroup watching(state->options.executor.any());
   watching.spawn(state->watch.run(stop));
-  co_await state->server->run(stop);
+  if (state->server) co_await state->server->run(stop);
   co_await watching.join();
 }
 
@@ -294,7 +301,7 @@ void HttpService::set_auth(std::optional<HttpAuth> auth) {
 }
 
 Result<> HttpService::set_tls(std::optional<net::TlsServerOptions> tls) {
-  return state_->server->set_tls(std::move(tls));
+  return state_->server ? state_->server->set_tls(std::move(tls)) : Result<>();
 }
 
 Task<ServerResponse> HttpService::answer(ServerRequest request) const {
@@ -313,7 +320,10 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network,
                                     state_->router.links_to(request));
   if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
-  return state_->serve(std::move(request));
+  const bool is_api = request.path.contains("/api/") || request.path.starts_with("/-/reload");
+  auto response = state_->serve(std::move(request));
+  if (!is_api || !state_->options.restate) return response;
+  return restated(std::move(response), &state_->options);
 }
 
 bool HttpService::is_clustered() const { return state_->options.is_clustered; }

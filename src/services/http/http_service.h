@@ -56,6 +56,8 @@ struct HttpServiceOptions {
   ScrapedTargets* scraped_targets = nullptr;
   // The result of the last load as JSON for the pages, and routes that need more than the services.
   std::function<std::string()> last_load;
+  // Changes the answers of the API, if it is set.
+  std::function<std::string(std::string)> restate = nullptr;
   std::function<void(HttpRouter&, const std::string& api)> add_more_routes;
   Clock& clock = real_clock();
 };
@@ -69,7 +71,8 @@ class HttpService final : public ComponentHttp {
   Result<> listen();
   // The server's own counters.
   void register_metrics(MetricRegistry& registry) const;
-  // The address that the server listens on, with the actual port if it was 0.
+  // The address that the server listens on, with the actual port if it was 0. It is empty without
+  // listen().
   std::string address() const;
   uint16_t port() const;
   // Tells whether other nodes may reach it without credentials.

@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(Fixture, "the key is checked before a payload is unpacked") {
 }
 
 TEST_CASE_FIXTURE(Fixture, "a key that is written but empty refuses everybody") {
-  start("api_key = \"\"");
+  start(R"(api_key = sys.env("NOT_SET_ANYWHERE"))");
   CHECK(send("POST", "{}").status == 401);
   CHECK(send("POST", "{}", {{"X-API-Key", "k"}}).status == 401);
 }

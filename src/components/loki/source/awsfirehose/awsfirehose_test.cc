@@ -41,7 +41,7 @@ TEST_CASE_FIXTURE(Fixture, "without the key a request is refused") {
 }
 
 TEST_CASE_FIXTURE(Fixture, "an access key that is written but empty refuses everybody") {
-  start("access_key = \"\"");
+  start(R"(access_key = sys.env("NOT_SET_ANYWHERE"))");
   CHECK(push(R"({"records": [{"data": "aGk="}]})").status == 401);
 }
 

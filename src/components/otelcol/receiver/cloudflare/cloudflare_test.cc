@@ -53,7 +53,7 @@ TEST_CASE("otelcol.receiver.cloudflare takes only fields it is told, from who kn
 TEST_CASE("otelcol.receiver.cloudflare refuses everybody if its secret is empty") {
   otelcol::TestReceiver receiver(otelcol_receiver_cloudflare, R"(
       endpoint = "ADDRESS"
-      secret   = ""
+      secret   = sys.env("NOT_SET_ANYWHERE")
       output { logs = [test] })");
   CHECK(receiver.post("/", two_requests, "text/plain").status == 401);
 }

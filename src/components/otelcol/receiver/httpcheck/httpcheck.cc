@@ -1,6 +1,7 @@
 // otelcol.receiver.httpcheck requests URLs at an interval and reports how they answer.
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "components/otelcol/receiver/httpcheck/catalog.h"
 #include "components/otelcol/receiver/httpcheck/validation.h"
@@ -142,7 +143,7 @@ void add_certificate(const net::ExchangeTrace& trace, const MetricsBuilder::Pair
 
 void add_outcome(const Check& check, const Outcome& outcome, WallTime now,
                  SwitchedMetricsBuilder& builder) {
-  const std::string shown = shown_url(check.url);
+  const std::string shown = hide_url_credentials(shown_url(check.url));
   const std::string verb = check.target->verb();
   const MetricsBuilder::Pair url("http.url", shown);
   const MetricsBuilder::Pair method("http.method", verb);

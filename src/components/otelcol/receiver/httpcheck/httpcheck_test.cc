@@ -40,6 +40,20 @@ TEST_CASE("otelcol.receiver.httpcheck counts each expectation, also of an empty 
   CHECK(judge_body("", {&validation, 1}).passed == Counts{{"not_contains", 1}, {"size", 1}});
 }
 
+TEST_CASE("otelcol.receiver.httpcheck leaves the credentials of a URL out of its metrics") {
+  otelcol::TestReceiver receiver(otelcol_receiver_httpcheck, R"(
+      target { endpoint = "http://ann:PRIVATE@ADDRESS/?page=7&token=PRIVATE" }
+      output { metrics = [test] })");
+  std::vector<std::string> batches;
+  REQUIRE(receiver.harness.wait_until([&] {
+    receiver.harness.clock().advance(1s);
+    batches = receiver.consumer->take();
+    return !batches.empty();
+  }));
+  CHECK(batches.front().contains("page=7"));
+  CHECK_FALSE(batches.front().contains("PRIVATE"));
+}
+
 TEST_CASE("otelcol.receiver.httpcheck refuses targets that it can't check") {
   ComponentHarness harness(otelcol_receiver_httpcheck);
   const auto refuses = [&](const std::string& target, std::string_view words) {

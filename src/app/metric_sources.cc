@@ -1,0 +1,30 @@
+#include "app/metric_sources.h"
+
+#include <optional>
+
+#include "services/pages/flow_counter_sink.h"
+
+namespace alloy::app {
+
+void add_controller_metrics(const runtime::Controller& controller, const ReferenceMask* references,
+                            ProgramMetrics& metrics) {
+  metrics.add_source([&controller, references](MetricSink& out) {
+    std::optional<MaskingSink> sink;
+    if (references != nullptr) sink.emplace(*references, out);
+    pages::FlowCounterSink flow_counters(sink ? *sink : out);
+    controller.collect_metrics(flow_counters);
+    flow_counters.finish();
+  });
+}
+
+void add_series_metrics(const SeriesStore& series, MetricRegistry& registry) {
+  registry.function("alloy_labelstore_global_ids_count", "How many different series are known.",
+                    MetricType::gauge, [&series] { return static_cast<double>(series.size()); });
+  // Nothing is kept for series that are gone: the check is always up to date.
+  registry.function("alloy_labelstore_last_stale_check_timestamp",
+                    "When stale series were last looked for.", MetricType::gauge, [] {
+                      return static_cast<double>(to_unix_milliseconds(real_clock().wall())) / 1000;
+                    });
+}
+
+}  // namespace alloy::app

@@ -1,0 +1,17 @@
+// Adds what controllers and the store of series know to the program's own metrics.
+#pragma once
+
+#include "app/reference_mask.h"
+#include "runtime/controller.h"
+#include "services/program_metrics.h"
+#include "signals/series.h"
+
+namespace alloy::app {
+
+// `references` is null if there are none to show instead of their values.
+void add_controller_metrics(const runtime::Controller& controller, const ReferenceMask* references,
+                            ProgramMetrics& metrics);
+
+void add_series_metrics(const SeriesStore& series, MetricRegistry& registry);
+
+}  // namespace alloy::app

@@ -1,0 +1,59 @@
+// Puts references such as "${env:KEY}" back in place of their values, in what `alloy otel` shows.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/metrics.h"
+#include "base/mutex.h"
+#include "convert/otelcol/sources.h"
+#include "syntax/source.h"
+
+namespace alloy::app {
+
+// It is thread-safe.
+class ReferenceMask {
+ public:
+  // Earlier values stay hidden, because a reload may fail and leave them in force.
+  void add(std::span<const convert::otelcol::Replacement> replacements);
+
+  // Changes only the quoted strings of a configuration, a plan, a log line or JSON.
+  std::string apply(std::string_view text) const;
+  // Changes only the values that are too long to occur by chance.
+  std::string apply_within(std::string text) const;
+
+ private:
+  struct LongerFirst {
+    bool operator()(const std::string& a, const std::string& b) const {
+      return a.size() != b.size() ? a.size() > b.size() : a < b;
+    }
+  };
+
+  mutable Mutex mutex_;
+  // The keys are the values, in each spelling that they can have between quotation marks.
+  std::map<std::string, std::string, LongerFirst> references_ GUARDED_BY(mutex_);
+};
+
+// Without a mask, these change nothing, and the function is empty.
+std::string masked(const ReferenceMask* mask, std::string text);
+std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
+                                          std::vector<syntax::SourcePointer> sources);
+std::function<std::string(std::string)> masking(const ReferenceMask* mask);
+
+// Passes metrics on, with references in those labels that are URLs.
+class MaskingSink final : public MetricSink {
+ public:
+  MaskingSink(const ReferenceMask& mask, MetricSink& out) : mask_(mask), out_(out) {}
+  using MetricSink::add;
+  void add(const MetricView& metric) override;
+
+ private:
+  const ReferenceMask& mask_;
+  MetricSink& out_;
+};
+
+}  // namespace alloy::app

@@ -1,0 +1,41 @@
+#include "app/reference_mask.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy::app {
+namespace {
+
+std::string masked_for(std::string_view yaml, std::string value, std::string_view text) {
+  const std::vector<std::string> locations = {"yaml:" + std::string(yaml)};
+  const auto merged = convert::otelcol::merge_sources(
+      locations, {}, {.read_variable = [&](const std::string&) { return std::optional(value); }});
+  REQUIRE(merged);
+  ReferenceMask mask;
+  mask.add(merged->replacements);
+  return mask.apply(text);
+}
+
+}  // namespace
+
+TEST_CASE("a long value becomes its reference in every string, however it is escaped") {
+  CHECK(masked_for("a: ${env:K}", "long\"secret", R"(a = "x/long\"secret/y")") ==
+        R"(a = "x/${env:K}/y")");
+  CHECK(masked_for("a: ${env:K}", "12345678", R"({"n":12345678,"12345678":"12345678"})") ==
+        R"({"n":12345678,"12345678":"${env:K}"})");
+}
+
+TEST_CASE("a short value becomes its reference only as a whole string or with the text around it") {
+  CHECK(masked_for("a: ${env:K}", "pin", R"(a = ["pin", "spinning"])") ==
+        R"(a = ["${env:K}", "spinning"])");
+  CHECK(masked_for("a: ${env:K}", "pin", R"({"label":"pin","value":"pin"})") ==
+        R"({"label":"pin","value":"${env:K}"})");
+  CHECK(masked_for("a: http://h/${env:K}/v1", "pin", R"("http://h/pin/v1/logs")") ==
+        R"("http://h/${env:K}/v1/logs")");
+}
+
+TEST_CASE("the parts of a map from a reference are that reference") {
+  CHECK(masked_for("a: ${env:K}", "{shop: hunter2}", R"(a = {shop = "hunter2"})") ==
+        R"(a = {shop = "${env:K}"})");
+}
+
+}  // namespace alloy::app

@@ -1,0 +1,285 @@
+"""Makes each guard of doors.txt empty in each way that there is, and knocks without credentials."""
+import json
+import pathlib
+import signal
+import socket
+import ssl
+import subprocess
+import unittest
+
+from peers import ALLOY, BUSY, Alloy, Certificate, Process, Story, eventually, free_port, http
+
+PATHS = [line for line in (pathlib.Path(__file__).parent / "doors.txt").read_text().splitlines() if line[0] != "#"]
+OUTPUT, FORWARD = "output {\n SIGNAL = [otelcol.exporter.nop.end.input]\n}", "forward_to = []"
+SAMPLING = 'source {\n content = "{}"\n}'
+# The block that has a server's address: what else its component needs, where to knock, and the type in YAML.
+SERVERS = {
+    "faro.receiver/server": (OUTPUT, "POST /collect", None),
+    "loki.source.api/http": (FORWARD, None, None),
+    "loki.source.awsfirehose/http": (FORWARD, "POST /awsfirehose/api/v1/push", None),
+    "loki.source.gcplog/push/http": (FORWARD, None, None),
+    "loki.source.heroku/http": (FORWARD, None, None),
+    "prometheus.receive_http/http": (FORWARD, None, None),
+    "pyroscope.receive_http/http": (FORWARD, None, None),
+    "otelcol.exporter.prometheus_endpoint": ("", "GET /metrics", "prometheus"),
+    "otelcol.extension.health_check": ("", "GET /", "health_check"),
+    "otelcol.extension.jaeger_remote_sampling/grpc":
+        (SAMPLING, "GRPC /jaeger.api_v2.SamplingManager/GetSamplingStrategy", "jaegerremotesampling/grpc"),
+    "otelcol.extension.jaeger_remote_sampling/http": (SAMPLING, "GET /sampling?service=a", "jaegerremotesampling/http"),
+    "otelcol.extension.own_metrics": ("", "GET /metrics", None),
+    "otelcol.extension.pprof": ("", "GET /debug/pprof/", "pprof"),
+    "otelcol.extension.zpages": ("", "GET /debug/servicez", "zpages"),
+    "otelcol.receiver.cloudflare": (OUTPUT, "POST /", "cloudflare/logs"),
+    "otelcol.receiver.datadog": (OUTPUT, "POST /v0.4/traces", "datadog"),
+    "otelcol.receiver.faro": (OUTPUT, "POST /", "faro"),
+    "otelcol.receiver.influxdb": (OUTPUT, "POST /write", "influxdb"),
+    "otelcol.receiver.jaeger/protocols/grpc":
+        (OUTPUT, "GRPC /jaeger.api_v2.CollectorService/PostSpans", "jaeger/protocols/grpc"),
+    "otelcol.receiver.jaeger/protocols/thrift_http": (OUTPUT, "POST /api/traces", "jaeger/protocols/thrift_http"),
+    "otelcol.receiver.otlp/grpc":
+        (OUTPUT, "GRPC /opentelemetry.proto.collector.trace.v1.TraceService/Export", "otlp/protocols/grpc"),
+    "otelcol.receiver.otlp/http": (OUTPUT, "POST /v1/traces", "otlp/protocols/http"),
+    "otelcol.receiver.splunkhec": (OUTPUT, "POST /services/collector", "splunk_hec"),
+    "otelcol.receiver.syslog/tcp": (OUTPUT, None, "syslog/tcp"),
+    "otelcol.receiver.tcplog": (OUTPUT, None, "tcplog"),
+    "otelcol.receiver.zipkin": (OUTPUT, "POST /api/v2/spans", "zipkin"),
+}
+SIGNALS = {"cloudflare": "logs", "influxdb": "metrics", "prometheus_endpoint": "metrics", "splunkhec": "logs",
+           "syslog": "logs", "tcplog": "logs"}
+UNSET = 'sys.env("NOT_SET_ANYWHERE")'
+
+
+def put(tree, path, value):
+    for name in path[:-1]:
+        tree = tree.setdefault(name, {})
+    tree[path[-1]] = value
+
+
+def body_text(tree):
+    return "".join(f"{name} {{\n{body_text(value)}}}\n" if isinstance(value, dict) else f"{name} = {value}\n"
+                   for name, value in tree.items())
+
+
+def shakes_hands(port):
+    """With TLS 1.2, a server refuses a client without a certificate in the handshake."""
+    context = ssl._create_unverified_context()
+    context.maximum_version = ssl.TLSVersion.TLSv1_2
+    context.set_alpn_protocols(["h2", "http/1.1"])
+    with socket.create_connection(("127.0.0.1", port), 30 * BUSY) as plain:
+        try:
+            context.wrap_socket(plain).close()
+        except (ssl.SSLError, ConnectionError):
+            return False
+    return True
+
+
+class Door:
+    """One guard, in a component of its own with a port of its own."""
+
+    def __init__(self, path, certificate):
+        self.path, self.certificate, self.port = path, certificate, free_port()
+        self.label = f"door{self.port}"
+        self.component, *self.blocks, self.guard = path.split("/")
+        self.is_tls = self.blocks[-1:] == ["tls"]
+        server = "/".join([self.component, *self.blocks[:len(self.blocks) - self.is_tls]])
+        server = server if server in SERVERS else server + "/http"
+        self.needs, self.request, self.yaml_path = SERVERS[server]
+        self.signal = SIGNALS.get(self.component.split(".")[-1], "traces")
+        self.needs = self.needs.replace("SIGNAL", self.signal)
+        self.server_blocks = server.split("/")[1:]
+
+    def settings(self, port):
+        """Returns those of the server's block."""
+        if not self.component.startswith("otelcol."):
+            found = {"listen_address": "127.0.0.1", "listen_port": port}
+        else:
+            found = {"listen_address" if self.request is None else "endpoint": f"127.0.0.1:{port}"}
+        if self.is_tls:
+            found["tls"] = {"cert_file": str(self.certificate.cert), "key_file": str(self.certificate.key)}
+        return found
+
+    def text(self, value, is_dynamic=False):
+        """Without a value, the guard isn't written. With is_dynamic, the block around it is generated."""
+        def quoted(tree):
+            return {name: quoted(each) if isinstance(each, dict) else json.dumps(each) for name, each in tree.items()}
+        tree = {}
+        put(tree, ["", *self.server_blocks], quoted(self.settings(self.port)))
+        if value is not None:
+            put(tree, ["", *self.blocks, self.guard], value)
+        if is_dynamic and self.blocks:
+            around = tree[""]
+            for name in self.blocks[:-1]:
+                around = around[name]
+            name = self.blocks[-1]
+            around[f'dynamic "{name}"'] = {"for_each": "[null]", "iterator": "each", "content": around.pop(name)}
+        return f'{self.component} "{self.label}" {{\n{body_text(tree[""])}{self.needs}\n}}\n'
+
+    def add_yaml(self, config, value):
+        kind, *blocks = self.yaml_path.split("/")
+        section, identity = self.component.split(".")[1] + "s", f"{kind}/{self.label}"
+        if kind == "jaegerremotesampling":
+            config[section][identity] = {"source": {"contents": "{}"}, "http": self.settings(free_port()),
+                                         "grpc": self.settings(free_port())}
+        settings = self.settings(self.port)
+        put(settings, ["tls", self.guard] if self.is_tls else [self.guard], value)
+        put(config, [section, identity, *blocks], settings)
+        if section == "extensions":
+            config["service"]["extensions"].append(identity)
+        else:
+            name = f"{self.signal}/{self.label}"
+            config["service"]["pipelines"][name] = {"receivers": ["nop"], "exporters": ["nop"], section: [identity]}
+
+    def is_open(self):
+        """Raises an error while nothing listens."""
+        if self.is_tls:
+            return shakes_hands(self.port)
+        method, path = self.request.split()
+        flags = {"GET": [], "POST": ["--data-binary", "@-", "-H", "Content-Type: application/json"],
+                 "GRPC": ["--http2-prior-knowledge", "--data-binary", "@-", "-H", "Content-Type: application/grpc",
+                          "-H", "TE: trailers"]}[method]
+        head = subprocess.run(["curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-D", "-", *flags,
+                               f"http://127.0.0.1:{self.port}{path}"], input=b"\0" * 5 if method == "GRPC" else b"{}",
+                              capture_output=True, timeout=30 * BUSY, check=False).stdout.decode()
+        return head.split()[1] != "401" and "grpc-status: 16" not in head
+
+
+class DoorStory(Story):
+    def setUp(self):
+        super().setUp()
+        self.certificate = Certificate(self.folder)
+        self.doors = [Door(path, self.certificate) for path in PATHS if not path.startswith("http/")]
+        self.empty = self.folder / "empty"
+        self.empty.write_text("")
+
+    def assert_open(self, doors, expected):
+        states = {door.path: eventually(lambda door=door: [door.is_open()], what=door.path)[0] for door in doors}
+        self.assertEqual([path for path, state in states.items() if state != expected], [])
+
+
+class Language(DoorStory):
+    def run_with(self, config):
+        return self.enter(Alloy(self.folder, config, args=["--stability.level=experimental"], patience=60))
+
+    def each(self, text, handler, **options):
+        """An `auth` takes no text."""
+        return 'otelcol.exporter.nop "end" { }\n' + "".join(
+            door.text(handler if door.guard == "auth" else text, **options) for door in self.doors)
+
+    def module(self, given):
+        """The guards are two modules deep."""
+        arguments = "".join(f'argument "{name}" {{\n optional = true\n}}\n' for name in ("text", "handler"))
+        inner = self.each("argument.text.value", "argument.handler.value")
+        return (f'declare "inner" {{\n{arguments}{inner}}}\n'
+                f'declare "outer" {{\n{arguments}inner "a" {{\n text = argument.text.value\n'
+                f' handler = argument.handler.value\n}}\n}}\nouter "a" {{\n{given}\n}}\n')
+
+    def test_an_empty_value_from_elsewhere_shuts_every_door(self):
+        file = f'local.file "empty" {{\n filename = "{self.empty}"\n}}\n'
+        null = 'encoding.from_json("null")'
+        alloy = self.run_with(self.each(None, None))
+        self.assert_open(self.doors, True)
+        for way, config in {
+                "variable": self.each(UNSET, null),
+                "file": file + self.each("local.file.empty.content", '{a = null}["a" + local.file.empty.content]'),
+                "null": self.each(null, null),
+                "dynamic": "locals {\n value = null\n}\n" + self.each("locals.value", "locals.value", is_dynamic=True),
+                }.items():
+            with self.subTest(way):
+                self.assertEqual(alloy.reload(config), (200, "config reloaded\n"))
+                self.assert_open(self.doors, False)
+        for door in self.doors:
+            self.assertRegex(alloy.log(), f"{door.guard} is set but empty.*{door.label}")
+        self.assertEqual(alloy.reload(self.each(None, None))[0], 200)
+        for door in self.doors:
+            self.assertRegex(alloy.log(), f"{door.guard} has been removed.*{door.label}")
+
+    def test_a_literal_is_a_choice_with_a_warning(self):
+        alloy = self.run_with(self.each('""', "null"))
+        self.assert_open(self.doors, True)
+        for door in self.doors:
+            self.assertRegex(alloy.log(), f"{door.guard} is empty, so it keeps nobody out.*{door.label}")
+        self.assertEqual(alloy.reload(self.each("null", "null", is_dynamic=True))[0], 200)
+        self.assert_open(self.doors, True)
+        self.assertEqual(http(alloy.url("/-/healthy"))[0], 200)
+
+    def test_a_module_passes_on_what_is_left_out_and_what_is_empty(self):
+        alloy = self.run_with(self.module(""))
+        self.assert_open(self.doors, True)
+        self.assertNotIn("keeps nobody out", alloy.log())
+        self.assertEqual(alloy.reload(self.module('text = encoding.from_json("null")\n handler = [null][0]'))[0], 200)
+        self.assert_open(self.doors, False)
+        self.assertEqual(alloy.reload(self.module('text = ""\n handler = null'))[0], 200)
+        self.assert_open(self.doors, True)
+        self.assertIn("keeps nobody out", alloy.log())
+        with_default = self.module("").replace('"text" {\n', f'"text" {{\n default = {UNSET}\n')
+        self.assertEqual(alloy.reload(with_default)[0], 200)
+        self.assert_open([door for door in self.doors if door.guard != "auth"], False)
+
+    def test_the_guards_of_the_http_block(self):
+        tls = f'tls {{\n cert_file = "{self.certificate.cert}"\n key_file = "{self.certificate.key}"\n' \
+              ' client_auth_type = "RequireAndVerifyClientCert"\n %s = %s\n}'
+        client = ssl._create_unverified_context()
+        client.maximum_version = ssl.TLSVersion.TLSv1_2
+        client.load_cert_chain(self.certificate.cert, self.certificate.key)
+
+        def is_open(alloy, guard):
+            if guard == "password":
+                return http(alloy.url("/metrics"), auth=("me", ""))[0] == 200
+            with socket.create_connection(("127.0.0.1", alloy.port), 30 * BUSY) as plain:
+                try:
+                    client.wrap_socket(plain).close()
+                except (ssl.SSLError, ConnectionError):
+                    return False
+            return True
+        for guard in [path.split("/")[-1] for path in PATHS if path.startswith("http/")]:
+            block = 'auth {\n basic {\n username = "me"\n %s = %s\n}\n}' if guard == "password" else tls
+            for value, said in ((UNSET, "is set but empty"), ('""', "is empty, so it keeps nobody out")):
+                # Without an authority of its own, the server trusts those of the system.
+                alloy = Alloy(self.folder, f"http {{\n{block % (guard, value)}\n}}\n",
+                              wrap=["env", f"SSL_CERT_FILE={self.certificate.cert}"])
+                alloy.log_path.unlink(missing_ok=True)
+                with self.subTest(guard, value=value), alloy.start_only():
+                    eventually(lambda: "Alloy is running" in alloy.log())
+                    self.assertEqual(is_open(alloy, guard), value != UNSET)
+                    self.assertIn(f"{guard} {said}", alloy.log())
+
+
+class Yaml(DoorStory):
+    def write(self, doors, value):
+        config = {"receivers": {"nop": None}, "exporters": {"nop": None}, "extensions": {},
+                  "service": {"extensions": [], "telemetry": {"metrics": {"level": "none"}},
+                              "pipelines": {"logs": {"receivers": ["nop"], "exporters": ["nop"]}}}}
+        for door in doors:
+            door.add_yaml(config, value)
+        (self.folder / "c.yaml").write_text(json.dumps(config, indent=1))
+        return f"--config={self.folder}/c.yaml"
+
+    def test_an_empty_reference_shuts_every_door_and_a_literal_warns(self):
+        doors = [door for door in self.doors if door.yaml_path and door.guard != "auth"]
+        collector = self.enter(Process(["env", "EMPTY=", ALLOY, "otel", self.write(doors, None),
+                                        f"--storage.path={self.folder}/data"], self.folder, "collector"))
+        eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), 60)
+        self.assertTrue(collector.alive(), collector.log())
+        self.assert_open(doors, True)
+        self.assertGreaterEqual(collector.log().count("keeps nobody out"), len(doors))
+        ways = ["${env:NOT_SET_ANYWHERE}", "", f"${{file:{self.empty}}}", None, "${EMPTY}${env:EMPTY:-x}"]
+        for number, value in enumerate(ways, 1):
+            with self.subTest(value):
+                self.write(doors, value)
+                collector.child.send_signal(signal.SIGHUP)
+                eventually(lambda: collector.log().count("config reloaded") == number, 60, "the reload")
+                self.assert_open(doors, not value)
+
+    def test_an_empty_authenticator_is_an_error_at_its_line(self):
+        doors = [door for door in self.doors if door.yaml_path and door.guard == "auth"]
+        for value in ({"authenticator": "${env:NOT_SET_ANYWHERE}"}, {"authenticator": None}, {"authenticator": ""},
+                      f"${{file:{self.empty}}}"):
+            done = subprocess.run([ALLOY, "otel", "validate", self.write(doors, value)], capture_output=True,
+                                  text=True, timeout=60 * BUSY, check=False)
+            self.assertEqual(done.returncode, 1)
+            for door in doors:
+                self.assertRegex(done.stderr, rf"c.yaml:\d+: .*{door.label}: auth names no authenticator")
+
+
+if __name__ == "__main__":
+    unittest.main()
