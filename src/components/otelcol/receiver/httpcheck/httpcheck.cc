@@ -148,8 +148,10 @@ void add_outcome(const Check& check, const Outcome& outcome, WallTime now,
   const MetricsBuilder::Pair url("http.url", shown);
   const MetricsBuilder::Pair method("http.method", verb);
   builder.add("httpcheck.duration", outcome.duration / 1ms, {url});
-  if (!outcome.status)
-    builder.add("httpcheck.error", 1, {url, {"error.message", outcome.status.error().message()}});
+  if (!outcome.status) {
+    const std::string problem = hide_url_credentials(outcome.status.error().message());
+    builder.add("httpcheck.error", 1, {url, {"error.message", problem}});
+  }
   const int64_t status = outcome.status.value_or(0);
   for (const std::string_view name : {"1xx", "2xx", "3xx", "4xx", "5xx"}) {
     const MetricsBuilder::Pair status_class("http.status_class", name);
