@@ -3,8 +3,10 @@
 // between, whatever they do with the samples.
 #pragma once
 
+#include <span>
 #include <string_view>
 
+#include "base/clock.h"
 #include "signals/labels.h"
 #include "signals/metrics/declared_types.h"
 
@@ -18,27 +20,43 @@ struct BatchTarget {
   LabelSet discovered;  // As discovery found it, with the labels that begin with "__meta_".
 };
 
+// What the sender of a batch knows, whether or not it passes on metadata and start times. The spans
+// belong to the sender, and name the series as they were before any relabelling.
+struct BatchFacts {
+  std::span<const CreatedTimestamp> starts = {};
+  // The rest is set only by a scrape. These are its samples about itself, such as `up`.
+  std::span<const Sample> reports = {};
+  Duration scrape_interval{};
+  // These series weren't in the scrape before, which succeeded at `previous_scrape_ms`.
+  std::span<const Series* const> added = {};
+  int64_t previous_scrape_ms = 0;
+  bool is_shared = false;  // The nodes of a cluster share the targets.
+};
+
 // While this exists, the batches that this thread passes on are from the target. Both
-// arguments may be null.
+// pointers may be null.
 class BatchTargetScope {
  public:
-  BatchTargetScope(const BatchTarget* target, DeclaredTypes* types);
+  BatchTargetScope(const BatchTarget* target, DeclaredTypes* types, const BatchFacts& facts = {});
   ~BatchTargetScope();
   BatchTargetScope(const BatchTargetScope&) = delete;
   BatchTargetScope& operator=(const BatchTargetScope&) = delete;
 
  private:
   friend const BatchTarget* current_batch_target();
+  friend const BatchFacts& current_batch_facts();
   friend FamilyType type_declared_by_target(std::string_view name);
 
   const BatchTarget* const target_;
   DeclaredTypes* const types_;
+  const BatchFacts facts_;
   const BatchTargetScope* const before_;
 };
 
 // Null if the current batch isn't from a target, or its scrape doesn't pass on metadata.
 const BatchTarget* current_batch_target();
-// Returns the type that the current batch's scrape has for a series with this name. It knows that
+const BatchFacts& current_batch_facts();
+// Returns the type that the current batch's sender has for a series with this name. It knows that
 // also if it doesn't pass on metadata.
 FamilyType type_declared_by_target(std::string_view name);
 

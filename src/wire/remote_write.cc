@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "wire/remote_write_types.h"
 
 namespace alloy::wire {
 
@@ -343,6 +344,29 @@ bool WriteRequest::read_v2_metadata(std::string_view message, Series& series,
     if (field.field() == 4) series.metadata.unit = find("unit_ref", field.number());
   }
   return !field.is_broken();
+}
+
+DeclaredTypes declared_types(const WriteRequest& request, std::string_view message,
+                             RemoteWriteProtocol protocol) {
+  DeclaredTypes types;
+  for (const WriteRequest::Series& series : request.series()) {
+    if (series.metadata.type == FamilyType::unknown) continue;
+    for (const Label& label : request.labels(series.labels))
+      if (label.name == metric_name_label) types.add(label.value, series.metadata.type);
+  }
+  // Protocol 1.0 has its types apart from the series.
+  ProtobufReader field(message);
+  while (protocol == RemoteWriteProtocol::v1 && field.next()) {
+    if (field.field() != 3 || !field.is_bytes()) continue;
+    std::string_view family;
+    FamilyType type = FamilyType::unknown;
+    for (ProtobufReader part(field.bytes()); part.next();) {
+      if (part.field() == 1 && !part.is_bytes()) type = family_type(part.number());
+      if (part.field() == 2 && part.is_bytes()) family = part.bytes();
+    }
+    if (type != FamilyType::unknown) types.add(family, type);
+  }
+  return types;
 }
 
 }  // namespace alloy::wire

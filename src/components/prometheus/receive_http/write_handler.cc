@@ -10,6 +10,8 @@
 #include "components/prometheus/receive_http/content_type.h"
 #include "components/prometheus/shared/exemplar_labels.h"
 #include "components/shared/incoming/admitted_http.h"
+#include "signals/batch_target.h"
+#include "wire/remote_write_types.h"
 
 namespace alloy::prometheus::receive_http {
 
@@ -180,6 +182,8 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
     if (is_v2) report_written({}, response);
     return response;
   }
+  DeclaredTypes types = wire::declared_types(parsed, message, protocol);
+  const BatchTargetScope scope(nullptr, &types);
   return store(parsed, protocol);
 }
 

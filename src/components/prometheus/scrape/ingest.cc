@@ -434,6 +434,7 @@ void Ingest::count_added(SeriesCache::Entry& entry, IngestScratch& scratch, Inge
   if (counts.sample_limit_exceeded || counts.bucket_limit_exceeded) return;
   entry.is_counted = true;
   ++counts.series_added;
+  scratch.added.push_back(&series);
 }
 
 // False: the whole scrape fails, see counts.histogram_problem.

@@ -76,6 +76,7 @@ struct IngestScratch {
   std::vector<CreatedTimestamp> created;
   std::vector<SeriesMetadata> metadata;
   std::vector<const Series*> ended;
+  std::vector<const Series*> added;
   DeclaredTypes types;
 
   std::deque<NativeHistogram> converted;  // Made from classic ones.

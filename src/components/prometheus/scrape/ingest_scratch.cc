@@ -15,6 +15,7 @@ void IngestScratch::clear() {
   metadata.clear();
   described.clear();
   ended.clear();
+  added.clear();
   types.clear();
   exemplar_ranges.clear();
   exemplar_labels.clear();
@@ -27,9 +28,9 @@ namespace {
 // The sum of what `measure` says of each list.
 size_t sum_of_lists(const IngestScratch& s, auto measure) {
   const auto bytes = [&measure](const auto&... lists) { return (measure(lists) + ...); };
-  return bytes(s.samples, s.histograms, s.exemplars, s.created, s.metadata, s.ended, s.zeros,
-               s.histogram_zeros, s.described, s.exemplar_ranges, s.exemplar_labels, s.labels,
-               s.rewritten, s.natives);
+  return bytes(s.samples, s.histograms, s.exemplars, s.created, s.metadata, s.ended, s.added,
+               s.zeros, s.histogram_zeros, s.described, s.exemplar_ranges, s.exemplar_labels,
+               s.labels, s.rewritten, s.natives);
 }
 
 }  // namespace

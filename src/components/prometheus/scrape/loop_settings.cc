@@ -59,6 +59,7 @@ Result<std::shared_ptr<LoopSettings>> make_loop_settings(const Arguments& argume
   settings->fallback_protocol = arguments.scrape_fallback_protocol;
   settings->enable_compression = arguments.enable_compression;
   settings->extra_metrics = arguments.extra_metrics;
+  settings->is_shared = arguments.clustering.enabled;
   settings->body_size_limit =
       static_cast<size_t>(std::max<int64_t>(arguments.body_size_limit.bytes, 0));
   return settings;

@@ -288,7 +288,11 @@ Task<> TargetLoop::scrape() {
   reports.duration = environment_.clock.steady() - start;
   add_reports(now, time_ms, reports, *scratch);
   if (repeats_metadata) describe_reports(count_reports(*now.settings), scratch->metadata);
-  pass_on(*scratch);
+  BatchFacts facts{.reports = std::span(scratch->samples).last(count_reports(*now.settings)),
+                   .previous_scrape_ms = std::exchange(succeeded_ms_, result ? time_ms : 0)};
+  if (result && time_ms - facts.previous_scrape_ms < 2 * now.target.interval / 1ms)
+    facts.added = scratch->added;
+  pass_on(*scratch, facts);
   environment_.metrics.count_scrape(in_seconds(reports.duration), reports.counts);
 
   if (!result) report_failure(now, result.error().message());
@@ -437,13 +441,15 @@ void TargetLoop::describe_reports(size_t count, std::vector<SeriesMetadata>& met
   }
 }
 
-void TargetLoop::pass_on(IngestScratch& scratch) {
+void TargetLoop::pass_on(IngestScratch& scratch, BatchFacts facts) {
   MetricBatch batch = scratch.batch();
   batch.source = this;
   const std::shared_ptr<const Current> now = current();
   std::optional<BatchTarget> target;
   if (now->settings->ingest.honor_metadata) target = now->target.describe(now->settings->scheme);
-  const BatchTargetScope scope(target ? &*target : nullptr, &scratch.types);
+  facts.scrape_interval = now->target.interval;
+  facts.is_shared = now->settings->is_shared;
+  const BatchTargetScope scope(target ? &*target : nullptr, &scratch.types, facts);
   if (const auto passed = environment_.receivers.receive(batch); !passed) {
     environment_.logger.warn("failed to pass on samples",
                              {{"target", status().url}, {"err", passed.error()}});
@@ -476,7 +482,7 @@ void TargetLoop::mark_gone() {
   for (size_t i = 0; i < count; ++i) {
     scratch->samples.push_back({report_series_[i].get(), time_ms, stale_marker()});
   }
-  pass_on(*scratch);
+  pass_on(*scratch, {.reports = std::span(scratch->samples).last(count)});
 }
 
 }  // namespace alloy::prometheus::scrape

@@ -31,6 +31,7 @@ struct LoopSettings {
   std::string fallback_protocol;
   bool enable_compression = true;
   bool extra_metrics = false;
+  bool is_shared = false;  // The nodes of a cluster share the targets.
   size_t body_size_limit = 0;
   wire::NativeHistograms native_histograms = wire::NativeHistograms::ignored;
   std::string forced_error;  // Fails every scrape without a request; empty: none.
@@ -135,7 +136,7 @@ class TargetLoop {
   void describe_reports(size_t count, std::vector<SeriesMetadata>& metadata) const;
   void report_failure(const Current& now, const std::string& error);
   void mark_gone();
-  void pass_on(IngestScratch& scratch);
+  void pass_on(IngestScratch& scratch, BatchFacts facts);
 
   LoopEnvironment& environment_;
   const LabelSet labels_;
@@ -150,6 +151,7 @@ class TargetLoop {
   ScrapeGate::Turn turn_;
   std::optional<WallTime> aligned_;  // When the scrape was due whose time was used last.
   SteadyTime metadata_due_{};        // When all metadata is passed on once more.
+  int64_t succeeded_ms_ = 0;         // The time of the last scrape, or 0 if it failed.
   bool is_gone_ = false;             // The next turn marks the end of the series,
   bool is_marked_ = false;           // and that has been done.
 

@@ -116,7 +116,10 @@ const Series* Converter::sample(const Series* series, const Point& point, double
 
 template <class Point>
 const Series* Converter::counting(const Series* series, const Point& point, double value) {
-  if (sample(series, point, value)) samples_.back().start_ms = start_of(point.start_time_unix_nano);
+  if (sample(series, point, value) == nullptr) return nullptr;
+  samples_.back().start_ms = start_of(point.start_time_unix_nano);
+  if (point.start_time_unix_nano != 0)
+    starts_.push_back({series, to_ms(point.start_time_unix_nano), samples_.back().time_ms});
   return series;
 }
 
@@ -264,6 +267,7 @@ void Converter::add_metric(const otlp::Metric& metric) {
                                                  : FamilyType::gauge,
                .help = metric.description,
                .unit = metric.unit};
+  types_.add(texts_.emplace_back(name_), metadata_.type);
   if (metric.gauge.exists()) {
     each(metric.gauge.read(), [this](const auto& point) { add_number(point); });
   } else if (metric.sum.exists()) {

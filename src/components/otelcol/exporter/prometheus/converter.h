@@ -10,6 +10,7 @@
 #include "components/otelcol/exporter/prometheus/arguments.h"
 #include "components/otelcol/exporter/prometheus/names.h"
 #include "components/otelcol/exporter/prometheus/ordered_samples.h"
+#include "signals/metrics/declared_types.h"
 #include "signals/metrics/native_histogram.h"
 #include "signals/otlp/messages.h"
 #include "signals/otlp/request_budget.h"
@@ -27,6 +28,9 @@ class Converter {
   std::span<const OfferedSample> samples() const { return samples_; }
   std::span<const Exemplar> exemplars() const { return exemplars_; }
   std::span<const SeriesMetadata> metadata() const { return described_; }
+  // These are known whatever the arguments say, for components that add series up.
+  DeclaredTypes& types() { return types_; }
+  std::span<const CreatedTimestamp> starts() const { return starts_; }
   // Data points that Prometheus has no place for: deltas.
   size_t dropped() const { return dropped_; }
 
@@ -77,6 +81,8 @@ class Converter {
   std::vector<OfferedSample> samples_;
   std::vector<Exemplar> exemplars_;
   std::vector<SeriesMetadata> described_;
+  DeclaredTypes types_;
+  std::vector<CreatedTimestamp> starts_;
 };
 
 }  // namespace alloy::otelcol::exporter_prometheus

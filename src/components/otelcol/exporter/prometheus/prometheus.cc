@@ -8,6 +8,7 @@
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
+#include "signals/batch_target.h"
 #include "signals/otlp/batch_cost.h"
 
 namespace alloy::otelcol::exporter_prometheus {
@@ -74,8 +75,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   // Checking, passing on and remembering are one step. Otherwise, two batches could both pass the
   // check and then overtake each other.
-  Result<> pass_news(const Converter& converter, const DeliveryPointer& delivery,
-                     Duration gc_frequency) {
+  Result<> pass_news(Converter& converter, const DeliveryPointer& delivery, Duration gc_frequency) {
     const MutexLock lock(mutex_);
     times_.tidy(clock_.steady(), gc_frequency);
     OrderedSamples news(times_, to_unix_milliseconds(clock_.wall()));
@@ -84,6 +84,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     made.exemplars = converter.exemplars();
     made.metadata = converter.metadata();
     made.delivery = delivery;
+    const BatchTargetScope scope(nullptr, &converter.types(), {.starts = converter.starts()});
     if (!made.empty()) TRY(fanout_.receive(made));
     times_.remember(news.newest(), clock_.steady());
     late_.add(static_cast<double>(news.late()));
