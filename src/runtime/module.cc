@@ -191,7 +191,8 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                        .scope = scope,
                        .declares = structure->declares,
                        .arguments = structure->content.arguments,
-                       .occasion = occasion};
+                       .occasion = occasion,
+                       .is_singleton = structure->content.is_singleton};
   const bool has_lifecycle =
       member.node->is_component() && std::ranges::any_of(block->body, is_lifecycle);
   Outcome outcome = co_await (has_lifecycle || member.node->is_switched_off()
@@ -242,6 +243,7 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;
   context.block = &block;
+  context.is_singleton = context.is_singleton || lifecycle->is_singleton;
   co_return co_await node->evaluate(std::move(context));
 }
 

@@ -2,15 +2,12 @@
 
 namespace alloy::runtime {
 
-// A node waits for --cluster.wait-for-size, which keeps the smaller side of a split from running
-// its own singletons.
 bool SingletonElection::look() const {
-  if (cluster_ == nullptr) return true;
-  const auto view = cluster_->view();
-  return view->is_ready && view->leads(cluster::string_key("singletons"));
+  return cluster_ == nullptr || cluster_->view()->runs_singletons();
 }
 
 bool SingletonElection::is_elected() {
+  if (cluster_ != nullptr) cluster_->offer_singletons();
   const MutexLock lock(mutex_);
   if (!answer_) answer_ = look();
   return *answer_;

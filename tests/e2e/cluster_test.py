@@ -3,6 +3,7 @@ until there are enough of them, notice duplicate names, and survive hostile send
 import http.server
 import json
 import pathlib
+import shutil
 import struct
 import subprocess
 import threading
@@ -165,6 +166,19 @@ discovery.relabel "second" {
         # Alone, it could be the smaller side of a split.
         self.assertEqual(nodes.pop(next(name for name in nodes if name != successor)).stop(), 0)
         eventually(lambda: not runners(), 60, "the last node to stop its singletons")
+
+    def test_singletons_avoid_a_node_that_lacks_them(self):
+        config = 'discovery.relabel "only" {\ntargets = [{who = "the singleton"}]\nlifecycle { singleton = true }\n}\n'
+        # The ring prefers one of the two names, and each of them lacks the singleton once.
+        for having, lacking in ("ab", "ba"):
+            shutil.rmtree(self.folder / having, ignore_errors=True)
+            shutil.rmtree(self.folder / lacking, ignore_errors=True)
+            first = self.node(lacking, config="")
+            second = self.node(having, config=config, join=f"127.0.0.1:{first.port}")
+            eventually(lambda: self.participants(second) == ["a", "b"], 60, "a cluster")
+            eventually(lambda: "the singleton" in json.dumps(second.component("discovery.relabel.only")), 60, "the singleton")
+            for node in (first, second):
+                self.assertEqual(node.stop(), 0)
 
     def test_nodes_are_found_by_their_pods(self):
         a = self.node("a")

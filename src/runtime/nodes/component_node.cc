@@ -64,6 +64,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   auto decoded = decode(*type_.arguments, context.block->body,
                         {.scope = *context.scope, .file = context.file->name()});
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
+  is_singleton_ = context.is_singleton;
   std::shared_ptr<Instance> instance;
   Arguments running;
   TentativeLoad& tentative = environment_.tentative;

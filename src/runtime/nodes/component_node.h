@@ -6,14 +6,14 @@
 #include <mutex>
 #include <string>
 
-#include "component/tentative_host.h"
+#include "component/singleton_host.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/node.h"
 #include "runtime/nodes/node_health.h"
 
 namespace alloy::runtime {
 
-class ComponentNode final : public Node, private TentativeHost {
+class ComponentNode final : public Node, private SingletonHost {
  public:
   ComponentNode(Environment& environment, const ComponentType& type, std::string_view label,
                 std::string module_id, std::weak_ptr<NodeOwner> owner);
@@ -64,6 +64,7 @@ class ComponentNode final : public Node, private TentativeHost {
   void set_exports(std::shared_ptr<const void> exports) override;
   void set_health(HealthState state, std::string message) override;
   bool postpones_loss() override;
+  bool is_singleton() const override { return is_singleton_; }
 
   Environment& environment_;
   const ComponentType& type_;
@@ -71,6 +72,7 @@ class ComponentNode final : public Node, private TentativeHost {
   AnyExecutor strand_;
   NodeHealth health_;
   std::atomic<bool> is_running_ = false;
+  std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> has_postponed_loss_ = false;  // So the last update is incomplete.
 
   mutable std::mutex mutex_;  // Guards everything below.

@@ -63,7 +63,8 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
                                       .module_path = source.scope->module_path(),
                                       .variables = variables,
                                       .arguments = *std::move(arguments),
-                                      .occasion = context.occasion});
+                                      .occasion = context.occasion,
+                                      .is_singleton = context.is_singleton});
   if (!loaded)
     co_return std::unexpected(
         failure_of(std::move(loaded).error(),

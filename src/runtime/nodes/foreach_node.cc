@@ -116,7 +116,8 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
                                          .outer_declares = context.declares,
                                          .module_path = context.declares->module_path(),
                                          .variables = variables,
-                                         .occasion = context.occasion});
+                                         .occasion = context.occasion,
+                                         .is_singleton = context.is_singleton});
     if (!loaded && outcome)
       outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));
   }

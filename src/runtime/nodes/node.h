@@ -46,6 +46,7 @@ struct BlockContext {
   DeclareScopePointer declares;
   ObjectPointer arguments;  // The arguments from the user of the module; null at the root.
   Occasion occasion = Occasion::load;
+  bool is_singleton = false;  // It is a singleton, or inside one.
 };
 
 // A running node.

@@ -49,6 +49,9 @@ struct ClusterView {
   // Set while the work is placed by load. It then decides about owners instead of the ring.
   std::shared_ptr<const cluster::Placement> placement = nullptr;
   std::string zone_label = {};  // The label that names the zone of a target; empty: none.
+  bool has_had_peers = false;   // This process has seen another node take part.
+  // These nodes have said that they have no singletons, or are of a kind that can't have any.
+  std::set<std::string, std::less<>> without_singletons = {};
 
   template <class Labels>
   std::string_view zone_of(const Labels& target) const {
@@ -70,6 +73,10 @@ struct ClusterView {
     const std::string* leader = ring.owner(key);
     return leader != nullptr ? *leader == self : is_ready;
   }
+
+  // Returns all nodes that take part. The first one that has singletons runs them.
+  std::vector<std::string> singleton_candidates() const;
+  bool runs_singletons() const;
 
   // From when until when the key is ours; nothing while that is not in sight. For work at
   // intervals, where the old owner and the new one can divide the moments exactly between them.
@@ -107,6 +114,8 @@ class Cluster {
   // announced are reported at most once per second. In a cluster it is also called at once, since
   // the view may have changed since the caller looked at it.
   [[nodiscard]] virtual Subscription subscribe(std::function<void()> changed) = 0;
+  // Tells the other nodes from now on that this one has singletons. From any thread.
+  virtual void offer_singletons() {}
   // Null unless this node was started to share the work by load.
   virtual ClusterLoad* load() const { return nullptr; }
 };

@@ -69,6 +69,9 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
                                                         .self = options_.node_name,
                                                         .is_ready = is_ready,
                                                         .unannounced = announcements_.unaware()});
+  for (const std::string& name : taking_part) has_had_peers_ |= name != options_.node_name;
+  view->has_had_peers = has_had_peers_;
+  view->without_singletons = without_singletons_;
   for (size_t i = 1; i < timeline.size(); ++i)
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});
   // In a large cluster each takes a megabyte.

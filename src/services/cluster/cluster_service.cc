@@ -141,6 +141,7 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(tick_loop(loops_stop.get_token()));
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
+    loops.spawn(singleton_loop(stop));
   }
   TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
   if (load_) sharing.spawn(load_->run(loops_stop.get_token()));

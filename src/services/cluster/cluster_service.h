@@ -70,6 +70,7 @@ class ClusterService final : public Cluster {
 
   std::shared_ptr<const ClusterView> view() const override;
   Subscription subscribe(std::function<void()> changed) override;
+  void offer_singletons() override;
   ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
@@ -111,6 +112,8 @@ class ClusterService final : public Cluster {
   Result<> on_configuration_notice(std::string_view content);
   void note_configuration(const cluster::ConfigurationNotice& notice);
   Task<> compare_loop(StopToken stop);
+  Task<> singleton_loop(StopToken stop);
+  Task<Result<bool>> has_singletons(cluster::Peer peer, bool is_news);
   Task<> use_configuration(std::string hash);
   std::vector<cluster::Peer> others() const;
   void wake();
@@ -154,6 +157,8 @@ class ClusterService final : public Cluster {
   bool has_work_moved_ = false;        // Listeners are to know when they were not called lately.
   bool has_begun_ = false;             // We take part, or have: before that nothing is ours.
   bool are_peers_logged_ = true;
+  bool has_had_peers_ = false;
+  std::set<std::string, std::less<>> without_singletons_;
   std::vector<cluster::Ring> recent_rings_;
   std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;
   std::atomic<bool> has_new_plan_ = false;
@@ -164,6 +169,7 @@ class ClusterService final : public Cluster {
 
   mutable std::mutex mutex_;  // Guards everything below.
   Snapshot snapshot_;
+  std::optional<Subscription> singleton_offer_;
   cluster::OtherConfigurations other_configurations_;
   std::mutex listeners_mutex_;  // Guards the listeners, also while they are called.
   std::list<Listener> listeners_;

@@ -1,0 +1,20 @@
+// Tells a component whether it runs on only one node of a cluster, and so may run on another later.
+#pragma once
+
+#include "component/tentative_host.h"
+
+namespace alloy {
+
+// The runtime's hosts are of this kind.
+class SingletonHost : public TentativeHost {
+ public:
+  virtual bool is_singleton() const = 0;
+};
+
+// It is also true inside a custom component or a `foreach` that is a singleton.
+inline bool is_singleton(ComponentHost& host) {
+  const auto* const singleton = dynamic_cast<SingletonHost*>(&host);
+  return singleton != nullptr && singleton->is_singleton();
+}
+
+}  // namespace alloy
