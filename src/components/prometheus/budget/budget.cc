@@ -1,5 +1,7 @@
 // prometheus.budget limits the number of active series for each value of a label.
 #include <algorithm>
+#include <ranges>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -7,12 +9,17 @@
 #include "base/text.h"
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
+#include "components/prometheus/shared/checked_file.h"
+#include "signals/batch_target.h"
+#include "signals/metrics/active_series.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::prometheus::budget {
 namespace {
 
 constexpr Duration review_interval = 15s;
+// Saving takes longer with more places, so it waits a second per this many bytes, up to a minute.
+constexpr size_t saved_bytes_per_second = 200'000;
 constexpr size_t accounts_shown_max = 100;
 
 struct Arguments {
@@ -21,7 +28,7 @@ struct Arguments {
   int64_t max_series = 0;
   std::map<std::string, int64_t> overrides;
   bool enforce = true;
-  Duration stale_after = 5min;
+  Duration stale_after = active_series_window;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -58,13 +65,17 @@ struct AccountInfo {
   int64_t series = 0;
   int64_t max_series = 0;
   int64_t series_over = 0;
+  std::string metric;
+  std::string label;
 
   static constexpr auto schema() {
     using T = AccountInfo;
     return fields(required<&T::value>("value", "Value of the label."),
                   required<&T::series>("series", "Active series within the budget."),
                   required<&T::max_series>("max_series", "The budget."),
-                  required<&T::series_over>("series_over", "Active series over the budget."));
+                  required<&T::series_over>("series_over", "Active series over the budget."),
+                  optional<&T::metric>("metric", "Metric that most series over the budget have."),
+                  optional<&T::label>("label", "A label in which those differ."));
   }
 };
 
@@ -85,7 +96,8 @@ class Limiter final : public MetricsRelay, public CountTolerance {
         dropped_(options.metrics.counter("alloy_prometheus_budget_dropped_samples_total",
                                          "Samples that were dropped for being over a budget.",
                                          flow::left_out(flow::metrics, "over_budget"))),
-        ledger_(options.services.get<SeriesStore>()) {}
+        store_(options.services.get<SeriesStore>()),
+        ledger_(store_) {}
 
   void configure(const Arguments& arguments) {
     fanout().set_receivers(arguments.forward_to);
@@ -97,24 +109,36 @@ class Limiter final : public MetricsRelay, public CountTolerance {
     const MutexLock lock(mutex_);
     ledger_.release_idle(last_seen_before);
   }
+  bool restore(std::string_view places) {
+    const MutexLock lock(mutex_);
+    return ledger_.restore(places, clock_.steady());
+  }
+  // Returns nothing if they haven't changed since the last call.
+  std::optional<std::string> take_places() {
+    const MutexLock lock(mutex_);
+    if (std::exchange(taken_version_, ledger_.version()) == ledger_.version()) return std::nullopt;
+    return ledger_.places(clock_.steady());
+  }
   std::vector<AccountInfo> largest_accounts();
   bool takes_inexact_counts() override { return fanout().takes_inexact_counts(); }
 
  private:
   Result<> take(const MetricBatch& batch) override;
   bool admit_all(const MetricBatch& batch) REQUIRES(mutex_);
-  void release_ended(const MetricBatch& batch) REQUIRES(mutex_);
+  void exempt_reports(const MetricBatch& batch, SteadyTime now) REQUIRES(mutex_);
   template <class Item>
   std::vector<Item> within_budget(std::span<const Item> items) REQUIRES(mutex_) {
     std::vector<Item> kept;
     for (const Item& item : items)
-      if (!ledger_.is_over(*item.series)) kept.push_back(item);
+      if (!ledger_.is_refused(*item.series)) kept.push_back(item);
     return kept;
   }
 
   Clock& clock_;
   Counter& dropped_;
+  SeriesStore& store_;
   Mutex mutex_;
+  uint64_t taken_version_ GUARDED_BY(mutex_) = 0;
   Ledger ledger_ GUARDED_BY(mutex_);
   bool is_enforced_ GUARDED_BY(mutex_) = true;
 };
@@ -122,7 +146,6 @@ class Limiter final : public MetricsRelay, public CountTolerance {
 Result<> Limiter::take(const MetricBatch& batch) {
   MutexLock lock(mutex_);
   if (admit_all(batch) || !is_enforced_) {
-    release_ended(batch);
     lock.unlock();
     return fanout().receive(batch);
   }
@@ -131,7 +154,6 @@ Result<> Limiter::take(const MetricBatch& batch) {
   const auto exemplars = within_budget(batch.exemplars);
   const auto created = within_budget(batch.created);
   const auto metadata = within_budget(batch.metadata);
-  release_ended(batch);
   lock.unlock();
   dropped_.add(static_cast<double>(batch.samples.size() - samples.size() + batch.histograms.size() -
                                    histograms.size()));
@@ -145,27 +167,33 @@ Result<> Limiter::take(const MetricBatch& batch) {
                            .delivery = batch.delivery});
 }
 
-// Returns true if no series is over its budget. A staleness marker never takes a place.
+// Returns true if all series had a place already.
 bool Limiter::admit_all(const MetricBatch& batch) {
   const SteadyTime now = clock_.steady();
+  exempt_reports(batch, now);
   bool all_fit = true;
-  for (const Sample& sample : batch.samples) {
-    all_fit &= is_stale_marker(sample.value) ? !ledger_.is_over(*sample.series)
-                                             : ledger_.admit(*sample.series, now);
+  for (const auto& [series, time_ms, value] : batch.samples) {
+    all_fit &= is_stale_marker(value) ? ledger_.note_marker(*series, now)
+                                      : ledger_.note_sample(*series, time_ms, now);
   }
-  for (const HistogramSample& sample : batch.histograms) {
-    all_fit &= is_stale_marker(sample.histogram->sum) ? !ledger_.is_over(*sample.series)
-                                                      : ledger_.admit(*sample.series, now);
+  for (const auto& [series, time_ms, histogram] : batch.histograms) {
+    all_fit &= is_stale_marker(histogram->sum) ? ledger_.note_marker(*series, now)
+                                               : ledger_.note_sample(*series, time_ms, now);
   }
+  ledger_.admit_noted(now);
   return all_fit;
 }
 
-// Places become free after the batch, since room in its middle would admit half a histogram.
-void Limiter::release_ended(const MetricBatch& batch) {
-  for (const Sample& sample : batch.samples)
-    if (is_stale_marker(sample.value)) ledger_.release(*sample.series);
-  for (const HistogramSample& sample : batch.histograms)
-    if (is_stale_marker(sample.histogram->sum)) ledger_.release(*sample.series);
+// A scrape's samples about itself are the last ones of its batch, also after relabelling. Series
+// that only have the same names count like any other.
+void Limiter::exempt_reports(const MetricBatch& batch, SteadyTime now) {
+  auto sample = batch.samples.rbegin();
+  for (const Sample& report : std::views::reverse(current_batch_facts().reports)) {
+    if (sample == batch.samples.rend()) return;
+    if (sample->series == report.series || store_.label(*sample->series, metric_name_label) ==
+                                               store_.label(*report.series, metric_name_label))
+      ledger_.exempt(*(sample++)->series, now);
+  }
 }
 
 std::vector<AccountInfo> Limiter::largest_accounts() {
@@ -177,8 +205,12 @@ std::vector<AccountInfo> Limiter::largest_accounts() {
       all, all.begin() + static_cast<std::ptrdiff_t>(shown), std::greater(),
       [](const Account* account) { return std::pair(account->series_over, account->series); });
   std::vector<AccountInfo> largest;
-  for (const Account* account : std::span(all).first(shown))
-    largest.push_back({account->value, account->series, account->series_max, account->series_over});
+  for (const Account* account : std::span(all).first(shown)) {
+    const bool is_over = account->series_over > 0;
+    largest.push_back({account->value, account->series, account->series_max, account->series_over,
+                       is_over ? account->offender.metric : "",
+                       is_over ? account->offender.label : ""});
+  }
   return largest;
 }
 
@@ -197,10 +229,11 @@ void collect_accounts(const std::vector<AccountInfo>& accounts, MetricFamilies& 
       &AccountInfo::series_over);
 }
 
-class Budget final : public ComponentWith<Arguments, Exports> {
+class Budget final : public AwaitingComponentWith<Arguments, Exports> {
  public:
   explicit Budget(Options options)
-      : ComponentWith(std::move(options)), limiter_(std::make_shared<Limiter>(this->options())) {
+      : AwaitingComponentWith(std::move(options)),
+        limiter_(std::make_shared<Limiter>(this->options())) {
     this->options().metrics.collector([limiter = limiter_](MetricFamilies& out) {
       collect_accounts(limiter->largest_accounts(), out);
     });
@@ -211,27 +244,82 @@ class Budget final : public ComponentWith<Arguments, Exports> {
     limiter_->release_idle(SteadyTime::max());
   }
 
-  Result<> update(Arguments arguments) override {
+  Task<Result<>> update(Arguments arguments) override {
     stale_after_ = arguments.stale_after;
     limiter_->configure(arguments);
+    if (!std::exchange(is_restored_, true)) co_await restore();
     set_exports({.receiver = limiter_});
-    return {};
+    co_return Result<>();
   }
 
-  Task<> run(StopToken stop) override {
-    while (co_await clock().sleep(review_interval, stop) == Wake::elapsed)
-      limiter_->release_idle(clock().steady() - stale_after_);
-    limiter_->close();
-  }
+  Task<> run(StopToken stop) override;
 
   std::optional<Described> debug_info() const override {
     return described(DebugInfo{limiter_->largest_accounts()});
   }
 
  private:
+  CheckedFile file() const { return {options().data_path + "/places", "places 1"}; }
+  Task<> restore();
+  Task<size_t> save();
+  void log_overflows();
+
   const std::shared_ptr<Limiter> limiter_;
   Duration stale_after_{};
+  bool is_restored_ = false;
+  std::set<std::string> values_over_;
 };
+
+Task<> Budget::run(StopToken stop) {
+  SteadyTime next_review = clock().steady() + review_interval;
+  SteadyTime next_save{};
+  while (co_await clock().sleep(1s, stop) == Wake::elapsed) {
+    const SteadyTime now = clock().steady();
+    if (now >= next_review) {
+      next_review = now + review_interval;
+      limiter_->release_idle(now - stale_after_);
+      log_overflows();
+    }
+    if (now < next_save) continue;
+    const size_t bytes = co_await save();
+    next_save = now + std::chrono::seconds(std::min<size_t>(bytes / saved_bytes_per_second, 60));
+  }
+  limiter_->close();
+  co_await save();
+}
+
+Task<> Budget::restore() {
+  auto places =
+      co_await run_blocking(options().executor.blocking(), [this] { return file().read(); });
+  if (places && !limiter_->restore(*places)) places = file().damaged();
+  if (!places)
+    logger().warn("the first series to arrive are admitted", {{"err", places.error().message()}});
+}
+
+// Returns the number of bytes.
+Task<size_t> Budget::save() {
+  std::optional<std::string> places = limiter_->take_places();
+  if (!places) co_return 0;
+  const size_t bytes = places->size();
+  const Result<> saved = co_await run_blocking(options().executor.blocking(),
+                                               [&] { return file().write(*std::move(places)); });
+  saved ? report_healthy("saved the admitted series")
+        : report_unhealthy("can't save the admitted series: " + saved.error().message());
+  co_return bytes;
+}
+
+void Budget::log_overflows() {
+  const std::set<std::string> known = std::exchange(values_over_, {});
+  for (const AccountInfo& account : limiter_->largest_accounts()) {
+    if (account.series_over == 0) continue;
+    values_over_.insert(account.value);
+    if (known.contains(account.value)) continue;
+    logger().warn("series are over their budget", {{"value", account.value},
+                                                   {"max_series", account.max_series},
+                                                   {"metric", account.metric},
+                                                   {"label", account.label}});
+  }
+}
 
 }  // namespace
 }  // namespace alloy::prometheus::budget

@@ -1,14 +1,47 @@
 #include "components/prometheus/budget/ledger.h"
 
+#include <algorithm>
+
+#include "base/protobuf.h"
 #include "signals/metrics/series_grouping.h"
 
 namespace alloy::prometheus::budget {
+namespace {
+
+// The parts of a histogram arrive within this time of each other.
+constexpr Duration admission_memory = 1min;
+
+void append_text(std::string& out, std::string_view text) {
+  protobuf::append_varint(out, text.size());
+  out += text;
+}
+
+}  // namespace
+
+// This is the majority vote of Boyer and Moore, which needs no table of names.
+void Offender::note(const Series& series, const SeriesStore& store) {
+  const std::string_view name = store.label(series, metric_name_label);
+  if (name != metric) {
+    if (--lead > 0) return;
+    *this = {.metric = std::string(name), .label = {}, .lead = 0, .last_labels = {}};
+  }
+  constexpr int64_t lead_max = 10'000;
+  lead = std::min(lead + 1, lead_max);
+  std::vector<LabelId> labels;
+  for (const LabelId id : series.labels()) labels.push_back(id);
+  const auto [own, last] = std::ranges::mismatch(labels, last_labels);
+  if (own != labels.end() && last != last_labels.end()) label = store.pool().name(*own);
+  last_labels = std::move(labels);
+}
 
 void Ledger::set_limits(Limits limits) {
   const bool has_other_label = limits.label != limits_.label;
   limits_ = std::move(limits);
   for (auto& [value, account] : accounts_) account.series_max = limit_of(value);
   if (!has_other_label) return;
+  ++version_;
+  for (auto& [hash, reserved] : reserved_)
+    if (Account* account = std::exchange(reserved.account, nullptr)) --account->series;
   for (Entry& entry : entries_) {
     if (entry.standing != Standing::admitted) {
       remove(entry);
@@ -20,65 +53,179 @@ void Ledger::set_limits(Limits limits) {
   }
 }
 
-bool Ledger::admit(const Series& series, SteadyTime now) {
-  if (series.slot() >= entries_.size()) entries_.resize(store_.slots());
-  Entry& entry = entries_[series.slot()];
-  if (entry.generation != series.generation()) enter(entry, series);
+void Ledger::exempt(const Series& series, SteadyTime now) {
+  Entry& entry = entry_of(series);
+  remove(entry);
+  entry = {.seen = now, .generation = series.generation(), .standing = Standing::exempt};
+}
+
+bool Ledger::note_sample(const Series& series, int64_t time_ms, SteadyTime now) {
+  Entry& entry = entry_of(series);
+  const bool is_new = entry.standing == Standing::unknown || entry.standing == Standing::ended;
+  if (is_new && !claim_reserved(entry, series)) enter(entry, series);
   entry.seen = now;
   if (entry.standing != Standing::over) return true;
-
-  Account& account = *entry.account;
-  // A histogram with missing buckets gives wrong quantiles, so its first part decides for all.
-  if (account.series >= account.series_max && !admitted_parts_.contains(entry.histogram)) {
-    return false;
-  }
-  entry.standing = Standing::admitted;
-  entry.series = store_.number_of(*store_.share(series).detach());
-  --account.series_over;
-  ++account.series;
-  if (entry.histogram != 0) ++admitted_parts_[entry.histogram];
-  return true;
+  if ((is_new || has_room(entry, time_ms)) && !std::exchange(entry.is_candidate, true))
+    candidates_.push_back({&series, time_ms, is_new});
+  return false;
 }
 
-bool Ledger::is_over(const Series& series) const {
+bool Ledger::note_marker(const Series& series, SteadyTime now) {
+  Entry& entry = entry_of(series);
+  if (entry.standing == Standing::unknown && !claim_reserved(entry, series))
+    entry.standing = Standing::ended;
+  entry.seen = now;
+  return !is_refused(series);
+}
+
+// A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
+void Ledger::admit_noted(SteadyTime now) {
+  struct Whole {
+    int64_t parts = 0;
+    std::optional<bool> fits;
+  };
+  std::unordered_map<uint64_t, Whole> wholes;
+  for (const Candidate& candidate : candidates_)
+    if (const uint64_t hash = entries_[candidate.series->slot()].hash) ++wholes[hash].parts;
+  for (const auto& [series, time_ms, is_new] : std::exchange(candidates_, {})) {
+    Entry& entry = entries_[series->slot()];
+    Account& account = *entry.account;
+    entry.is_candidate = false;
+    bool fits = has_room(entry, time_ms);
+    if (entry.hash != 0) {
+      Whole& whole = wholes[entry.hash];
+      if (!whole.fits)
+        whole.fits = fits && account.series + whole.parts - parts_over_max <= account.series_max;
+      fits = *whole.fits;
+      if (fits) admissions_[entry.hash] = {time_ms, now};
+    }
+    if (fits) {
+      --account.series_over;
+      admit(entry, *series);
+    } else if (is_new) {
+      account.offender.note(*series, store_);
+    }
+  }
+}
+
+bool Ledger::has_room(const Entry& entry, int64_t time_ms) const {
+  if (entry.account->series < entry.account->series_max) return true;
+  const auto admission = entry.hash != 0 ? admissions_.find(entry.hash) : admissions_.end();
+  return admission != admissions_.end() && admission->second.time_ms == time_ms;
+}
+
+bool Ledger::is_refused(const Series& series) const {
   if (series.slot() >= entries_.size()) return false;
   const Entry& entry = entries_[series.slot()];
-  return entry.generation == series.generation() && entry.standing == Standing::over;
-}
-
-void Ledger::release(const Series& series) {
-  if (series.slot() < entries_.size()) remove(entries_[series.slot()]);
+  return entry.generation == series.generation() &&
+         (entry.standing == Standing::over || entry.standing == Standing::ended);
 }
 
 void Ledger::release_idle(SteadyTime last_seen_before) {
-  for (Entry& entry : entries_)
+  SteadyTime newest = SteadyTime::min();
+  for (Entry& entry : entries_) {
     if (entry.seen < last_seen_before) remove(entry);
+    newest = std::max(newest, entry.seen);
+  }
+  std::erase_if(reserved_, [&](const auto& pair) {
+    if (pair.second.seen >= last_seen_before) return false;
+    if (pair.second.account != nullptr) --pair.second.account->series;
+    ++version_;
+    return true;
+  });
+  std::erase_if(admissions_, [&](const auto& pair) {
+    return pair.second.when < last_seen_before || pair.second.when + admission_memory < newest;
+  });
   std::erase_if(accounts_, [](const auto& pair) {
     return pair.second.series == 0 && pair.second.series_over == 0;
   });
 }
 
-void Ledger::enter(Entry& entry, const Series& series) {
-  remove(entry);
-  entry.generation = series.generation();
-  store_.labels_of(series, labels_);
-  if (value_of(labels_, metric_name_label) == "up") {
-    entry.standing = Standing::exempt;
-    return;
+// The text has the label, and then each value with the hashes and idle seconds of its series.
+std::string Ledger::places(SteadyTime now) const {
+  std::unordered_map<const Account*, std::string> lists;
+  const auto add = [&](const Account* account, uint64_t hash, SteadyTime seen) {
+    std::string& list = lists[account];
+    list.append(reinterpret_cast<const char*>(&hash), sizeof hash);
+    protobuf::append_varint(list, static_cast<uint64_t>(std::max(now - seen, Duration()) / 1s));
+  };
+  for (const Entry& entry : entries_)
+    if (entry.standing == Standing::admitted) add(entry.account, entry.hash, entry.seen);
+  for (const auto& [hash, reserved] : reserved_)
+    if (reserved.account != nullptr) add(reserved.account, hash, reserved.seen);
+  std::string text;
+  if (!lists.empty()) append_text(text, limits_.label);
+  for (const auto& [account, list] : lists) {
+    append_text(text, account->value);
+    append_text(text, list);
   }
+  return text;
+}
+
+bool Ledger::restore(std::string_view places, SteadyTime now) {
+  if (places.empty()) return true;
+  ProtobufReader in(places);
+  const bool has_same_label = in.take(in.varint()) == limits_.label;
+  while (!in.at_end() && !in.is_broken()) {
+    const std::string_view value = in.take(in.varint());
+    Account* const account = has_same_label ? &account_of(value) : nullptr;
+    ProtobufReader list(in.take(in.varint()));
+    while (!list.at_end()) {
+      const uint64_t hash = list.fixed(8);
+      const SteadyTime seen = now - std::chrono::seconds(list.varint() & INT32_MAX);
+      if (list.is_broken()) return false;
+      const bool is_new = reserved_.try_emplace(hash, Reserved{account, seen}).second;
+      if (is_new && account != nullptr) ++account->series;
+    }
+  }
+  return !in.is_broken();
+}
+
+Ledger::Entry& Ledger::entry_of(const Series& series) {
+  if (series.slot() >= entries_.size()) entries_.resize(store_.slots());
+  Entry& entry = entries_[series.slot()];
+  if (entry.generation != series.generation()) {
+    remove(entry);
+    entry.generation = series.generation();
+  }
+  return entry;
+}
+
+void Ledger::enter(Entry& entry, const Series& series) {
+  store_.labels_of(series, labels_);
   entry.standing = Standing::over;
   entry.account = &account_of(value_of(labels_, limits_.label));
   ++entry.account->series_over;
-  if (is_histogram_part(labels_)) entry.histogram = histogram_hash(labels_);
+  if (is_histogram_part(labels_)) entry.hash = histogram_hash(labels_);
+}
+
+bool Ledger::claim_reserved(Entry& entry, const Series& series) {
+  if (reserved_.empty()) return false;
+  store_.labels_of(series, labels_);
+  const auto found = reserved_.find(stable_hash(labels_));
+  if (found == reserved_.end()) return false;
+  if (found->second.account != nullptr) --found->second.account->series;
+  reserved_.erase(found);
+  entry.account = &account_of(value_of(labels_, limits_.label));
+  admit(entry, series);
+  return true;
+}
+
+void Ledger::admit(Entry& entry, const Series& series) {
+  store_.labels_of(series, labels_);
+  entry.hash = stable_hash(labels_);
+  entry.standing = Standing::admitted;
+  entry.series = store_.number_of(*store_.share(series).detach());
+  ++entry.account->series;
+  ++version_;
 }
 
 void Ledger::remove(Entry& entry) {
   if (entry.standing == Standing::over) --entry.account->series_over;
   if (entry.standing == Standing::admitted) {
     --entry.account->series;
-    if (entry.histogram != 0 && --admitted_parts_[entry.histogram] == 0)
-      admitted_parts_.erase(entry.histogram);
     store_.release(store_.at(entry.series));
+    ++version_;
   }
   entry = {};
 }
