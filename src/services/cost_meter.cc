@@ -5,18 +5,30 @@
 #include <limits>
 
 #include "base/ascii.h"
+#include "signals/metrics/active_series.h"
 
 namespace alloy {
 namespace {
 
 constexpr Duration counting_time = 30min;
-constexpr float active_seconds = 5 * 60;  // As long as queries see a series without samples.
+constexpr float active_seconds = std::chrono::duration<float>(active_series_window).count();
+// A series without samples for this long has ended, and its bytes are no steady flow any more.
+constexpr float flowing_seconds = 5 * 60;
 constexpr float warm_up_seconds = 2 * 60;
 constexpr float growth_seconds = 10 * 60;
 constexpr float end_of_time = std::numeric_limits<float>::infinity();
 
 Duration as_duration(float seconds) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<float>(seconds));
+}
+
+// The bytes of a series that has ended are divided over the whole window, so short-lived series add
+// up to the rate at which they come. Those from before the window don't count.
+float share_per_second(float first_s, float last_s, float now_s) {
+  const float window_s = std::clamp(now_s, 1.0F, active_seconds);
+  const float before_s = now_s - window_s - first_s;
+  const float share = before_s > 0 && last_s > first_s ? 1 - before_s / (last_s - first_s) : 1;
+  return std::max(share, 0.0F) / window_s;
 }
 
 uint64_t entry_hash(SeriesNumber series, uint32_t tenancy) {
@@ -99,12 +111,19 @@ Costs CostMeter::look(Signal signal) {
   const std::vector<Entry>& entries = (signal == Signal::metrics ? metrics_ : logs_).all;
   costs.series.reserve(entries.size());
   for (const Entry& entry : entries) {
-    const float end_s = entry.last_s + (entry.has_ended ? 0 : active_seconds);
+    const float end_s = entry.last_s + active_seconds;
     const bool is_active = end_s > now_s;
-    // Lines come in bursts, so their rate is the average of the whole time.
-    const float rate = signal == Signal::logs
-                           ? static_cast<float>(entry.bytes) / std::max(now_s, 1.0F)
-                           : (is_active ? bytes_per_second(entry) : 0);
+    float rate = 0;
+    if (signal == Signal::logs) {
+      // Lines come in bursts, so their rate is the average of the whole time.
+      rate = static_cast<float>(entry.bytes) / std::max(now_s, 1.0F);
+    } else if (!entry.has_ended && now_s - entry.last_s <= flowing_seconds) {
+      rate = bytes_per_second(entry);
+    } else if (is_active) {
+      const size_t bytes = sample_bytes(store_.at(entry.series), store_.pool()) * entry.items;
+      rate = static_cast<float>(bytes + entry.bytes) *
+             share_per_second(entry.first_s, entry.last_s, now_s);
+    }
     costs.series.push_back({.series = store_.share(store_.at(entry.series)),
                             .tenant = tenant_of(entry),
                             .bytes_per_second = rate,
