@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -126,6 +127,41 @@ std::string rule_text(std::string_view match, const Grouping& grouping) {
                      quote(match), grouping.by ? "by   " : "without", fmt::join(names, ", "));
 }
 
+// Collects what the reader of an offered rule should check. The texts belong to the series.
+class RuleNotes {
+ public:
+  void add(std::span<const Label> labels) {
+    const std::string_view name = value_of(labels, metric_name_label);
+    const bool is_no_amount = name == "up" || name.ends_with("_info") || name.ends_with("_ratio") ||
+                              name.ends_with("_timestamp_seconds") ||
+                              name.ends_with("_time_seconds");
+    if (is_no_amount) {
+      meaningless_.insert(name);
+    } else if (!has_counter_name(labels) && value_of(labels, "__type__").empty()) {
+      gauges_.insert(name);
+    }
+  }
+  std::string comments() const {
+    return comment("The sum of these is unlikely to mean anything", meaningless_) +
+           comment("These are added as gauges, unless their sender or `type` says otherwise",
+                   gauges_);
+  }
+
+ private:
+  static std::string comment(std::string_view text, const std::set<std::string_view>& names) {
+    constexpr size_t names_max = 5;
+    if (names.empty()) return "";
+    std::vector<std::string> shown;
+    for (const std::string_view name : names)
+      if (shown.size() < names_max) shown.push_back(quote(name));
+    return fmt::format("// {}:\n// {}{}\n", text, fmt::join(shown, ", "),
+                       names.size() > names_max ? " and more" : "");
+  }
+
+  std::set<std::string_view> meaningless_;
+  std::set<std::string_view> gauges_;
+};
+
 using CostAnswer = net::ServerResponse (CostApi::*)(std::string_view) const;
 
 // Requests take turns, since each needs memory for all series.
@@ -189,6 +225,7 @@ net::ServerResponse CostApi::try_rule(std::string_view query) const {
 
   CostRow before;
   CostRow after;
+  RuleNotes notes;
   std::unordered_set<uint64_t> results;
   std::vector<Label> labels;
   const Costs costs = meter.look(CostMeter::Signal::metrics);
@@ -196,10 +233,11 @@ net::ServerResponse CostApi::try_rule(std::string_view query) const {
     store.labels_of(*cost.series, labels);
     if (!cost.is_active || !selector->matches(labels)) continue;
     before.add(cost);
-    if (!can_be_added(labels)) {
+    if (!selector->aggregates(labels)) {
       after.add(cost);
       continue;
     }
+    notes.add(labels);
     std::erase_if(labels, [&](const Label& label) { return !grouping.keeps(label.name); });
     const uint64_t result = stable_hash(labels, std::hash<std::string_view>()(cost.tenant));
     if (!results.insert(result).second) continue;
@@ -215,7 +253,8 @@ net::ServerResponse CostApi::try_rule(std::string_view query) const {
     json.key(name).open('{').key("series").raw(std::to_string(row.series));
     json.key("bytes").number(row.bytes).close('}');
   }
-  return json_answer(json.key("text").text(rule_text(match, grouping)).close('}'));
+  return json_answer(
+      json.key("text").text(notes.comments() + rule_text(match, grouping)).close('}'));
 }
 
 }  // namespace alloy::pages

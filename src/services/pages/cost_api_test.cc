@@ -62,7 +62,33 @@ TEST_CASE_FIXTURE(CostFixture, "the cost lists series, bytes and growth by any l
   scrape("b", "345");
   scrape("a", "1", stale_marker());
   check("by=__name__&sort=growth", R"([{"name":"b","series":5,"growth":3,)");
+  check("by=__name__&q=a", R"([{"name":"a","series":3,"growth":0,)");
+  clock.advance(19min);
+  scrape("a", "23");
+  clock.advance(2min);
   check("by=__name__&q=a", R"([{"name":"a","series":2,"growth":-1,)");
+}
+
+TEST_CASE_FIXTURE(CostFixture, "series that come and go cost as long as they are on the bill") {
+  check("", "total");
+  for (const std::string_view pods : {"12", "34", "56", "78", "9A"}) {
+    scrape("a", "123");
+    scrape("b", pods);
+    clock.advance(46s);
+    scrape("b", pods, stale_marker());
+  }
+  check("by=__name__", R"([{"name":"b","series":10,"growth":4,"values":0,"bytes":4},{"name":"a")");
+}
+
+TEST_CASE_FIXTURE(CostFixture,
+                  "a tried rule leaves up alone unless it names it, and says what to check") {
+  check("", "total");
+  for (const char* name : {"up", "build_info", "faults", "hits_total"}) scrape(name, "123");
+  const std::string body = api.try_rule(R"(match={pod!=""}&without=pod)").body;
+  CHECK(body.contains(R"("after":{"series":6,)"));
+  CHECK(body.contains(R"(mean anything:\n// \"build_info\"\n)"));
+  CHECK(body.contains(R"(says otherwise:\n// \"faults\"\n)"));
+  CHECK(api.try_rule("match=up&without=pod").body.contains(R"("after":{"series":1,)"));
 }
 
 TEST_CASE_FIXTURE(CostFixture, "a series costs each tenant that gets it") {
@@ -82,7 +108,9 @@ TEST_CASE_FIXTURE(CostFixture, "a series costs each tenant that gets it") {
 TEST_CASE_FIXTURE(CostFixture, "the cost forgets old series and goes on with the others") {
   check("", "total");
   scrape("a", "123");
-  clock.advance(17min);
+  clock.advance(29min);
+  check("", "total");
+  clock.advance(3min);
   scrape("a", "3");
   memory.tidy();
   CHECK(store.size() == 1);

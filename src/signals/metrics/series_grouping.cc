@@ -33,6 +33,29 @@ bool is_in_metric_name(char c) {
          c == ':' || c == '.';
 }
 
+// Tells whether a pattern may have a bar outside its parentheses.
+bool has_outer_bar(std::string_view pattern) {
+  if (pattern.find_first_of("[\\") != std::string_view::npos) return true;
+  int depth = 0;
+  for (const char c : pattern) {
+    depth += (c == '(' ? 1 : 0) - (c == ')' ? 1 : 0);
+    if (c == '|' && depth == 0) return true;
+  }
+  return false;
+}
+
+bool names_up(const LogSelector::Matcher& matcher) {
+  if (matcher.label != metric_name_label || !matcher.accepts("up")) return false;
+  // The name must stand in the pattern as a word.
+  const std::string_view text = matcher.value;
+  const auto is_edge = [&](size_t place) {
+    return place >= text.size() || std::string_view("()|^$:.").contains(text[place]);
+  };
+  for (size_t place = text.find("up"); place < text.size(); place = text.find("up", place + 1))
+    if (is_edge(place - 1) && is_edge(place + 2)) return true;
+  return false;
+}
+
 }  // namespace
 
 Result<SeriesSelector> SeriesSelector::parse(std::string_view text) {
@@ -64,6 +87,12 @@ bool SeriesSelector::matches(std::span<const Label> labels) const {
   });
 }
 
+bool SeriesSelector::aggregates(std::span<const Label> labels) const {
+  const std::string_view name = value_of(labels, metric_name_label);
+  return matches(labels) && value_of(labels, "quantile").empty() && !name.ends_with("_created") &&
+         (name != "up" || std::ranges::any_of(matchers_, names_up));
+}
+
 Result<> Grouping::validate() const {
   if (by.has_value() == without.has_value()) return fail("set exactly one of by and without");
   if (!without) return {};
@@ -79,9 +108,36 @@ bool Grouping::keeps(std::string_view label) const {
   return !without || !contains(*without, label);
 }
 
-bool can_be_added(std::span<const Label> labels) {
-  return value_of(labels, "quantile").empty() &&
-         !value_of(labels, metric_name_label).ends_with("_created");
+std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher) {
+  if (matcher.value.empty()) return {};
+  if (matcher.operation == LogSelector::Operation::equal) return {matcher.value};
+  if (matcher.operation != LogSelector::Operation::matches) return {};
+  std::string_view pattern = matcher.value;
+  if (pattern.starts_with('(') && pattern.find_first_of("()", 1) == pattern.size() - 1)
+    pattern = pattern.substr(1, pattern.size() - 2);
+  // A bar within brackets or behind a backslash doesn't divide the whole pattern.
+  if (pattern.contains('|') && pattern.find_first_of("([\\") != std::string_view::npos) {
+    if (has_outer_bar(pattern)) return {};
+    pattern = pattern.substr(0, pattern.find('|'));
+  }
+  std::vector<std::string> texts;
+  for (const std::string_view choice : split(pattern, '|')) {
+    size_t size = 0;
+    while (size < choice.size() && choice[size] != '.' &&
+           (is_in_metric_name(choice[size]) || choice[size] == '-'))
+      ++size;
+    if (size > 0 && size < choice.size() && std::string_view("*?{").contains(choice[size])) --size;
+    if (size == 0) return {};
+    texts.emplace_back(choice.substr(0, size));
+  }
+  return texts;
+}
+
+bool has_counter_name(std::span<const Label> labels) {
+  const std::string_view name = value_of(labels, metric_name_label);
+  for (const std::string_view suffix : {"_total", "_bucket", "_sum", "_count"})
+    if (name.ends_with(suffix)) return true;
+  return false;
 }
 
 std::string_view value_of(std::span<const Label> labels, std::string_view name) {

@@ -20,6 +20,10 @@ class SeriesSelector {
   static Result<SeriesSelector> parse(std::string_view text);
 
   bool matches(std::span<const Label> labels) const;
+  // Tells whether a rule with this selector takes the series. It leaves those alone whose sum means
+  // nothing, and `up` unless it names that, since alerts rely on `up == 0`.
+  bool aggregates(std::span<const Label> labels) const;
+  const std::vector<LogSelector::Matcher>& matchers() const { return matchers_; }
 
  private:
   std::vector<LogSelector::Matcher> matchers_;
@@ -35,8 +39,12 @@ struct Grouping {
   bool keeps(std::string_view label) const;
 };
 
-// Returns false for series whose sum means nothing: the quantiles of summaries and start times.
-bool can_be_added(std::span<const Label> labels);
+// Returns texts of which each value that the matcher accepts begins with one, or none if it can't
+// tell.
+std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher);
+
+// Tells whether a series of unknown type is taken for a counter.
+bool has_counter_name(std::span<const Label> labels);
 
 // Returns the value of a label, or an empty text.
 std::string_view value_of(std::span<const Label> labels, std::string_view name);

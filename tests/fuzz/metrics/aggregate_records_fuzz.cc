@@ -9,22 +9,25 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   (void)SeriesSelector::parse(text);
 
   SeriesStore store;
-  Table table(store);
+  constexpr int64_t now_ms = 1'000'000;
+  Table table(store, 0);
   const RuleArguments arguments{.match = "a", .by = std::vector<std::string>(), .quantiles = {0.5}};
   const auto rule = std::make_shared<const Rule>(Rule::create(arguments).value());
-  table.configure({rule}, std::chrono::minutes(5));
+  table.set_rules({rule});
   (void)read_records(text, [&](const Record& record, std::string_view) {
-    if (record.progress) table.adopt(record);
+    if (record.progress) table.adopt(record, now_ms, SIZE_MAX);
     for (const auto& [id, sample, histogram] : record.inputs) {
       InputNumber input = table.find_input(id);
       if (input == IdTable::none) input = table.add_input(id, record.labels, 0);
-      table.offer_rule(table.group_of(input), rule->key);
+      table.offer_rule(table.group_of(input), record);
+      if (!table.group_of(input).rule) table.match_rule(table.group_of(input), rule);
       table.count(input, sample, histogram ? &*histogram : nullptr);
     }
   });
-  const Results results(table, 1000);
+  for (const auto occasion : {Closings::Occasion::usual, Closings::Occasion::stop})
+    const Results results(table, Closings(table, now_ms, occasion), now_ms);
   std::string written;
-  table.write([](uint64_t) { return true; }, 1000, written);
+  table.write([](uint64_t) { return true; }, now_ms, written);
   (void)read_records(written, [](const Record&, std::string_view) {});
   return 0;
 }

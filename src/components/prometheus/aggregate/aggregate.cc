@@ -1,10 +1,12 @@
 // prometheus.aggregate replaces many series by their sums, or other results, before they are sent.
+#include <set>
+
 #include "component/component.h"
+#include "component/singleton_host.h"
 #include "component/tentative_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/sharing.h"
 #include "components/prometheus/aggregate/state_file.h"
-#include "services/stop_either.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -17,6 +19,15 @@ struct Exports {
   }
 };
 
+struct DebugInfo {
+  std::vector<GuessedType> guessed_types;
+
+  static constexpr auto schema() {
+    return fields(blocks<&DebugInfo::guessed_types>(
+        "guessed_type", "The first 100 metrics whose type neither a rule nor a sender has named."));
+  }
+};
+
 class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
  public:
   explicit Aggregate(Options options);
@@ -24,17 +35,24 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
 
   Task<Result<>> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
+  std::optional<Described> debug_info() const override {
+    return described(DebugInfo{aggregator_->guessed_types()});
+  }
 
  private:
+  void warn_of_hidden_rules(const std::vector<RuleArguments>& rules);
+  void warn_of_results();
   Task<> restore();
-  Task<> end_interval(int64_t time_ms);
-  Task<Result<>> save(std::string state);
+  Task<> send(Aggregator::Closed closed);
+  Task<Result<>> save(std::string records);
 
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
+  Sharing::Mode mode_ = Sharing::Mode::off;
   bool is_restored_ = false;
-  Duration interval_{};
-  StopSource interval_changed_;
+  bool has_warned_of_cluster_ = false;
+  std::set<std::pair<std::string, bool>> logged_guesses_;
+  std::string last_problem_;
 };
 
 Aggregate::Aggregate(Options options)
@@ -52,22 +70,39 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
     CO_TRY(Rule rule, Rule::create(written));
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
-  // The totals of a rule that is gone end with the interval.
+  // The totals of a rule that is gone end with the next sample of their series.
   if (is_restored_ && postpones_loss(options().host)) co_return Result<>();
+  warn_of_hidden_rules(arguments.rules);
   aggregator_->configure(std::move(rules), arguments);
+  mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered
+          : is_singleton(options().host) ? Sharing::Mode::singleton
+                                         : Sharing::Mode::off;
   if (!std::exchange(is_restored_, true)) co_await restore();
-  if (sharing_) sharing_->configure(arguments.clustering.enabled, arguments.stale_after);
-  if (std::exchange(interval_, arguments.interval) != arguments.interval)
-    std::exchange(interval_changed_, {}).request_stop();
+  if (sharing_) sharing_->configure(mode_, arguments.stale_after);
   set_exports({.receiver = aggregator_});
   co_return Result<>();
 }
 
+void Aggregate::warn_of_hidden_rules(const std::vector<RuleArguments>& rules) {
+  std::set<std::string_view> matches;
+  for (const RuleArguments& rule : rules) {
+    if (matches.insert(rule.match).second) continue;
+    logger().warn("a rule gets no samples, because an earlier one has the same match",
+                  {{"match", rule.match}});
+  }
+}
+
+// Another node may have gone on with a result meanwhile. The backend would take a return to the
+// stored total for an increase of that size, whereas a zero is only a reset.
 Task<> Aggregate::restore() {
-  const auto state = co_await run_blocking(options().executor.blocking(),
-                                           [this] { return read_state(options().data_path); });
-  if (state) {
-    aggregator_->take_records(*state);
+  const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [this] {
+    return std::pair(is_state_shared(options().data_path), read_state(options().data_path));
+  });
+  if (was_shared) {
+    logger().info("the totals come from the other nodes, or begin at zero again");
+    if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember_peers();
+  } else if (state) {
+    aggregator_->restore(*state);
   } else {
     logger().warn("the totals begin at zero again", {{"err", state.error().message()}});
   }
@@ -76,47 +111,62 @@ Task<> Aggregate::restore() {
 Task<> Aggregate::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   if (sharing_) tasks.spawn(sharing_->run(stop));
-  while (!stop.stop_requested()) {
-    // Intervals end at multiples of their length, so all nodes use the same timestamps.
-    const Duration now = clock().wall().time_since_epoch();
-    const Duration left = interval_ - now % interval_;
-    const EitherStop either(stop, interval_changed_.get_token());
-    if (co_await clock().sleep(left, either.token()) == Wake::elapsed)
-      co_await end_interval(to_unix_milliseconds(WallTime(now + left)));
+  while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
+         Wake::elapsed) {
+    if (sharing_) sharing_->notice_pause();
+    if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed));
   }
   aggregator_->stop_taking();
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
-  if (sharing_ && sharing_->is_enabled()) {
-    // Other nodes may be sending these results by now.
-    if (const auto saved = co_await save(aggregator_->state()); !saved)
-      logger().warn("can't save the totals", {{"err", saved.error().message()}});
-  } else {
-    co_await end_interval(to_unix_milliseconds(clock().wall()));
+  if (!sharing_ || sharing_->is_last_writer()) {
+    co_await send(aggregator_->close_at_stop());
+  } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
+    logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
   aggregator_->shut_down();
 }
 
 // The totals are saved before they are sent. After a crash, they therefore never go on from less
 // than the backend has seen.
-Task<> Aggregate::end_interval(int64_t time_ms) {
-  Aggregator::Interval interval = aggregator_->end_interval(time_ms);
-  const Result<> saved = co_await save(std::move(interval.state));
-  const Result<> sent = aggregator_->send(interval.results);
+Task<> Aggregate::send(Aggregator::Closed closed) {
+  const Result<> saved = co_await save(std::move(closed.state));
+  const Result<> sent = aggregator_->send(closed.results);
+  warn_of_results();
 
   std::string problem = sharing_ ? sharing_->take_problem() : "";
-  if (aggregator_->take_has_refused())
-    problem = "new series are dropped, because max_series or the memory limit is reached";
+  if (!closed.problem.empty()) problem = std::move(closed.problem);
   if (!saved) problem = "can't save the totals: " + saved.error().message();
   if (!sent) problem = "results were refused: " + sent.error().message();
-  if (problem.empty()) co_return report_healthy("sent the results");
-  logger().warn(problem);
-  report_unhealthy(std::move(problem));
+  if (std::exchange(last_problem_, problem) != problem && !problem.empty()) logger().warn(problem);
+  problem.empty() ? report_healthy("sent the results") : report_unhealthy(std::move(problem));
 }
 
-Task<Result<>> Aggregate::save(std::string state) {
-  co_return co_await run_blocking(options().executor.blocking(), [this, &state] {
-    return write_state(options().data_path, std::move(state));
+void Aggregate::warn_of_results() {
+  constexpr size_t logged_guesses_max = 1000;
+  for (const GuessedType& guess : aggregator_->guessed_types()) {
+    if (logged_guesses_.size() >= logged_guesses_max) break;
+    if (!logged_guesses_.emplace(guess.metric, guess.is_doubtful).second) continue;
+    logger().log(guess.is_doubtful ? LogLevel::warn : LogLevel::info,
+                 guess.is_doubtful
+                     ? "the values of a metric don't fit its guessed type; give its rule a type"
+                     : "the type of a metric was guessed from its name",
+                 {{"metric", guess.metric}, {"type", guess.type}});
+  }
+  if (has_warned_of_cluster_ || !sharing_ || mode_ != Sharing::Mode::off ||
+      !sharing_->has_other_members() || !aggregator_->has_shared_targets())
+    return;
+  has_warned_of_cluster_ = true;
+  logger().warn(
+      "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "
+      "overwrite each other's results unless each has a label of its own");
+}
+
+Task<Result<>> Aggregate::save(std::string records) {
+  const bool is_shared = sharing_ && sharing_->is_replaceable();
+  co_return co_await run_blocking(options().executor.blocking(), [&] {
+    const std::string& folder = options().data_path;
+    return is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records));
   });
 }
 

@@ -21,7 +21,7 @@ struct Fixture {
   MemoryBudget memory{1000, memory_clock, [this] { return used_bytes.load(); }};
   std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
   ComponentHarness harness{prometheus_aggregate};
-  int64_t time_ms = 1'000'000;
+  int64_t time_ms = to_unix_milliseconds(harness.clock().wall());
 
   Fixture() {
     harness.services().add<SeriesStore>(store);
@@ -55,13 +55,16 @@ struct Fixture {
     const HistogramSample sample{series.get(), time_ms += 1000, &histogram};
     receive({.histograms = {&sample, 1}});
   }
+  // Returns the last value of each series. The samples after it are dated from its end on.
   Texts next_interval() {
+    // The component sleeps again after the results are saved and sent, however slow the disk is.
     const auto sleeps = [this] { return harness.clock().sleepers() == 1; };
+    for (int second = 0; second < 60; ++second) {
+      REQUIRE(harness.wait_until(sleeps));
+      harness.clock().advance(1s);
+    }
     REQUIRE(harness.wait_until(sleeps));
-    harness.clock().advance(1min);
-    // The health is reported after the results are saved and sent, however slow the disk is.
-    REQUIRE(harness.wait_until(
-        [&] { return harness.health().updated == harness.clock().wall() && sleeps(); }));
+    time_ms = to_unix_milliseconds(harness.clock().wall());
     return next->take();
   }
 };
@@ -78,15 +81,12 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(harness.metric("alloy_prometheus_aggregate_replaced_samples_total") == 7);
 }
 
-TEST_CASE_FIXTURE(Fixture,
-                  "prometheus.aggregate sends the last increase, then a staleness marker") {
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate ends a result, and then forgets its series") {
   start();
   scrape({{"c_total,pod=a", 1}, {"g,pod=a", 1}});
   CHECK(next_interval() == Texts{{"c_total", "0"}, {"g", "1"}});
-  scrape({{"c_total,pod=a", 5}});
   scrape({{"c_total,pod=a", stale_marker()}, {"g,pod=a", stale_marker()}});
-  CHECK(next_interval() == Texts{{"c_total", "4"}, {"g", "stale"}});
-  CHECK(next_interval() == Texts{{"c_total", "stale"}});
+  CHECK(next_interval() == Texts{{"c_total", "stale"}, {"g", "stale"}});
   for (int i = 0; i < 5; ++i) CHECK(next_interval().empty());
   CHECK(store.size() == 0);
 }
@@ -136,6 +136,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate takes the types that a scraped 
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate counts a first sample if its series just began") {
   start();
+  time_ms += 10'000;
   for (const auto& [name, age_ms] :
        {std::pair{"c_total,pod=new", 5'000},  //
         std::pair{"c_total,pod=new", 6'000}, std::pair{"c_total,pod=old", 900'000}}) {
@@ -165,13 +166,98 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate merges native histograms of dif
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate goes on with its totals when a rule is edited") {
   start("outputs = [\"sum\", \"max\"]");
+  const SeriesRef scraped = series_named(store, "g,pod=a");  // A scrape keeps its series.
   scrape({{"c_total,pod=a", 1}, {"g,pod=a", 1}});
   scrape({{"c_total,pod=a", 3}});
   CHECK(next_interval().at("c_total") == "2");
   REQUIRE(update("match = \"c_total\"\nby = []").has_value());
-  scrape({{"c_total,pod=a", 4}});
+  scrape({{"c_total,pod=a", 4}, {"g,pod=a", 1}});
+  CHECK(next->take() == Texts{{"g,pod=a", "1"}});
   CHECK(next_interval() ==
         Texts{{"c_total", "3"}, {"c_total:max", "stale"}, {"g", "stale"}, {"g:max", "stale"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate ends the former place of a series at a reload") {
+  const auto match = [&](const std::string& selector) {
+    REQUIRE(update("match = `" + selector + "`\nwithout = [\"pod\"]").has_value());
+  };
+  const Values values = {{"g,pod=a", 1}, {"g,pod=b", 2}, {"g,pod=c", 4}};
+  std::vector<SeriesRef> scraped;
+  for (const auto& [name, value] : values) scraped.push_back(series_named(store, name));
+  match(R"(g{pod!="a"})");
+  harness.start();
+  scrape(values);
+  CHECK(next_interval() == Texts{{"g", "6"}, {"g,pod=a", "1"}});
+  match(R"(g{pod!="c"})");
+  scrape(values);
+  CHECK(next->take() == Texts{{"g,pod=a", "stale"}, {"g,pod=c", "4"}});
+  CHECK(next_interval().empty());  // The next sample of b is due before the interval ends.
+  CHECK(next_interval() == Texts{{"g", "3"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate says when a result has two writers") {
+  SUBCASE("a series that passes") {
+    start();
+    scrape({{"g,pod=a", 1}});
+    const SeriesRef kept = series_named(store, "g");
+    scrape({{"g", 9}});
+    CHECK(next_interval() == Texts{{"g", "9"}});
+    CHECK(harness.health().message.contains(R"(the result {__name__="g"} isn't sent)"));
+  }
+  SUBCASE("two rules") {
+    REQUIRE(update("match = `g{pod=\"b\"}`\nby = []\noutputs = [\"min\"]",
+                   "rule {\nmatch = `g{pod=\"a\"}`\nby = []\noutputs = [\"max\"]\n}"));
+    harness.start();
+    scrape({{"g,pod=a", 1}, {"g,pod=b", 2}});
+    next_interval();
+    CHECK(harness.health().message.contains("two rules with different outputs"));
+  }
+  CHECK(harness.health().state == HealthState::unhealthy);
+}
+
+TEST_CASE_FIXTURE(Fixture,
+                  "prometheus.aggregate shows the types that it guessed, and doubts them") {
+  start();
+  for (int i = 0; i < 25; ++i) scrape({{"faults,pod=a", i}, {"hits_total,pod=a", i}});
+  const std::string shown = harness.shown_debug_info();
+  CHECK(shown.find("faults") < shown.find("true"));
+  CHECK(shown.find("true") < shown.find("hits_total"));
+  CHECK(shown.find("hits_total") < shown.find("false"));
+  CHECK(shown.contains("false"));
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate counts a counter that joins a scrape from zero") {
+  start();
+  scrape({{"c_total,code=200,pod=a", 100}});
+  const Values values = {{"c_total,code=500,pod=a", 30},
+                         {"c_total,code=old,pod=a", 1e6},
+                         {"other_total,pod=a", 30},
+                         {"c_total,code=200,pod=a", 110}};
+  std::vector<SeriesRef> kept;
+  std::vector<const Series*> added;
+  for (size_t i = 0; i < 3; ++i)
+    added.push_back(kept.emplace_back(series_named(store, values[i].first)).get());
+  {
+    const BatchTargetScope scope(nullptr, nullptr, {.added = added, .previous_scrape_ms = time_ms});
+    scrape(values);
+  }
+  CHECK(next_interval() == Texts{{"c_total,code=200", "10"},
+                                 {"c_total,code=500", "30"},
+                                 {"c_total,code=old", "0"},
+                                 {"other_total", "0"}});
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate gives the places of ended series to new ones") {
+  start("", "max_series = 1");
+  scrape({{"g,pod=a", 1}});
+  scrape({{"g,pod=a", stale_marker()}, {"g,pod=b", 2}});
+  next_interval();
+  scrape({{"g,pod=b", 2}});
+  next_interval();
+  scrape({{"g,pod=b", 2}});
+  next_interval();
+  CHECK(harness.metric("alloy_prometheus_aggregate_input_series") == 1);
+  CHECK(harness.health().state == HealthState::healthy);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate refuses new series at its limits, and says so") {

@@ -1,18 +1,17 @@
 #include "components/prometheus/aggregate/aggregator.h"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "signals/batch_target.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Results leave in batches of about the size of a scrape.
-constexpr size_t results_per_batch = 10'000;
+// A larger first value may be the whole life of an old counter that a target only shows at times.
+constexpr double new_counter_max = 1000;
 
-uint32_t seconds_of(WallTime time) {
-  return static_cast<uint32_t>(to_unix_milliseconds(time) / 1000);
-}
+int64_t milliseconds_of(Duration time) { return time / 1ms; }
 
 }  // namespace
 
@@ -45,24 +44,39 @@ Aggregator::Aggregator(const Options& options)
       invalid_(dropped_counter(options.metrics, "invalid")),
       refused_(dropped_counter(options.metrics, "too_many_series")),
       unsent_(dropped_counter(options.metrics, "refused")),
+      withheld_(dropped_counter(options.metrics, "two_writers")),
       inputs_(options.metrics.gauge("alloy_prometheus_aggregate_input_series",
                                     "Matched series that are remembered.")),
       results_(options.metrics.gauge("alloy_prometheus_aggregate_results",
                                      "Results that are remembered.")),
-      table_(store_),
-      started_{.arrived_s = seconds_of(clock_.wall())},
+      lag_(options.metrics.gauge("alloy_prometheus_aggregate_lag_seconds",
+                                 "How far the result that has waited longest is behind.")),
+      now_ms_(to_unix_milliseconds(clock_.wall())),
+      table_(store_, now_ms_),
+      called_ms_(now_ms_),
+      closed_ms_(now_ms_),
       writer_(store_.pool()) {}
 
 void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& arguments) {
   fanout().set_receivers(arguments.forward_to);
   const MutexLock lock(mutex_);
-  if (!std::ranges::equal(rules, table_.rules(), [](const auto& one, const auto& other) {
+  begin_batch();
+  if (!std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
       })) {
+    former_places_.resize(std::max(former_places_.size(), places_.size()));
+    for (size_t slot = 0; slot < places_.size(); ++slot)
+      if (places_[slot].generation != 0) former_places_[slot] = places_[slot];
     places_.clear();
+    rules_changed_ms_ = now_ms_;
+    table_.set_rules(std::move(rules));
   }
-  table_.configure(std::move(rules), arguments.stale_after);
+  table_.set_timing({.interval_ms = milliseconds_of(arguments.interval),
+                     .stale_after_ms = milliseconds_of(arguments.stale_after),
+                     .delay_max_ms = milliseconds_of(arguments.max_delay)},
+                    now_ms_);
   inputs_max_ = static_cast<size_t>(arguments.max_series);
+  next_look_ms_ = 0;
 }
 
 Result<> Aggregator::take(const MetricBatch& batch) {
@@ -70,11 +84,11 @@ Result<> Aggregator::take(const MetricBatch& batch) {
   {
     const MutexLock lock(mutex_);
     begin_batch();
-    sort_out(batch, passed);
+    sort_out_descriptions(batch, passed);
+    count_new_counters(batch);
+    sort_out_samples(batch, passed);
     inputs_.set(static_cast<double>(table_.inputs_count()));
   }
-  absorbed_.add(static_cast<double>(batch.samples.size() - passed.samples.size() +
-                                    batch.histograms.size() - passed.histograms.size()));
   const MetricBatch rest{.samples = passed.samples,
                          .histograms = passed.histograms,
                          .exemplars = passed.exemplars,
@@ -88,12 +102,16 @@ Result<> Aggregator::take(const MetricBatch& batch) {
 
 // Room is decided once per batch, so that a histogram never gets only some of its buckets in.
 void Aggregator::begin_batch() {
-  now_s_ = seconds_of(clock_.wall());
-  has_room_ = table_.inputs_count() < inputs_max_ &&
-              (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::high));
+  now_ms_ = to_unix_milliseconds(clock_.wall());
+  has_room_ = room() > 0;
 }
 
-void Aggregator::sort_out(const MetricBatch& batch, Passed& passed) {
+size_t Aggregator::room() {
+  if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::high)) return 0;
+  return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
+}
+
+void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed) {
   for (const SeriesMetadata& item : batch.metadata) {
     const Place place = find(*item.series);
     if (place.is_passed) passed.metadata.push_back(item);
@@ -104,31 +122,106 @@ void Aggregator::sort_out(const MetricBatch& batch, Passed& passed) {
       passed.metadata.push_back({passed.described.emplace_back(group.result).get(), item.metadata});
   }
   for (const CreatedTimestamp& item : batch.created) {
-    const Place place = find(*item.series);
-    if (place.is_passed) passed.created.push_back(item);
-    // The series was zero at its start. That counts only if the start is news.
-    if (place.input != 0 && item.created_ms > 0 && item.created_ms < item.sample_timestamp_ms)
-      count_or_keep(place.input, {.time_ms = item.created_ms, .is_first = true}, nullptr);
+    if (find(*item.series).is_passed) passed.created.push_back(item);
+    count_start(item, StartSource::batch);
   }
+  if (const auto starts = current_batch_facts().starts; !starts.empty()) {
+    // A component before this one may have dropped or replaced some of the series.
+    std::unordered_set<const Series*> present;
+    for (const Sample& sample : batch.samples) present.insert(sample.series);
+    for (const HistogramSample& sample : batch.histograms) present.insert(sample.series);
+    for (const CreatedTimestamp& item : starts)
+      if (present.contains(item.series)) count_start(item, StartSource::facts);
+  }
+  for (const Exemplar& item : batch.exemplars)
+    if (find(*item.series).is_passed) passed.exemplars.push_back(item);
+}
+
+// The series was zero at its start. A start that a backend wouldn't get isn't taken for a reset.
+void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) {
+  if (start.created_ms <= 0 || start.created_ms >= start.sample_timestamp_ms) return;
+  const Place place = find(*start.series);
+  const Reading zero{
+      .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
+  if (place.input != 0) count_or_keep(place.input, zero, nullptr);
+}
+
+// A counter that joins others of its name in a scrape was zero at the scrape before.
+void Aggregator::count_new_counters(const MetricBatch& batch) {
+  const BatchFacts& facts = current_batch_facts();
+  if (facts.added.empty()) return;
+  const std::unordered_set<const Series*> added(facts.added.begin(), facts.added.end());
+  std::unordered_set<std::string_view> known_names;
+  std::vector<const Sample*> news;
+  for (const Sample& sample : batch.samples) {
+    if (!added.contains(sample.series) || !(sample.value <= new_counter_max)) continue;
+    if (find(*sample.series).input != 0) news.push_back(&sample);
+  }
+  if (news.empty()) return;
+  for (const Sample& sample : batch.samples) {
+    if (!added.contains(sample.series) && !is_stale_marker(sample.value))
+      known_names.insert(store_.label(*sample.series, metric_name_label));
+  }
+  for (const Sample* sample : news) {
+    const InputNumber input = find(*sample->series).input;
+    const Group& group = table_.group_of(input);
+    if (!group.is_total() || group.is_part || sample->timestamp_ms <= facts.previous_scrape_ms ||
+        !known_names.contains(store_.label(*sample->series, metric_name_label)))
+      continue;
+    count_or_keep(input, {.time_ms = facts.previous_scrape_ms, .is_first = true, .is_start = true},
+                  nullptr);
+  }
+}
+
+void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
+  const BatchFacts& facts = current_batch_facts();
+  const int64_t scraped_ms = facts.reports.empty() ? never : facts.reports.front().timestamp_ms;
+  const auto step_ms = static_cast<uint32_t>(
+      std::min(milliseconds_of(facts.scrape_interval), int64_t{Reading::step_max_ms}));
+  // A sample with its own timestamp may come less often than its target is scraped.
+  const auto reading = [&](int64_t time_ms, double value) {
+    return Reading{.time_ms = time_ms,
+                   .value = value,
+                   .step_ms = (time_ms == scraped_ms ? step_ms : 0) & Reading::step_max_ms};
+  };
+  size_t absorbed = 0;
+  bool has_matched = false;
   for (const Sample& sample : batch.samples) {
     const Place place = find(*sample.series);
-    if (place.is_passed) passed.samples.push_back(sample);
-    if (place.is_matched) count_sample(place, sample.timestamp_ms, sample.value, nullptr);
+    if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
+    has_matched = has_matched || place.is_matched;
+    if (place.is_matched) count_sample(place, reading(sample.timestamp_ms, sample.value), nullptr);
   }
   for (const HistogramSample& sample : batch.histograms) {
     const Place place = find(*sample.series);
-    if (place.is_passed) passed.histograms.push_back(sample);
+    if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    place.is_passed ? passed.histograms.push_back(sample) : static_cast<void>(++absorbed);
     if (!place.is_matched) continue;
+    has_matched = true;
     if (is_stale_marker(sample.histogram->sum)) {
-      count_sample(place, sample.timestamp_ms, stale_marker(), nullptr);
+      count_sample(place, reading(sample.timestamp_ms, stale_marker()), nullptr);
     } else if (const auto buckets = Buckets::from(*sample.histogram)) {
-      count_sample(place, sample.timestamp_ms, 0, &*buckets);
+      count_sample(place, reading(sample.timestamp_ms, 0), &*buckets);
     } else {
       invalid_.add();
     }
   }
-  for (const Exemplar& item : batch.exemplars)
-    if (find(*item.series).is_passed) passed.exemplars.push_back(item);
+  absorbed_.add(static_cast<double>(absorbed));
+  has_shared_targets_ = has_shared_targets_ || (has_matched && facts.is_shared);
+}
+
+// The former place ends at the time at which the new one begins, so no sum has the series twice.
+void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
+  if (series.slot() >= former_places_.size()) return;
+  const Place former = std::exchange(former_places_[series.slot()], {});
+  if (former.generation != series.generation()) return;
+  const Place place = find(series);
+  if (former.is_passed && !place.is_passed)
+    passed.samples.push_back({&series, time_ms, stale_marker()});
+  if (former.input != 0 && former.input != place.input &&
+      table_.input(former.input).slot == series.slot())
+    count_or_keep(former.input, {.time_ms = time_ms, .value = stale_marker()}, nullptr);
 }
 
 Aggregator::Place Aggregator::find(const Series& series) {
@@ -144,51 +237,47 @@ Aggregator::Place Aggregator::find(const Series& series) {
 Aggregator::Place Aggregator::look_up(const Series& series) {
   Place place{.generation = series.generation(), .is_passed = 1};
   store_.labels_of(series, labels_);
-  const auto& rules = table_.rules();
-  const std::span<const Label> labels = labels_;
-  const auto found = std::ranges::find_if(
-      rules, [labels](const RulePointer& rule) { return rule->selector.matches(labels); });
-  if (found == rules.end() || !can_be_added(labels_)) return place;
-  const Rule& rule = **found;
+  const RulePointer rule = table_.rules().first_match(labels_);
+  if (!rule) return place;
   place.is_matched = 1;
-  place.is_passed = rule.keeps_input ? 1 : 0;
+  place.is_passed = rule->keeps_input ? 1 : 0;
 
   result_.reset(labels_);
-  rule.reduce(result_);
+  rule->reduce(result_);
   const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
   InputNumber input = table_.find_input(id);
   if (input == IdTable::none) {
     if (!has_room_) return place;
-    input = table_.add_input(id, result_.labels(), now_s_);
+    input = table_.add_input(id, result_.labels(), static_cast<uint32_t>(now_ms_ / 1000));
   }
   table_.input(input).slot = series.slot();
   Group& group = table_.group_of(input);
-  table_.offer_rule(group, rule.key);
+  table_.match_rule(group, rule);
   group.declare(kind_of(type_declared_by_target(value_of(labels_, metric_name_label))));
   place.input = input & ((1U << 30) - 1);
   return place;
 }
 
-void Aggregator::count_sample(Place place, int64_t time_ms, double value,
-                              const Buckets* histogram) {
-  if (place.input != 0)
-    return note(count_or_keep(place.input, {.time_ms = time_ms, .value = value}, histogram));
-  has_refused_ = true;
-  refused_.add();
+void Aggregator::count_sample(Place place, const Reading& sample, const Buckets* histogram) {
+  place.input != 0 ? note(count_or_keep(place.input, sample, histogram)) : refuse(1);
 }
 
-Counted Aggregator::count_or_keep(InputNumber input, const Reading& sample,
-                                  const Buckets* histogram) {
-  Reading arrived = sample;
-  arrived.arrived_s = now_s_;
+Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Buckets* histogram) {
   const Group& group = table_.group_of(input);
-  if (group.is_here) return table_.count(input, arrived, histogram);
+  if (group.is_here) return count_here(input, sample, histogram);
+  sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   Input& known = table_.input(input);
-  if (known.reading.time_ms == never) known.reading.arrived_s = now_s_;
-  writer_.begin(group.head, *group.result);
-  writer_.add_input(known.id, arrived, histogram);
+  if (known.reading.time_ms == never) known.reading.arrived_s = sample.arrived_s;
+  writer_.begin(group.head, *group.result, group.rule.get());
+  writer_.add_input(known.id, sample, histogram);
   writer_.end(for_others_);
   return Counted::yes;
+}
+
+Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets* histogram) {
+  if (sample.time_ms > now_ms_ + future_max_ms) return Counted::invalid;
+  sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
+  return table_.count(input, sample, histogram);
 }
 
 void Aggregator::note(Counted counted) {
@@ -196,42 +285,69 @@ void Aggregator::note(Counted counted) {
   if (counted == Counted::invalid) invalid_.add();
 }
 
-void Aggregator::take_records(std::string_view records) {
+void Aggregator::refuse(size_t samples) {
+  has_refused_ = true;
+  refused_.add(static_cast<double>(samples));
+}
+
+void Aggregator::restore(std::string_view records) {
   const MutexLock lock(mutex_);
   begin_batch();
   const auto result = read_records(records, [this](const Record& record, std::string_view) {
     mutex_.assume_held();
-    record.progress ? table_.adopt(record) : count_record(record);
+    if (record.progress) table_.adopt(record, now_ms_, SIZE_MAX);
   });
   ASSERT(result.has_value());
   inputs_.set(static_cast<double>(table_.inputs_count()));
 }
 
+void Aggregator::take_records(std::string_view records) {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  uint64_t owner_key = 0;
+  const auto result = read_records(records, [&](const Record& record, std::string_view) {
+    mutex_.assume_held();
+    // The parts of a classic histogram share their key, and are let in together.
+    if (std::exchange(owner_key, record.head.owner_key) != owner_key) has_room_ = room() > 0;
+    if (!record.progress) return count_record(record);
+    const size_t room_left = has_room_ ? std::max(room(), size_t{1}) : 0;
+    if (!table_.adopt(record, now_ms_, room_left)) refuse(1);
+  });
+  ASSERT(result.has_value());
+  inputs_.set(static_cast<double>(table_.inputs_count()));
+  next_look_ms_ = std::min(next_look_ms_, now_ms_ + table_.timing().interval_ms / 12);
+}
+
 void Aggregator::count_record(const Record& record) {
   for (const auto& [id, sample, histogram] : record.inputs) {
     InputNumber input = table_.find_input(id);
-    if (input == IdTable::none && has_room_) input = table_.add_input(id, record.labels, now_s_);
+    if (input == IdTable::none && has_room_)
+      input = table_.add_input(id, record.labels, static_cast<uint32_t>(now_ms_ / 1000));
     if (input == IdTable::none) {
-      has_refused_ = true;
-      refused_.add();
+      refuse(1);
       continue;
     }
     Group& group = table_.group_of(input);
-    table_.offer_rule(group, record.head.rule_key);
+    table_.offer_rule(group, record);
     group.declare(record.head.declared);
-    const Counted counted = table_.count(input, sample, histogram ? &*histogram : nullptr);
-    // The zero at a start time is repeated with every sample, so it isn't late.
-    if (!sample.is_first) note(counted);
+    note(count_here(input, sample, histogram ? &*histogram : nullptr));
   }
 }
 
 std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving) {
   const MutexLock lock(mutex_);
-  table_.place_groups(std::move(is_here));
+  begin_batch();
+  table_.place_groups(std::move(is_here), now_ms_);
   std::string leaving;
-  table_.write(is_leaving, to_unix_milliseconds(clock_.wall()), leaving);
+  table_.write(is_leaving, now_ms_, leaving);
   table_.give_up(is_leaving);
   return leaving;
+}
+
+void Aggregator::begin_again(std::string node_name) {
+  const MutexLock lock(mutex_);
+  table_.set_node_label(std::move(node_name));
+  table_.give_up([](uint64_t) { return true; });
 }
 
 std::string Aggregator::take_samples_for_others() {
@@ -239,52 +355,9 @@ std::string Aggregator::take_samples_for_others() {
   return std::exchange(for_others_, {});
 }
 
-Aggregator::Interval Aggregator::end_interval(int64_t time_ms) {
+bool Aggregator::has_shared_targets() {
   const MutexLock lock(mutex_);
-  Results results(table_, time_ms);
-  const auto now_s = static_cast<uint32_t>(time_ms / 1000);
-  if (table_.is_idle(started_, now_s)) table_.forget_idle(now_s);
-  inputs_.set(static_cast<double>(table_.inputs_count()));
-  results_.set(static_cast<double>(table_.groups_count()));
-  return {std::move(results), write_state()};
-}
-
-std::string Aggregator::state() {
-  const MutexLock lock(mutex_);
-  return write_state();
-}
-
-std::string Aggregator::write_state() {
-  // Growing the text would need its memory twice. Pages that stay untouched cost nothing.
-  std::string state;
-  state.reserve(table_.inputs_count() * 32 + table_.groups_count() * 512);
-  table_.write([](uint64_t) { return true; }, to_unix_milliseconds(clock_.wall()), state);
-  return state;
-}
-
-Result<> Aggregator::send(const Results& results) {
-  const auto next_part = [](auto& items) {
-    const auto part = items.first(std::min(items.size(), results_per_batch));
-    items = items.subspan(part.size());
-    return part;
-  };
-  Result<> outcome;
-  auto samples = results.samples();
-  auto histograms = results.histograms();
-  while (!samples.empty() || !histograms.empty()) {
-    const MetricBatch batch{.samples = next_part(samples), .histograms = next_part(histograms)};
-    live_.show(batch);
-    if (auto sent = fanout().receive(batch); !sent) {
-      unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
-      outcome = std::move(sent);
-    }
-  }
-  return outcome;
-}
-
-bool Aggregator::take_has_refused() {
-  const MutexLock lock(mutex_);
-  return std::exchange(has_refused_, false);
+  return has_shared_targets_;
 }
 
 void Aggregator::shut_down() {

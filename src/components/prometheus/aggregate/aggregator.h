@@ -1,13 +1,15 @@
 // The receiver of prometheus.aggregate. It counts the samples that a rule matches and passes on the
-// others. A batch is counted under one lock, so a result never contains half a scrape.
+// others. Closing intervals and sending their results is in aggregator_output.cc.
 #pragma once
 
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "component/component.h"
+#include "components/prometheus/aggregate/guessed_types.h"
 #include "components/prometheus/aggregate/results.h"
 #include "components/prometheus/shared/live_metrics.h"
 
@@ -23,21 +25,30 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
 
   void configure(std::vector<RulePointer> rules, const Arguments& arguments);
 
-  // The results of an interval, and the state that goes on from them.
-  struct Interval {
+  // The results of closed intervals, and the state that goes on from them.
+  struct Closed {
     Results results;
     std::string state;
+    std::string problem;  // Says what is wrong with the results, or is empty.
   };
-  Interval end_interval(int64_t time_ms);
+  // Is called each second. Returns something at least once per interval, and seldom more often.
+  std::optional<Closed> close_intervals();
+  // Doesn't wait for any input.
+  Closed close_at_stop();
   Result<> send(const Results& results);
   std::string state();
-  // Tells whether new series were refused since the last call.
-  bool take_has_refused();
+  std::vector<GuessedType> guessed_types();
+  // Tells whether a rule has matched a series from a scrape that shares its targets in a cluster.
+  bool has_shared_targets();
 
-  // Counts the samples or adopts the totals in records that are known to be well-formed.
+  // Adopts the totals from disk, however many they are. The records must be well-formed.
+  void restore(std::string_view records);
+  // Counts the samples or adopts the totals in well-formed records of a cluster.
   void take_records(std::string_view records);
   // Sets which results are counted here. Returns the state of those that leave, and forgets it.
   std::string place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving);
+  // Forgets all totals. Unless the name is empty, the results get it as a label from now on.
+  void begin_again(std::string node_name);
   // Returns the samples of results that aren't counted here, as records.
   std::string take_samples_for_others();
 
@@ -56,18 +67,28 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
     uint32_t is_passed : 1 = 0;
   };
   struct Passed;
+  enum class StartSource : uint8_t { batch, facts };
 
   Result<> take(const MetricBatch& batch) override;
-  void sort_out(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
+  void sort_out_descriptions(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
+  void sort_out_samples(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
+  void count_start(const CreatedTimestamp& start, StartSource source) REQUIRES(mutex_);
+  void count_new_counters(const MetricBatch& batch) REQUIRES(mutex_);
+  void end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
+  size_t room() REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
   Place look_up(const Series& series) REQUIRES(mutex_);
-  void count_sample(Place place, int64_t time_ms, double value, const Buckets* histogram)
+  void count_sample(Place place, const Reading& sample, const Buckets* histogram) REQUIRES(mutex_);
+  Counted count_or_keep(InputNumber input, Reading sample, const Buckets* histogram)
       REQUIRES(mutex_);
-  Counted count_or_keep(InputNumber input, const Reading& sample, const Buckets* histogram)
-      REQUIRES(mutex_);
+  Counted count_here(InputNumber input, Reading sample, const Buckets* histogram) REQUIRES(mutex_);
   void count_record(const Record& record) REQUIRES(mutex_);
   void note(Counted counted);
+  void refuse(size_t samples) REQUIRES(mutex_);
+
+  Closed close_with(const Closings& closings) REQUIRES(mutex_);
+  std::string withhold_contested(Results& results) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
 
   SeriesStore& store_;
@@ -79,18 +100,28 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   Counter& invalid_;
   Counter& refused_;
   Counter& unsent_;
+  Counter& withheld_;
   Gauge& inputs_;
   Gauge& results_;
+  Gauge& lag_;
 
   Mutex mutex_;
+  int64_t now_ms_ GUARDED_BY(mutex_);  // The time of the current batch or closing.
   Table table_ GUARDED_BY(mutex_);
   std::vector<Place> places_ GUARDED_BY(mutex_);  // The index is the slot.
+  // The places by the former rules. Each is ended by the next sample of its series.
+  std::vector<Place> former_places_ GUARDED_BY(mutex_);
+  int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
+  // Says when a series with the labels of a result has last passed. The key is its uid.
+  std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
+  std::string contested_problem_ GUARDED_BY(mutex_);
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
-  // After a start, stored series get the usual time to return, however long the program was away.
-  Reading started_ GUARDED_BY(mutex_);
-  uint32_t now_s_ GUARDED_BY(mutex_) = 0;
+  int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
+  int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.
+  int64_t next_look_ms_ GUARDED_BY(mutex_) = 0;
   bool has_room_ GUARDED_BY(mutex_) = true;
   bool has_refused_ GUARDED_BY(mutex_) = false;
+  bool has_shared_targets_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);
   RecordWriter writer_ GUARDED_BY(mutex_);
   std::vector<Label> labels_ GUARDED_BY(mutex_);

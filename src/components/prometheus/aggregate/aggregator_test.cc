@@ -1,5 +1,5 @@
-// Holds the aggregator against a plain model, through random churn, resets, late samples, reloads,
-// stops and crashes.
+// Holds each point of the results against the raw samples, through random churn, resets, failed
+// scrapes, late data, reloads, pauses, stops and crashes.
 #include "components/prometheus/aggregate/aggregator.h"
 
 #include <random>
@@ -14,211 +14,427 @@ namespace {
 
 using namespace sample_text;
 
-constexpr int64_t model_stale_after_ms = 120'000;
-
-// Does what the manual says, with maps and texts.
-struct PlainModel {
-  struct Last {
-    int64_t time_ms = 0;
-    int64_t arrived_ms = 0;
-    double value = 0;
-    bool has_ended = false;
-    bool is_first = true;
-  };
-  struct Sum {
-    std::map<std::string, Last> pods;
-    double total = 0;
-    double total_sent = 0;
-    bool is_open = false;
-  };
-  std::map<std::string, Sum> sums;
-
-  void take(const std::string& name, const std::string& pod, int64_t time_ms, double value,
-            int64_t now_ms) {
-    Sum& sum = sums[name];
-    const auto last = sum.pods.find(pod);
-    const bool is_known = last != sum.pods.end();
-    if (is_known && time_ms <= last->second.time_ms) return;
-    if (is_stale_marker(value)) {
-      if (is_known) last->second.time_ms = time_ms, last->second.has_ended = true;
-      return;
-    }
-    if (is_known && name.contains("_total") &&
-        !(last->second.is_first && time_ms - last->second.time_ms > model_stale_after_ms))
-      sum.total += value < last->second.value ? value : value - last->second.value;
-    sum.pods[pod] = {time_ms, now_ms, value, false, !is_known};
-  }
-
-  Texts end_interval(int64_t now_ms, bool may_forget) {
-    Texts texts;
-    const auto is_idle = [&](const auto& pod) {
-      return now_ms - pod.second.arrived_ms > model_stale_after_ms;
-    };
-    for (auto& [name, sum] : sums) {
-      double values = 0;
-      bool goes_on = std::exchange(sum.total_sent, sum.total) != sum.total;
-      for (const auto& pod : sum.pods) {
-        if (is_idle(pod) || pod.second.has_ended) continue;
-        values += pod.second.value;
-        goes_on = true;
-      }
-      if (goes_on) texts[name] = format_float(name.contains("_total") ? sum.total : values);
-      if (std::exchange(sum.is_open, goes_on) && !goes_on) texts[name] = "stale";
-      if (may_forget) std::erase_if(sum.pods, is_idle);
-    }
-    if (may_forget)
-      std::erase_if(sums, [](auto& one) { return one.second.pods.empty() && !one.second.is_open; });
-    return texts;
-  }
+struct TimedValue {
+  int64_t time_ms = 0;
+  double value = 0;
 };
+using History = std::vector<TimedValue>;
 
-// Takes a native histogram as a sample whose value is its count, as the model does.
-struct CountRecorder final : MetricsReceiver {
-  explicit CountRecorder(const SeriesStore& store) : recorder(store) {}
+// Keeps all samples, and refuses what a backend would. A native histogram stands for its count.
+struct StrictBackend final : MetricsReceiver {
+  explicit StrictBackend(const SeriesStore& series_store) : store(series_store) {}
   Result<> receive(const MetricBatch& batch) override {
-    std::vector<Sample> samples(batch.samples.begin(), batch.samples.end());
+    for (const auto& [series, time_ms, value] : batch.samples) add(*series, {time_ms, value});
     for (const auto& [series, time_ms, histogram] : batch.histograms) {
-      CHECK(find_problem(*histogram) == "");
-      CHECK(histogram->sum == 2 * static_cast<double>(histogram->count));
-      samples.push_back({series, time_ms, static_cast<double>(histogram->count)});
+      REQUIRE(find_problem(*histogram) == "");
+      REQUIRE_FALSE(histogram->is_float);
+      add(*series, {time_ms, static_cast<double>(histogram->count)});
+      last_histogram = *histogram;
     }
-    return recorder.receive({.samples = samples});
+    return {};
+  }
+  void add(const Series& series, TimedValue point) {
+    History& history = histories[name_of(store, series)];
+    REQUIRE((history.empty() || history.back().time_ms < point.time_ms));
+    history.push_back(point);
   }
 
-  sample_text::Recorder recorder;
+  const SeriesStore& store;
+  std::map<std::string, History> histories;
+  NativeHistogram last_histogram;
 };
 
-NativeHistogram histogram_with_count(double count, int32_t schema) {
-  const auto half = static_cast<int64_t>(count) / 2;
-  NativeHistogram histogram;
-  histogram.schema = schema;
-  histogram.count = static_cast<uint64_t>(count);
-  histogram.sum = 2 * count;
-  histogram.positive_spans = {{1, 1}, {2, 1}};
-  histogram.positive_deltas = {half, static_cast<int64_t>(count) - 2 * half};
-  return histogram;
-}
-
-class ModelRun final : private ComponentHost {
+// An aggregator with a clock, a disk and a backend. It adds up over the label `pod`.
+class Bench : private ComponentHost {
  public:
-  ModelRun(unsigned seed, Executor& executor) : random_(seed), executor_(executor) {
-    services_.add<SeriesStore>(store_);
+  explicit Bench(Duration interval) : arguments_{.forward_to = {backend}, .interval = interval} {
+    services_.add<SeriesStore>(store);
     start();
   }
-  ~ModelRun() override { aggregator_->shut_down(); }
+  ~Bench() override { aggregator->shut_down(); }
 
-  void step() {
-    clock_.advance(10s);
-    for (size_t pod = 0; pod < pods_.size(); ++pod) scrape(pod);
-    if (happens(20)) configure();
-    if (happens(40)) save();
-    if (happens(40)) start();  // Unless it has just saved, this is a crash.
-    if (now_ms() % 30'000 != 0) return;
-
-    Aggregator::Interval interval = aggregator_->end_interval(now_ms());
-    REQUIRE(aggregator_->send(interval.results).has_value());
-    const bool may_forget = now_ms() - started_ms_ > model_stale_after_ms;
-    REQUIRE(next_->recorder.take() == model_.end_interval(now_ms(), may_forget));
-    saved_ = std::move(interval.state);
-    saved_model_ = model_;
-  }
-
- private:
-  struct Pod {
-    int generation = 0;
-    int silent_steps = 0;
-    double counter = 0;
-    std::vector<SeriesRef> series;
-  };
-
-  void set_exports(std::shared_ptr<const void>) override {}
-  void set_health(HealthState, std::string) override {}
-  bool happens(unsigned one_in) { return random_() % one_in == 0; }
-  int64_t now_ms() const { return to_unix_milliseconds(clock_.wall()); }
-
-  void save() {
-    saved_ = aggregator_->state();
-    saved_model_ = model_;
-  }
-  void start() {
-    if (aggregator_) aggregator_->shut_down();
-    metrics_ = std::make_unique<MetricRegistry>();
-    aggregator_ = std::make_unique<Aggregator>(Options{.metrics = *metrics_,
-                                                       .executor = executor_,
-                                                       .clock = clock_,
-                                                       .services = services_,
-                                                       .stability_min = Stability::experimental,
-                                                       .host = *this});
-    configure();
-    aggregator_->take_records(saved_);
-    model_ = saved_model_;
-    started_ms_ = now_ms();
-  }
-  // Another rule comes and goes in front, which makes the aggregator look up all series again.
-  void configure() {
+  int64_t now_ms() const { return to_unix_milliseconds(clock.wall()); }
+  Arguments& arguments() { return arguments_; }
+  void configure(bool has_other_rule = false) {
     std::vector<RulePointer> rules;
     for (const char* match : {"unused", "{pod!=\"\"}"}) {
       const RuleArguments rule{.match = match, .without = std::vector<std::string>{"pod"}};
       rules.push_back(std::make_shared<const Rule>(Rule::create(rule).value()));
     }
-    if (happens(2)) rules.erase(rules.begin());
-    aggregator_->configure(rules,
-                           {.forward_to = {next_}, .stale_after = model_stale_after_ms * 1ms});
+    if (!has_other_rule) rules.erase(rules.begin());
+    aggregator->configure(rules, arguments_);
+  }
+  // Unless it has just saved, this is a crash.
+  void start() {
+    if (aggregator) aggregator->shut_down();
+    metrics_ = std::make_unique<MetricRegistry>();
+    aggregator = std::make_unique<Aggregator>(Options{.metrics = *metrics_,
+                                                      .executor = executor_,
+                                                      .clock = clock,
+                                                      .services = services_,
+                                                      .stability_min = Stability::experimental,
+                                                      .host = *this});
+    configure();
+    aggregator->restore(disk);
+  }
+  void send(Aggregator::Closed closed) {
+    disk = std::move(closed.state);
+    problem = closed.problem;
+    REQUIRE(aggregator->send(closed.results).has_value());
+  }
+  void close() {
+    if (auto closed = aggregator->close_intervals()) send(*std::move(closed));
+  }
+  // Calls `each` with the number of the second.
+  void pass(int seconds, const std::function<void(int)>& each = {}) {
+    for (int second = 0; second < seconds; ++second) {
+      if (each) each(second);
+      clock.advance(1s);
+      close();
+    }
+  }
+  void push(const Values& values) { push_at(now_ms(), values); }
+  void push_at(int64_t time_ms, const Values& values) {
+    REQUIRE(sample_text::send(*aggregator, store, time_ms, values).has_value());
+  }
+  void push_histogram(std::string_view name, int64_t time_ms, const NativeHistogram& histogram) {
+    const SeriesRef series = series_named(store, name);
+    const HistogramSample sample{series.get(), time_ms, &histogram};
+    REQUIRE(aggregator->receive({.histograms = {&sample, 1}}).has_value());
   }
 
-  void scrape(size_t index) {
-    Pod& pod = pods_[index];
-    if (pod.silent_steps-- > 0) return;
-    if (happens(15)) pod.silent_steps = static_cast<int>(random_() % 30);
-    if (happens(25)) ++pod.generation;
-    pod.counter = (happens(15) ? 0 : pod.counter) + static_cast<double>(random_() % 20);
-    const bool has_ended = happens(12);
-    const int64_t time_ms = now_ms() - (happens(10) ? static_cast<int64_t>(random_() % 30'000) : 0);
-    const std::string name = fmt::format("{}-{}", index, pod.generation);
-    Values values;
-    if (happens(3)) pod.series.clear();  // Slots are reused.
-    for (const char* metric : {"c_total", "g", "native_total"}) {
-      const std::string result = fmt::format("{},job={}", metric, index % 4);
-      values.emplace_back(result + ",pod=" + name, has_ended ? stale_marker() : pod.counter);
-      pod.series.push_back(series_named(store_, values.back().first));
-      model_.take(result, name, time_ms, values.back().second, now_ms());
+  SeriesStore store;
+  ManualClock clock;
+  const std::shared_ptr<StrictBackend> backend = std::make_shared<StrictBackend>(store);
+  std::string disk;
+  std::string problem;
+
+ private:
+  void set_exports(std::shared_ptr<const void>) override {}
+  void set_health(HealthState, std::string) override {}
+
+  Executor executor_{1};
+  Services services_;
+  Arguments arguments_;
+  std::unique_ptr<MetricRegistry> metrics_;
+
+ public:
+  std::unique_ptr<Aggregator> aggregator;
+};
+
+double rise_between(double before, double after) { return after < before ? after : after - before; }
+
+// Returns how far a counter has risen by this time, if it rose evenly between its samples.
+double raw_rise_until(const History& history, int64_t time_ms) {
+  double rise = 0;
+  const TimedValue* last = nullptr;
+  for (const TimedValue& point : history) {
+    if (is_stale_marker(point.value)) continue;
+    if (last != nullptr && last->time_ms < time_ms) {
+      const double share = static_cast<double>(time_ms - last->time_ms) /
+                           static_cast<double>(point.time_ms - last->time_ms);
+      rise += rise_between(last->value, point.value) * std::min(share, 1.0);
     }
-    NativeHistogram native = histogram_with_count(pod.counter, static_cast<int32_t>(index % 3));
-    if (has_ended) native.sum = stale_marker();
-    const HistogramSample sample{pod.series.back().get(), time_ms, &native};
-    values.pop_back();
-    for (int times = happens(10) ? 2 : 1; times > 0; --times) {
-      REQUIRE(sample_text::send(*aggregator_, store_, time_ms, values).has_value());
-      REQUIRE(aggregator_->receive({.histograms = {&sample, 1}}).has_value());
+    last = &point;
+  }
+  return rise;
+}
+
+double raw_value_at(const History& history, int64_t time_ms) {
+  const auto after = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
+  return after == history.begin() || is_stale_marker(after[-1].value) ? 0 : after[-1].value;
+}
+
+// Returns the rate per second between each two values.
+std::vector<double> rates_of(History history) {
+  std::erase_if(history, [](const TimedValue& point) { return is_stale_marker(point.value); });
+  std::vector<double> rates;
+  for (size_t i = 1; i < history.size(); ++i) {
+    rates.push_back(rise_between(history[i - 1].value, history[i].value) * 1000 /
+                    static_cast<double>(history[i].time_ms - history[i - 1].time_ms));
+  }
+  return rates;
+}
+
+NativeHistogram one_bucket(double count, int32_t schema, int32_t index = 1) {
+  NativeHistogram histogram;
+  histogram.schema = schema;
+  histogram.sum = count;
+  if (is_stale_marker(count) || count == 0) return histogram;
+  histogram.count = static_cast<uint64_t>(count);
+  histogram.positive_spans = {{index, 1}};
+  histogram.positive_deltas = {static_cast<int64_t>(count)};
+  return histogram;
+}
+
+// Six pods have a counter, a gauge and a native histogram with the same value.
+class RandomPods {
+ public:
+  // Mild faults end within `max_delay`. Among harsh ones, all pods rise by 10 per second.
+  enum class Faults : uint8_t { mild, harsh };
+
+  RandomPods(unsigned seed, Faults faults)
+      : random_(seed),
+        is_mild_(faults == Faults::mild),
+        step_ms_(std::array{1000, 2000, 6000}[seed % 3]),
+        bench(std::array{1s, 2s, 7s, 15s}[seed % 4]) {
+    for (Pod& pod : pods_) replace(pod);
+  }
+
+  void run(int seconds) {
+    // The end is calm for long enough that what came late has been added.
+    const int calm_seconds = is_mild_ ? 60 : 700;
+    // A crash would lose first samples that aren't on disk yet, and no later one makes up for them.
+    const int first_crash = seconds - 30;
+    for (; seconds > 0; --seconds) {
+      bench.clock.advance(1s);
+      for (Pod& pod : pods_) catch_up(pod, seconds > calm_seconds);
+      bench.close();
+      if (seconds <= calm_seconds) continue;
+      if (happens(50)) bench.configure(happens(2));
+      if (happens(150)) be_away([] {});
+      if (happens(150)) bench.disk = bench.aggregator->state(), be_away([&] { bench.start(); });
+      if (is_mild_ || seconds > first_crash) continue;
+      if (happens(150)) be_away([&] { bench.start(); });
+      if (!happens(150)) continue;
+      bench.send(bench.aggregator->close_at_stop());
+      be_away([&] { bench.start(); });
+    }
+  }
+
+  double raw_sum(double (*of)(const History&, int64_t), int64_t time_ms) const {
+    double sum = 0;
+    for (const auto& [name, history] : raw_) sum += of(history, time_ms);
+    return sum;
+  }
+
+ private:
+  struct Pod {
+    std::string name;
+    int64_t next_ms = 0;
+    int64_t fails_until_ms = 0;
+    int64_t held_until_ms = 0;
+    int calm_scrapes = 0;
+    double value = 0;
+    size_t delivered = 0;
+  };
+
+  bool happens(unsigned one_in) { return random_() % one_in == 0; }
+  int64_t up_to(int64_t limit) {
+    return static_cast<int64_t>(random_() % static_cast<uint64_t>(limit));
+  }
+
+  void replace(Pod& pod) {
+    pod = {.name = fmt::format("p{}", raw_.size()),
+           .next_ms = bench.now_ms() + 1 + up_to(step_ms_)};
+    pod.value = 100'000;
+    raw_[pod.name];
+  }
+  void be_away(const std::function<void()>& come_back) {
+    const int64_t away_ms = 1000 * (4 + up_to(60));
+    bench.clock.advance(away_ms * 1ms);
+    for (Pod& pod : pods_) {
+      const int64_t missed = (bench.now_ms() - pod.next_ms) / step_ms_ + 1;
+      pod.next_ms += missed * step_ms_;
+      pod.value += static_cast<double>(missed * step_ms_ / 100);
+      pod.calm_scrapes = 0;
+    }
+    come_back();
+  }
+  void catch_up(Pod& pod, bool may_fail) {
+    for (; pod.next_ms <= bench.now_ms(); pod.next_ms += step_ms_) {
+      const bool is_calm = ++pod.calm_scrapes > 3 && may_fail;
+      pod.value += static_cast<double>(is_mild_ ? up_to(step_ms_ / 50) : step_ms_ / 100);
+      if (is_calm && is_mild_ && happens(60)) pod.value = static_cast<double>(up_to(10));
+      const int64_t end_ms = pod.next_ms + up_to(is_mild_ ? 15'000 : 60'000);
+      if (is_calm && happens(50)) (happens(2) ? pod.fails_until_ms : pod.held_until_ms) = end_ms;
+      if (pod.next_ms <= std::max(pod.fails_until_ms, pod.held_until_ms)) pod.calm_scrapes = 0;
+      const bool ends = pod.calm_scrapes > 3 && may_fail && is_mild_ && happens(100);
+      const bool fails = ends || pod.next_ms <= pod.fails_until_ms;
+      raw_[pod.name].push_back({pod.next_ms, fails ? stale_marker() : pod.value});
+      if (!ends) continue;
+      deliver(pod);
+      return replace(pod);
+    }
+    if (bench.now_ms() > pod.held_until_ms) deliver(pod);
+  }
+  void deliver(Pod& pod) {
+    for (const History& history = raw_[pod.name]; pod.delivered < history.size(); ++pod.delivered) {
+      const auto [time_ms, value] = history[pod.delivered];
+      for (int times = happens(10) ? 2 : 1; times > 0; --times) {
+        bench.push_at(time_ms, {{"c_total,pod=" + pod.name, value}, {"g,pod=" + pod.name, value}});
+        bench.push_histogram("h,pod=" + pod.name, time_ms, one_bucket(value, 3));
+      }
     }
   }
 
   std::mt19937 random_;
-  Executor& executor_;
-  SeriesStore store_;
-  ManualClock clock_;
-  Services services_;
-  std::shared_ptr<CountRecorder> next_ = std::make_shared<CountRecorder>(store_);
-  std::unique_ptr<MetricRegistry> metrics_;
-  std::unique_ptr<Aggregator> aggregator_;
-  std::array<Pod, 7> pods_;
-  PlainModel model_;
-  PlainModel saved_model_;
-  std::string saved_;
-  int64_t started_ms_ = 0;
+  const bool is_mild_;
+  const int64_t step_ms_;
+  std::array<Pod, 6> pods_;
+  std::map<std::string, History> raw_;
+
+ public:
+  Bench bench;
 };
 
 }  // namespace
 
-TEST_CASE("prometheus.aggregate sends what a plain model sends") {
-  Executor executor(1);
-  for (unsigned seed = 1; seed <= 40; ++seed) {
-    ModelRun run(seed, executor);
-    for (int step = 0; step < 400; ++step) {
-      INFO("seed ", seed, ", step ", step);
-      run.step();
+TEST_CASE("each point of prometheus.aggregate agrees with the raw series through mild faults") {
+  for (unsigned seed = 1; seed <= 12; ++seed) {
+    RandomPods pods(seed, RandomPods::Faults::mild);
+    const int64_t began_ms = pods.bench.now_ms();
+    pods.run(450);
+    const int64_t interval_ms = pods.bench.arguments().interval / 1ms;
+    for (const auto& [name, history] : pods.bench.backend->histories) {
+      INFO("seed ", seed, ", ", name);
+      CHECK(std::ssize(history) >= (pods.bench.now_ms() - began_ms - 80'000) / interval_ms);
+      for (const auto& [time_ms, value] : history) {
+        INFO("at ", time_ms - began_ms);
+        // The buckets of a native histogram are rounded to whole counts.
+        const double raw = pods.raw_sum(name == "g" ? raw_value_at : raw_rise_until, time_ms);
+        REQUIRE(std::abs(value - raw) <= (name == "h" ? 30 : 0.05));
+      }
     }
+    CHECK(pods.bench.backend->histories.size() == 3);
   }
+}
+
+TEST_CASE("a total of prometheus.aggregate has no spike and loses nothing through harsh faults") {
+  for (unsigned seed = 1; seed <= 6; ++seed) {
+    INFO("seed ", seed);
+    RandomPods pods(seed, RandomPods::Faults::harsh);
+    pods.run(1200);
+    const History& history = pods.bench.backend->histories.at("c_total");
+    CHECK(std::ranges::max(rates_of(history)) <= 60 * 1.3);
+    CHECK(history.back().value ==
+          doctest::Approx(pods.raw_sum(raw_rise_until, history.back().time_ms)).epsilon(1e-5));
+  }
+}
+
+TEST_CASE("a new total begins with a zero where its counting began") {
+  Bench bench(10s);
+  const int64_t began_ms = bench.now_ms() + 9000;
+  bench.pass(40, [&](int second) {
+    if (second >= 9) bench.push({{"c_total,pod=a", 500 + 30 * second}});
+  });
+  const History& history = bench.backend->histories.at("c_total");
+  CHECK(history.front().time_ms == began_ms);
+  CHECK(history.front().value == 0);
+  CHECK(rates_of(history) == std::vector<double>(3, 30));
+}
+
+TEST_CASE("a total gets its last increase, and then a staleness marker") {
+  Bench bench(10s);
+  bench.pass(60, [&](int second) {
+    if (second < 3) bench.push({{"c_total,pod=a", second < 2 ? 4 * second : stale_marker()}});
+  });
+  const History& history = bench.backend->histories.at("c_total");
+  REQUIRE(history.size() == 3);
+  CHECK(history[1].value == 4);
+  CHECK(is_stale_marker(history[2].value));
+}
+
+TEST_CASE("an absurd sample spoils one interval of a total") {
+  for (const double absurd : {0x1p64, 1.7e308}) {
+    Bench bench(1s);
+    bench.pass(20, [&](int second) {
+      const double bad = second == 5 || second == 7 ? absurd : 0;
+      bench.push({{"c_total,pod=good", 10 * second}, {"c_total,pod=bad", bad}});
+    });
+    const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
+    CHECK(std::ranges::count_if(rates, [](double rate) { return rate > 10.1; }) == 2);
+    CHECK(std::vector(rates.end() - 8, rates.end()) == std::vector<double>(8, 10));
+  }
+}
+
+TEST_CASE("a native histogram returns to the layout of its present inputs") {
+  Bench bench(1s);
+  SUBCASE("after a coarse one has ended") {
+    bench.pass(60, [&](int second) {
+      bench.push_histogram("h,pod=a", bench.now_ms(), one_bucket(10 * second, 5, 3));
+      if (second < 2) bench.push_histogram("h,pod=b", bench.now_ms(), one_bucket(second, -1));
+    });
+    CHECK(bench.backend->last_histogram.schema == 5);
+  }
+  SUBCASE("after its bounds have changed") {
+    bench.pass(20, [&](int second) {
+      auto histogram = one_bucket(10 * second, NativeHistogram::custom_buckets_schema);
+      histogram.custom_bounds = second < 10 ? std::vector{0.1, 0.5} : std::vector{0.2, 0.6};
+      bench.push_histogram("h,pod=a", bench.now_ms(), histogram);
+    });
+    CHECK(bench.backend->last_histogram.custom_bounds == std::vector{0.2, 0.6});
+  }
+  CHECK(rates_of(bench.backend->histories.at("h")).back() == 10);
+  CHECK(std::ranges::max(rates_of(bench.backend->histories.at("h"))) <= 11);
+}
+
+TEST_CASE("the buckets of a classic histogram are sent together, also if they arrive apart") {
+  Bench bench(2s);
+  auto& histories = bench.backend->histories;
+  bench.pass(40, [&](int second) {
+    bench.push({{"h_bucket,le=1,pod=a", 10 * second}});
+    // The other bucket is three seconds late, except for its first sample.
+    const int late = second == 0 ? 0 : second - 3;
+    if (late >= 0)
+      bench.push_at(bench.now_ms() - (second - late) * 1000, {{"h_bucket,le=2,pod=a", 20 * late}});
+    REQUIRE(histories["h_bucket,le=1"].size() == histories["h_bucket,le=2"].size());
+  });
+  CHECK(rates_of(histories["h_bucket,le=1"]) == std::vector<double>(18, 10));
+  CHECK(rates_of(histories["h_bucket,le=2"]) == std::vector<double>(18, 20));
+}
+
+TEST_CASE("the first sum of gauges has all targets, also after a long stop") {
+  Bench bench(2s);
+  const auto scrape = [&](int second) { bench.push({{fmt::format("g,pod={}", second % 6), 5}}); };
+  bench.pass(30, scrape);
+  bench.send(bench.aggregator->close_at_stop());
+  const int64_t stopped_ms = bench.now_ms();
+  bench.clock.advance(2h);
+  bench.start();
+  bench.pass(30, scrape);
+  const History& history = bench.backend->histories.at("g");
+  CHECK(history.size() >= 22);
+  for (const auto& [time_ms, value] : history) {
+    CHECK(value == 30);
+    CHECK((time_ms <= stopped_ms || time_ms > stopped_ms + 2h / 1ms));
+  }
+}
+
+TEST_CASE("a counter that is slower than stale_after is counted") {
+  Bench bench(1s);
+  bench.arguments().stale_after = 5s;
+  bench.configure();
+  bench.pass(200, [&](int second) {
+    if (second % 8 == 0) bench.push({{"c_total,pod=a", 10 * second}});
+  });
+  CHECK(bench.backend->histories.at("c_total").back().value == 1920);
+  CHECK(rates_of(bench.backend->histories.at("c_total")).back() == 10);
+}
+
+TEST_CASE("a sample from the far future doesn't hold up a result") {
+  Bench bench(1s);
+  bench.pass(10, [&](int second) {
+    bench.push_at(second == 3 ? INT64_MAX : bench.now_ms(), {{"c_total,pod=a", 10 * second}});
+  });
+  CHECK(rates_of(bench.backend->histories.at("c_total")) == std::vector<double>(9, 10));
+}
+
+TEST_CASE("totals from other nodes get no more room than samples") {
+  Bench other(1s);
+  other.push(
+      {{"a_total,pod=1", 1}, {"b_total,pod=1", 1}, {"b_total,pod=2", 1}, {"c_total,pod=1", 1}});
+  Bench bench(1s);
+  bench.arguments().max_series = 2;
+  bench.configure();
+  bench.aggregator->take_records(other.aggregator->state());
+  size_t inputs = 0;
+  CHECK(read_records(bench.aggregator->state(), [&](const Record& record, std::string_view) {
+    inputs += record.inputs.size();
+  }));
+  CHECK(inputs == 2);
+  bench.pass(1);
+  CHECK(bench.problem.contains("max_series"));
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -39,6 +39,7 @@ struct Arguments {
   std::vector<MetricsReceiverPointer> forward_to;
   Duration interval = 1min;
   Duration stale_after = 5min;
+  Duration max_delay = 30s;
   int64_t max_series = 5'000'000;
   std::vector<RuleArguments> rules;
   ClusteringArguments clustering;
@@ -47,8 +48,9 @@ struct Arguments {
     using T = Arguments;
     return fields(
         required<&T::forward_to>("forward_to", "Components that receive the metrics."),
-        optional<&T::interval>("interval", "How often the results are sent."),
+        optional<&T::interval>("interval", "Time between two samples of a result."),
         optional<&T::stale_after>("stale_after", "How long a series without samples counts."),
+        optional<&T::max_delay>("max_delay", "How long a result waits for an overdue sample."),
         optional<&T::max_series>("max_series", "Number of matched series to remember."),
         blocks<&T::rules>("rule", "What to aggregate. The first rule that matches applies."),
         block<&T::clustering>("clustering", "Aggregates across the nodes of a cluster."));

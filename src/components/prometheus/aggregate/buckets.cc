@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <ranges>
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -29,12 +30,28 @@ void join_equal(Side& side) {
   std::erase_if(side, [](const Bucket& bucket) { return bucket.count == 0; });
 }
 
+// Adds in place, so a few buckets cost little however many there are already.
 void add_side(Side& side, const Side& other) {
-  Side merged;
-  merged.reserve(side.size() + other.size());
-  std::ranges::merge(side, other, std::back_inserter(merged), {}, &Bucket::index, &Bucket::index);
-  join_equal(merged);
-  side = std::move(merged);
+  Side missing;
+  auto place = side.begin();
+  for (const Bucket& bucket : other) {
+    if (place != side.end() && place->index < bucket.index)
+      place = std::ranges::lower_bound(place, side.end(), bucket.index, {}, &Bucket::index);
+    if (place != side.end() && place->index == bucket.index) {
+      (place++)->count += bucket.count;
+    } else {
+      missing.push_back(bucket);
+    }
+  }
+  side.resize(side.size() + missing.size());
+  auto moved = side.end();
+  auto unmoved_end = side.end() - std::ssize(missing);
+  for (const Bucket& bucket : std::views::reverse(missing)) {
+    place = std::ranges::lower_bound(side.begin(), unmoved_end, bucket.index, {}, &Bucket::index);
+    moved = std::move_backward(place, unmoved_end, moved);
+    *--moved = bucket;
+    unmoved_end = place;
+  }
 }
 
 void reduce_schema(Buckets& buckets, int32_t schema) {
@@ -45,6 +62,23 @@ void reduce_schema(Buckets& buckets, int32_t schema) {
     join_equal(*side);
   }
   buckets.schema = schema;
+}
+
+void limit_size(Buckets& buckets) {
+  // At the lowest resolution, no double lies in a bucket beyond this index.
+  constexpr int32_t useful_index_max = 70;
+  while (!buckets.is_custom() &&
+         buckets.positive.size() + buckets.negative.size() > Buckets::buckets_max) {
+    if (buckets.schema > NativeHistogram::schema_min) {
+      reduce_schema(buckets, buckets.schema - 1);
+      continue;
+    }
+    for (Side* side : {&buckets.positive, &buckets.negative}) {
+      for (Bucket& bucket : *side)
+        bucket.index = std::clamp(bucket.index, -useful_index_max, useful_index_max);
+      join_equal(*side);
+    }
+  }
 }
 
 // Widens the zero bucket to at least the threshold. A bucket that is cut is included whole.
@@ -194,6 +228,7 @@ NativeHistogram Buckets::to_native() const {
 bool Buckets::add(Buckets other) {
   if (count == 0) {
     *this = std::move(other);
+    limit_size(*this);
     return true;
   }
   if (other.count == 0) return true;
@@ -204,7 +239,40 @@ bool Buckets::add(Buckets other) {
   zero_count += other.zero_count;
   count += other.count;
   sum += other.sum;
+  limit_size(*this);
   return true;
+}
+
+Buckets Buckets::take(double share) {
+  Buckets part = emptied();
+  const auto take_from = [&](double& whole) {
+    const double taken = whole == std::floor(whole) ? std::round(whole * share) : whole * share;
+    whole -= taken;
+    part.count += taken;
+    return taken;
+  };
+  part.zero_count = take_from(zero_count);
+  for (const auto side : {&Buckets::positive, &Buckets::negative}) {
+    for (Bucket& bucket : this->*side)
+      (part.*side).push_back({bucket.index, take_from(bucket.count)});
+    join_equal(this->*side);
+    join_equal(part.*side);
+  }
+  if (count > 0) part.sum = sum * (part.count / count);
+  sum -= part.sum;
+  count = std::max(count - part.count, 0.0);
+  return part;
+}
+
+void Buckets::coarsen_to(const Buckets& other) {
+  if (is_custom() != other.is_custom()) return;
+  Buckets layout = other.emptied();
+  align(*this, layout);
+}
+
+bool Buckets::is_coarser_than(const Buckets& other) const {
+  return is_custom() != other.is_custom() || schema < other.schema ||
+         zero_threshold > other.zero_threshold || !std::ranges::includes(bounds, other.bounds);
 }
 
 Buckets Buckets::since(Buckets before) const {
@@ -228,7 +296,7 @@ Buckets Buckets::since(Buckets before) const {
   for (Side* side : {&rise.positive, &rise.negative}) {
     if (std::ranges::any_of(*side, [&](const Bucket& one) { return one.count < -rounding; }))
       return *this;
-    std::erase_if(*side, [](const Bucket& one) { return one.count < 0; });
+    std::erase_if(*side, [](const Bucket& one) { return one.count <= 0; });
   }
   return rise;
 }

@@ -15,6 +15,7 @@ struct Buckets {
     double count = 0;
   };
   using Side = std::vector<Bucket>;  // Sorted by index, without empty buckets.
+  static constexpr size_t buckets_max = 4096;
 
   // Returns nothing if the histogram is malformed.
   static std::optional<Buckets> from(const NativeHistogram& histogram);
@@ -22,8 +23,14 @@ struct Buckets {
   NativeHistogram to_native() const;
 
   // Adds at the finest resolution that both have. Returns false, and changes nothing, if only one
-  // of them has custom bounds.
+  // of them has custom bounds. A sum with more than `buckets_max` buckets gets a lower resolution.
   bool add(Buckets other);
+  // Splits off a share between 0 and 1 of each bucket. Whole counts stay whole.
+  Buckets take(double share);
+  // Changes to the finest layout that both have, unless only one of them has custom bounds.
+  void coarsen_to(const Buckets& other);
+  // Tells whether adding `other` to this would lose some of its detail.
+  bool is_coarser_than(const Buckets& other) const;
   // Returns what was observed since `before`. After a reset, that is everything.
   Buckets since(Buckets before) const;
   // Returns a histogram with the same layout and no observations.

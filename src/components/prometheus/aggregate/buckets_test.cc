@@ -36,6 +36,19 @@ TEST_CASE("a wider zero bucket takes in the buckets that it covers or cuts") {
   CHECK(sum.to_native() == expected.to_native());
 }
 
+TEST_CASE("buckets are merged in their order, and a sum of very many gets a lower resolution") {
+  Buckets sum = with_buckets({{2, 1}, {5, 1}});
+  REQUIRE(sum.add(with_buckets({{1, 2}, {2, 2}, {3, 2}, {9, 2}})));
+  CHECK(sum.to_native() == with_buckets({{1, 2}, {2, 3}, {3, 2}, {5, 1}, {9, 2}}).to_native());
+  for (const int32_t distance : {1, 300}) {
+    sum = {};
+    for (int32_t index = 50'000; index > 0; --index) sum.add(with_buckets({{index * distance, 1}}));
+    CHECK(sum.positive.size() <= Buckets::buckets_max);
+    CHECK(sum.to_native().count == 50'000);
+    CHECK(find_problem(sum.to_native()) == "");
+  }
+}
+
 TEST_CASE("a histogram that has become coarser hasn't been reset") {
   Buckets before = with_buckets({{-1, 1}, {0, 1}, {1, 1}});
   before.schema = 1;

@@ -4,22 +4,21 @@
 
 namespace alloy::prometheus::aggregate {
 
-bool Owners::follow(const ClusterView& view, const Clock& clock) {
-  const cluster::Ring* ring = &view.ring;
-  for (const ClusterView::Step& step : view.steps)
-    if (step.from <= clock.wall()) ring = &step.ring;
-
-  const SteadyTime now = clock.steady();
-  const bool has_settled =
-      std::erase_if(former_, [&](const Former& former) { return former.until <= now; }) > 0;
+bool Owners::follow(const cluster::Ring& ring, const std::string& self, SteadyTime now) {
   const bool is_first = self_.empty();
-  if (!is_first && ring->names() == ring_.names()) return has_settled;
+  if (!is_first && ring.names() == ring_.names()) {
+    return unconfirmed_.empty() &&
+           std::erase_if(former_, [&](const Former& former) { return former.until <= now; }) > 0;
+  }
   // Before the first view, and before anybody takes part, some other node may have had any total.
-  const bool is_unknown = is_first || ring_.names().empty();
-  former_.push_back({is_unknown ? cluster::Ring({view.self + " before"}) : ring_,  //
-                     now + handover_time});
-  self_ = view.self;
-  ring_ = *ring;
+  constexpr size_t former_rings_max = 16;
+  const bool is_unknown = is_first || ring_.names().empty() || former_.size() >= former_rings_max;
+  if (is_unknown) former_.clear();
+  former_.push_back({is_unknown ? cluster::Ring({self + " before"}) : ring_, now + handover_time});
+  self_ = self;
+  ring_ = ring;
+  unconfirmed_ = {ring.names().begin(), ring.names().end()};
+  unconfirmed_.erase(self_);
   return true;
 }
 

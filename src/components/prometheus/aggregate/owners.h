@@ -1,6 +1,7 @@
 // Says which node of a cluster owns a result, and whether this node may already count it.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,17 +12,21 @@ namespace alloy::prometheus::aggregate {
 // By default, this node owns everything.
 class Owners {
  public:
-  // A new owner waits this long for the totals of the former one before it counts samples.
+  // A new owner waits at least this long for the totals of the former one before it counts samples.
   static constexpr Duration handover_time = 5s;
 
   // Takes the ring that is valid now. Returns true if an answer below may have changed.
-  bool follow(const ClusterView& view, const Clock& clock);
+  bool follow(const cluster::Ring& ring, const std::string& self, SteadyTime now);
+  // Returns the nodes that haven't yet confirmed that they have handed over what is ours now.
+  const std::set<std::string>& unconfirmed() const { return unconfirmed_; }
+  void confirm(const std::string& node) { unconfirmed_.erase(node); }
+  const std::vector<std::string>& names() const { return ring_.names(); }
   // Returns the owners after this node has left.
   Owners without_self() const;
 
   // Returns the name of the owner, or null if it is this node.
   const std::string* other_owner(uint64_t key) const { return other_owner(ring_, key); }
-  // Tells whether this node owns the key, and has done so for the time of a handover.
+  // Tells whether this node owns the key, and its handover is over.
   bool is_settled(uint64_t key) const;
 
  private:
@@ -35,6 +40,7 @@ class Owners {
   std::string self_;  // Empty until the first view.
   cluster::Ring ring_;
   std::vector<Former> former_;
+  std::set<std::string> unconfirmed_;
 };
 
 }  // namespace alloy::prometheus::aggregate

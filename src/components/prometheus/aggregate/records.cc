@@ -1,5 +1,6 @@
 #include "components/prometheus/aggregate/records.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 
@@ -21,6 +22,9 @@ enum RecordField : uint8_t {
   declared_field,
   progress_field,
   input_field,
+  // Older releases skip the following ones.
+  recipe_field,
+  windows_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -68,14 +72,61 @@ bool read_label(std::string_view bytes, Record& record) {
   return !in.is_broken() && is_in_order && !label.value.empty();
 }
 
+void write_amount(std::string& out, double value, const Buckets* histogram) {
+  // Absurd counts can add up to infinity, which no record may contain.
+  if (histogram != nullptr && !histogram->is_valid()) histogram = nullptr;
+  append_double(out, value);
+  append_varint(out, histogram != nullptr ? 1 : 0);
+  if (histogram != nullptr) write_buckets(out, *histogram);
+}
+
+void read_amount(ProtobufReader& in, double& value, std::unique_ptr<Buckets>& histogram) {
+  value = read_double(in);
+  histogram = in.varint() != 0 ? std::make_unique<Buckets>(read_buckets(in)) : nullptr;
+}
+
+int64_t read_time(ProtobufReader& in) {
+  const int64_t time_ms = read_signed(in);
+  return time_ms == never ? never : std::clamp(time_ms, int64_t{0}, time_max_ms);
+}
+
+// What hasn't been sent is one amount here, as older releases need it. It belongs to the time of
+// writing, unless the windows follow.
 bool read_progress(std::string_view bytes, Record& record) {
   ProtobufReader in(bytes);
   Progress& progress = record.progress.emplace();
-  progress.sent_ms = read_signed(in);
-  progress.written_ms = read_signed(in);
-  progress.is_open = in.varint() != 0;
-  progress.total = {.sent = read_double(in), .pending = read_double(in)};
-  if (!in.at_end()) record.histograms = {.sent = read_buckets(in), .pending = read_buckets(in)};
+  progress.sent_ms = read_time(in);
+  progress.written_ms = std::max(read_time(in), int64_t{0});
+  progress.is_open = in.varint() != 0 && progress.sent_ms != never;
+  progress.sent.value = read_double(in);
+  Amount pending{.value = read_double(in)};
+  if (!in.at_end()) {
+    progress.sent.histogram = std::make_unique<Buckets>(read_buckets(in));
+    pending.histogram = std::make_unique<Buckets>(read_buckets(in));
+  }
+  if (!pending.is_zero()) progress.window_at(progress.written_ms).increase = std::move(pending);
+  return !in.is_broken();
+}
+
+bool read_windows(std::string_view bytes, Record& record) {
+  if (!record.progress) return false;
+  ProtobufReader in(bytes);
+  Progress& progress = *record.progress;
+  progress.windows.clear();
+  progress.began_ms = read_time(in);
+  progress.first_point_ms = std::max(read_time(in), int64_t{0});
+  progress.late_until_ms = std::max(read_time(in), int64_t{0});
+  progress.must_restart = in.varint() != 0;
+  read_amount(in, progress.late.value, progress.late.histogram);
+  while (!in.at_end() && !in.is_broken()) {
+    Window& window = progress.window_at(std::max(read_time(in), int64_t{0}));
+    read_amount(in, window.increase.value, window.increase.histogram);
+    window.values.count = static_cast<uint32_t>(in.varint());
+    if (window.values.count == 0) continue;
+    read_amount(in, window.values.sum, window.values.histogram);
+    window.values.min = read_double(in);
+    window.values.max = read_double(in);
+  }
   return !in.is_broken();
 }
 
@@ -89,6 +140,8 @@ bool read_input(std::string_view bytes, Record& record) {
   const uint64_t flags = in.varint();
   input.reading.has_ended = (flags & 1) != 0;
   input.reading.is_first = (flags & 2) != 0;
+  input.reading.is_start = (flags & 4) != 0;
+  input.reading.step_ms = static_cast<uint32_t>(flags >> 3) & Reading::step_max_ms;
   if (!in.at_end()) input.histogram = read_buckets(in);
   return !in.is_broken();
 }
@@ -110,6 +163,11 @@ bool read_field(const ProtobufReader& in, Record& record) {
       return read_progress(in.bytes(), record);
     case input_field:
       return read_input(in.bytes(), record);
+    case recipe_field:
+      record.recipe = in.bytes();
+      return true;
+    case windows_field:
+      return read_windows(in.bytes(), record);
     default:
       return true;  // A later version may add fields.
   }
@@ -119,7 +177,7 @@ bool read_record(std::string_view bytes, Record& record) {
   record.head = {};
   record.labels.clear();
   record.progress.reset();
-  record.histograms.reset();
+  record.recipe = {};
   record.inputs.clear();
   ProtobufReader in(bytes);
   while (in.next())
@@ -133,26 +191,51 @@ bool read_record(std::string_view bytes, Record& record) {
 
 }  // namespace
 
-void RecordWriter::begin(const RecordHead& head, const Series& result) {
+void RecordWriter::begin(const RecordHead& head, const Series& result, const Rule* rule) {
   record_.clear();
   for (const LabelId label : result.labels()) record_ += pool_.encoded(label);
   protobuf::append_fixed64_field(record_, owner_key_field, head.owner_key);
   protobuf::append_fixed64_field(record_, rule_key_field, head.rule_key);
   protobuf::append_varint_field(record_, declared_field, static_cast<uint64_t>(head.declared));
+  if (rule != nullptr) protobuf::append_bytes_field(record_, recipe_field, rule->recipe);
 }
 
-void RecordWriter::add_progress(const Progress& progress, const Total<Buckets>* histograms) {
+void RecordWriter::add_progress(const Progress& progress, int64_t written_ms) {
+  Amount pending;
+  pending.add(progress.late);
+  for (const Window& window : progress.windows) pending.add(window.increase);
   field_.clear();
   append_varint(field_, zigzag(progress.sent_ms));
-  append_varint(field_, zigzag(progress.written_ms));
+  append_varint(field_, zigzag(written_ms));
   append_varint(field_, progress.is_open ? 1 : 0);
-  append_double(field_, progress.total.sent);
-  append_double(field_, progress.total.pending);
-  if (histograms != nullptr) {
-    write_buckets(field_, histograms->sent);
-    write_buckets(field_, histograms->pending);
+  append_double(field_, progress.sent.value);
+  append_double(field_, pending.value);
+  if (progress.sent.histogram || pending.histogram) {
+    for (const Buckets* histogram : {progress.sent.histogram.get(), pending.histogram.get()})
+      write_buckets(field_, histogram != nullptr && histogram->is_valid() ? *histogram : Buckets());
   }
   protobuf::append_bytes_field(record_, progress_field, field_);
+}
+
+void RecordWriter::add_windows(const Progress& progress) {
+  field_.clear();
+  for (const int64_t time_ms : {progress.began_ms, progress.first_point_ms, progress.late_until_ms})
+    append_varint(field_, zigzag(time_ms));
+  append_varint(field_, progress.must_restart ? 1 : 0);
+  write_amount(field_, progress.late.value, progress.late.histogram.get());
+  for (const Window& window : progress.windows) {
+    append_varint(field_, zigzag(window.end_ms));
+    write_amount(field_, window.increase.value, window.increase.histogram.get());
+    append_varint(field_, window.values.count);
+    if (window.values.count == 0) continue;
+    write_amount(field_, window.values.sum, window.values.histogram.get());
+    append_double(field_, window.values.min);
+    append_double(field_, window.values.max);
+  }
+  // Without them, the record still has the sum of their increases, and fits into a message.
+  constexpr size_t windows_bytes_max = 4 << 20;
+  if (field_.size() <= windows_bytes_max)
+    protobuf::append_bytes_field(record_, windows_field, field_);
 }
 
 void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram) {
@@ -161,7 +244,8 @@ void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets*
   append_double(field_, reading.value);
   append_varint(field_, zigzag(reading.time_ms));
   append_varint(field_, reading.arrived_s);
-  append_varint(field_, (reading.has_ended ? 1U : 0U) | (reading.is_first ? 2U : 0U));
+  append_varint(field_, (reading.has_ended ? 1U : 0U) | (reading.is_first ? 2U : 0U) |
+                            (reading.is_start ? 4U : 0U) | uint64_t{reading.step_ms} << 3);
   if (histogram != nullptr) write_buckets(field_, *histogram);
   protobuf::append_bytes_field(record_, input_field, field_);
 }

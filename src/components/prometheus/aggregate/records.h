@@ -8,35 +8,25 @@
 #include <string_view>
 #include <vector>
 
-#include "components/prometheus/aggregate/buckets.h"
+#include "components/prometheus/aggregate/progress.h"
 #include "components/prometheus/aggregate/rule.h"
 
 namespace alloy::prometheus::aggregate {
 
-inline constexpr int64_t never = INT64_MIN;
-
-// The newest sample of a matched series.
+// The newest sample of a matched series, or a sample that is still to be counted.
 struct Reading {
+  static constexpr uint32_t step_max_ms = (1U << 29) - 1;
+
   int64_t time_ms = never;
   double value = 0;
-  uint32_t arrived_s = 0;  // When it arrived, in seconds since 1970.
-  bool has_ended = false;  // A staleness marker came after the value.
-  bool is_first = false;   // No sample came before it.
-};
-
-// The increases that a result has counted.
-template <class Amount>
-struct Total {
-  Amount sent = {};     // The last value that was sent.
-  Amount pending = {};  // What has been added since.
-};
-
-struct Progress {
-  int64_t sent_ms = never;  // The timestamp of the last value or staleness marker.
-  bool is_open = false;     // Values were sent, and no staleness marker after them.
-  // When the totals were written into a record. A record that comes twice counts once by this.
-  int64_t written_ms = never;
-  Total<double> total;
+  uint32_t arrived_s = 0;      // When it arrived, in seconds since 1970.
+  uint32_t step_ms : 29 = 0;   // The usual time between two samples, or 0 if that isn't known.
+  bool has_ended : 1 = false;  // A staleness marker came after the value.
+  // No real sample came before it. A sample to be counted is then the zero at a start time.
+  bool is_first : 1 = false;
+  // It is the zero at a start time. In a sample to be counted, it then counts only for a new
+  // series.
+  bool is_start : 1 = false;
 };
 
 struct RecordHead {
@@ -54,8 +44,8 @@ struct Record {
 
   RecordHead head;
   std::vector<Label> labels;         // The text belongs to the encoded record.
+  std::string_view recipe;           // The same. Older releases don't send it.
   std::optional<Progress> progress;  // Missing if the inputs are still to be counted.
-  std::optional<Total<Buckets>> histograms;
   std::vector<Input> inputs;
 };
 
@@ -64,8 +54,9 @@ class RecordWriter {
  public:
   explicit RecordWriter(const LabelPool& pool) : pool_(pool) {}
 
-  void begin(const RecordHead& head, const Series& result);
-  void add_progress(const Progress& progress, const Total<Buckets>* histograms);
+  void begin(const RecordHead& head, const Series& result, const Rule* rule);
+  void add_progress(const Progress& progress, int64_t written_ms);
+  void add_windows(const Progress& progress);
   void add_input(uint64_t id, const Reading& reading, const Buckets* histogram);
   size_t size() const { return record_.size(); }
   void end(std::string& out);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -17,103 +16,164 @@ double quantile_of(std::vector<double>& values, double rank) {
 }
 
 // `values` must not be empty.
-double compute(const Output& output, std::vector<double>& values) {
-  const auto count = static_cast<double>(values.size());
+double compute(const Output& output, InputValues& values) {
   switch (output.function) {
     case Output::sum:
-      return std::reduce(values.begin(), values.end());
+      return values.sum;
     case Output::min:
-      return std::ranges::min(values);
+      return values.min;
     case Output::max:
-      return std::ranges::max(values);
+      return values.max;
     case Output::average:
-      return std::reduce(values.begin(), values.end()) / count;
+      return values.sum / values.count;
     case Output::count:
-      return count;
+      return values.count;
     case Output::quantile:
-      return quantile_of(values, output.rank);
+      return quantile_of(values.all, output.rank);
   }
   return 0;
 }
 
+// Tells whether a total is too large to show the increase.
+bool is_too_large(double total, double increase) {
+  constexpr double error_max = 1e-3;
+  return !(std::abs(total) <= exact_count_max) ||
+         std::abs(total + increase - total - increase) > std::abs(increase) * error_max;
+}
+
+bool is_worse_than(const Buckets& total, const Buckets& increase) {
+  return total.is_coarser_than(increase) || is_too_large(total.count, increase.count) ||
+         is_too_large(total.sum, increase.sum);
+}
+
 }  // namespace
 
-Results::Results(Table& table, int64_t time_ms) : time_ms_(time_ms) {
-  for (const SeriesRef& series : table.take_ended()) add(series, time_ms_, stale_marker());
-  const auto now_s = static_cast<uint32_t>(time_ms / 1000);
-  Active active;
+Results::Results(Table& table, const Closings& closings, int64_t now_ms) {
+  for (const EndedOutput& ended : table.take_ended())
+    add(ended.series, ended.time_ms, stale_marker());
+  if (closings.ready == 0) return;
+  const auto now_s = static_cast<uint32_t>(now_ms / 1000);
   table.for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
-    // A backend refuses a second value for the same time, and values from before it.
-    if (!group.is_here || group.progress.sent_ms >= time_ms_) return;
-    active.values.clear();
-    active.histograms.clear();
-    bool is_native = false;
-    for (const InputNumber number : inputs) {
+    const Closing& closing = closings.groups[static_cast<size_t>(&group - table.groups().data())];
+    if (!closing.is_ready) return;
+    Subject subject{.table = table, .group = group};
+    const bool needs_inputs = !group.is_total() || group.form != Group::Form::number ||
+                              (group.rule && group.rule->has_statistics());
+    for (const InputNumber number : needs_inputs ? inputs : inputs.first(0)) {
       const Reading& reading = table.input(number).reading;
-      if (reading.time_ms == never || table.is_idle(reading, now_s)) continue;
+      if (reading.time_ms == never || reading.has_ended || table.is_idle(reading, now_s)) continue;
+      subject.live.push_back(number);
       const Buckets* histogram = table.histogram_of(number);
-      is_native = is_native || histogram != nullptr;
-      if (reading.has_ended) continue;
-      active.values.push_back(histogram != nullptr ? histogram->count : reading.value);
-      if (histogram != nullptr) active.histograms.push_back(histogram);
+      if (histogram == nullptr || !is_awaited(reading, group, table.timing(), now_s)) continue;
+      if (!subject.layout) subject.layout = histogram->emptied();
+      subject.layout->coarsen_to(*histogram);
     }
-    if (!active.values.empty()) is_native = !active.histograms.empty();
-    add_group(group, active, is_native);
+    add_group(subject, closing, now_ms);
   });
 }
 
-void Results::add_group(Group& group, Active& active, bool is_native) {
+void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms) {
+  Group& group = subject.group;
   Progress& progress = group.progress;
-  // The last increase of inputs that have ended is still sent. The marker follows an interval
-  // later.
-  const bool has_increase =
-      is_native ? group.histograms->pending.count > 0 : progress.total.pending != 0;
-  const bool goes_on = group.rule && (!active.values.empty() || has_increase);
-  if (!goes_on && !progress.is_open) return;
+  const Timing& timing = subject.table.timing();
+  const int64_t sent_before_ms = progress.sent_ms;
+  add_intervals(subject, closing);
+  if (closing.last_ms > progress.sent_ms) {
+    InputValues values;
+    for (const InputNumber number : subject.live) subject.table.add_value(number, values);
+    add_point(subject, closing.last_ms, progress.take_until(INT64_MAX), values);
+  }
+  if (closing.marker_ms == never || !progress.is_open) return;
+  const int64_t marker_ms = std::max(closing.marker_ms, timing.end_from(progress.sent_ms + 1));
+  if (marker_ms > now_ms) return;
+  // Floats may be sent before histograms, so a float marker waits until those have left.
+  if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
+  for (const SeriesRef& series : group.outputs) add(series, marker_ms, stale_marker());
+  progress.sent_ms = marker_ms;
+  progress.is_open = false;
+}
 
+void Results::add_intervals(Subject& subject, const Closing& closing) {
+  Progress& progress = subject.group.progress;
+  const Timing& timing = subject.table.timing();
+  if (closing.until_ms < closing.from_ms) return;
+  for (const InputNumber number : subject.live)
+    subject.table.add_last_value(number, closing.from_ms, closing.until_ms + 1);
+  // An interval without a point hands its increase to the next one. That is no spike, because the
+  // time between the two points is longer by as much.
+  Amount increase;
+  auto sent_end = progress.windows.begin();
+  for (auto window = sent_end; window != progress.windows.end(); ++window) {
+    if (window->end_ms > closing.until_ms) break;
+    if (window->end_ms < closing.from_ms || window->end_ms % timing.interval_ms != 0) continue;
+    for (; sent_end <= window; ++sent_end) increase.add(sent_end->increase);
+    add_point(subject, window->end_ms, std::exchange(increase, {}), window->values);
+  }
+  progress.windows.erase(progress.windows.begin(), sent_end);
+  if (!subject.group.is_total())
+    progress.sent_ms = std::max(progress.sent_ms, timing.end_until(closing.until_ms));
+}
+
+void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values) {
+  Group& group = subject.group;
+  const bool is_total = group.is_total();
+  if (!is_total && values.count == 0) return;
+  const SeriesRef* total = nullptr;
   for (size_t i = 0; i < group.outputs.size(); ++i) {
-    const SeriesRef& series = group.outputs[i];
-    const bool is_sum = goes_on && group.rule->outputs[i].function == Output::sum;
-    if (is_sum && is_native) {
-      add_histogram_total(group, series, active);
-    } else if (is_sum && group.kind() == Kind::counter) {
-      add_total(group, series);
-    } else if (goes_on && !active.values.empty()) {
-      add(series, time_ms_, compute(group.rule->outputs[i], active.values));
-    } else if (progress.is_open) {
-      add(series, time_ms_, stale_marker());
+    const Output& output = group.rule->outputs[i];
+    const bool is_sum = output.function == Output::sum;
+    const bool lacks_values = values.count == 0 || (output.function == Output::quantile &&
+                                                    values.all.size() != values.count);
+    if (is_sum && is_total) {
+      total = &group.outputs[i];
+    } else if (is_sum && values.histogram) {
+      values.histogram->is_gauge = true;
+      add(group.outputs[i], time_ms, *values.histogram);
+    } else if (!lacks_values) {
+      add(group.outputs[i], time_ms, compute(output, values));
     }
   }
-  progress.sent_ms = time_ms_;
-  progress.is_open = goes_on;
-  if (!goes_on) return;
-  // Without a sum, nobody has taken these.
-  progress.total.pending = 0;
-  if (group.histograms) group.histograms->pending = {};
+  if (is_total) add_total(subject, time_ms, std::move(increase), total);
+  group.progress.sent_ms = time_ms;
+  group.progress.began_ms = never;
+  group.progress.is_open = true;
 }
 
-// A new total begins with a zero. Otherwise, queries would miss the increase of its first interval.
-void Results::add_total(Group& group, const SeriesRef& series) {
-  Total<double>& total = group.progress.total;
-  if (group.progress.sent_ms == never) add(series, time_ms_ - 1, 0);
-  total.sent += total.pending;
-  add(series, time_ms_, total.sent);
-}
-
-void Results::add_histogram_total(Group& group, const SeriesRef& series, const Active& active) {
-  if (!active.histograms.empty() && active.histograms.front()->is_gauge) {
-    Buckets sum;
-    for (const Buckets* histogram : active.histograms) sum.add(*histogram);
-    sum.is_gauge = true;
-    return add(series, time_ms_, sum);
+// A total begins with a zero where counting began. It begins again, which queries take for a reset,
+// when it can't show the increase as exactly as the inputs do.
+void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
+                        const SeriesRef* series) {
+  Progress& progress = subject.group.progress;
+  Amount& total = progress.sent;
+  increase.add(progress.take_late(time_ms));
+  const bool is_native = subject.group.form == Group::Form::histogram;
+  if (is_native) {
+    if (!increase.histogram || increase.histogram->count == 0 || !increase.histogram->is_valid()) {
+      const Buckets* own = subject.live.empty() ? nullptr  //
+                                                : subject.table.histogram_of(subject.live.front());
+      const Buckets* like = total.histogram ? total.histogram.get() : own;
+      if (subject.layout) like = &*subject.layout;
+      increase.histogram = std::make_unique<Buckets>(like != nullptr ? like->emptied() : Buckets());
+    }
+    if (subject.layout) increase.histogram->coarsen_to(*subject.layout);
   }
-  Total<Buckets>& total = *group.histograms;
-  if (total.pending.count == 0 && !active.histograms.empty())
-    total.pending = active.histograms.front()->emptied();
-  if (group.progress.sent_ms == never) add(series, time_ms_ - 1, total.pending.emptied());
-  // If the inputs have changed between custom and exponential buckets, the total begins again.
-  if (!total.sent.add(total.pending)) total.sent = total.pending;
-  add(series, time_ms_, total.sent);
+  if (!std::isfinite(increase.value)) increase.value = 0;
+
+  const bool is_new = progress.sent_ms == never;
+  const bool restarts =
+      std::exchange(progress.must_restart, false) ||
+      (is_native ? !total.histogram || is_worse_than(*total.histogram, *increase.histogram)
+                 : is_too_large(total.value, increase.value));
+  if (is_new || restarts) {
+    total = {};
+    if (is_native) total.histogram = std::make_unique<Buckets>(increase.histogram->emptied());
+    const int64_t zero_ms = std::max(progress.sent_ms + 1, progress.began_ms);
+    if (series != nullptr && zero_ms >= 0 && zero_ms < time_ms)
+      is_native ? add(*series, zero_ms, *total.histogram) : add(*series, zero_ms, 0.0);
+  }
+  total.add(increase);
+  if (series == nullptr) return;
+  is_native ? add(*series, time_ms, *total.histogram) : add(*series, time_ms, total.value);
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, double value) {
@@ -123,6 +183,11 @@ void Results::add(const SeriesRef& series, int64_t time_ms, double value) {
 void Results::add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram) {
   histograms_.push_back(
       {series_.emplace_back(series).get(), time_ms, &natives_.emplace_back(histogram.to_native())});
+}
+
+size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
+  const auto has_series = [&](const auto& sample) { return is_chosen(*sample.series); };
+  return std::erase_if(samples_, has_series) + std::erase_if(histograms_, has_series);
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -1,36 +1,41 @@
-// Computes the samples that are sent at the end of an interval.
+// Computes the samples of the intervals that are closed.
 #pragma once
 
 #include <deque>
 #include <vector>
 
-#include "components/prometheus/aggregate/table.h"
+#include "components/prometheus/aggregate/closing.h"
 
 namespace alloy::prometheus::aggregate {
 
-// Owns its series and histograms, so that it can be sent without a lock.
+// Owns its series and histograms, so that it can be sent without a lock. The samples of each series
+// are in the order of their times.
 class Results {
  public:
-  // Computes the outputs of all groups that are here, and notes in the table that they were sent.
-  Results(Table& table, int64_t time_ms);
+  // Computes the outputs of all groups that are ready, and notes in the table that they were sent.
+  Results(Table& table, const Closings& closings, int64_t now_ms);
 
   std::span<const Sample> samples() const { return samples_; }
   std::span<const HistogramSample> histograms() const { return histograms_; }
+  // Removes the samples of the chosen series, and returns their number.
+  size_t remove(const std::function<bool(const Series&)>& is_chosen);
 
  private:
-  // The inputs of a group that haven't ended.
-  struct Active {
-    std::vector<double> values;
-    std::vector<const Buckets*> histograms;
+  // A group whose points are being computed.
+  struct Subject {
+    Table& table;
+    Group& group;
+    std::vector<InputNumber> live = {};  // The inputs that have neither ended nor become idle.
+    std::optional<Buckets> layout = {};  // The finest one that its present histograms share.
   };
 
-  void add_group(Group& group, Active& active, bool is_native);
-  void add_total(Group& group, const SeriesRef& series);
-  void add_histogram_total(Group& group, const SeriesRef& series, const Active& active);
+  void add_group(Subject& subject, const Closing& closing, int64_t now_ms);
+  void add_intervals(Subject& subject, const Closing& closing);
+  void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values);
+  void add_total(Subject& subject, int64_t time_ms, Amount increase, const SeriesRef* series);
   void add(const SeriesRef& series, int64_t time_ms, double value);
   void add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram);
 
-  int64_t time_ms_;
   std::vector<Sample> samples_;
   std::vector<HistogramSample> histograms_;
   std::vector<SeriesRef> series_;

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/formats/float_text.h"
+#include "base/protobuf.h"
 #include "base/text.h"
 
 namespace alloy::prometheus::aggregate {
@@ -64,14 +66,14 @@ Kind kind_of(FamilyType type) {
   return counts ? Kind::counter : Kind::gauge;
 }
 
-Kind guess_kind(std::span<const Label> labels) {
+Kind labelled_kind(std::span<const Label> labels) {
   const std::string_view type = value_of(labels, "__type__");
   if (type == "counter" || type == "histogram" || type == "summary") return Kind::counter;
-  if (!type.empty() && type != "unknown") return Kind::gauge;
-  const std::string_view name = value_of(labels, metric_name_label);
-  for (const std::string_view suffix : {"_total", "_bucket", "_sum", "_count"})
-    if (name.ends_with(suffix)) return Kind::counter;
-  return Kind::gauge;
+  return type.empty() || type == "unknown" ? Kind::unknown : Kind::gauge;
+}
+
+Kind guess_kind(std::span<const Label> labels) {
+  return has_counter_name(labels) ? Kind::counter : Kind::gauge;
 }
 
 void Output::rename(LabelBuilder& labels) const {
@@ -99,7 +101,31 @@ Result<Rule> Rule::create(const RuleArguments& arguments) {
   rule.prefix = arguments.prefix;
   rule.keeps_input = arguments.keep_input;
   rule.key = key_of(arguments);
+  protobuf::append_varint(rule.recipe, static_cast<uint64_t>(rule.kind));
+  for (const Output& output : rule.outputs) {
+    protobuf::append_varint(rule.recipe, output.function);
+    if (output.function == Output::quantile) protobuf::append_double(rule.recipe, output.rank);
+  }
   return rule;
+}
+
+RulePointer Rule::from_recipe(uint64_t key, std::string_view recipe) {
+  constexpr size_t outputs_max = 256;
+  Rule rule;
+  rule.key = key;
+  rule.recipe = recipe;
+  ProtobufReader in(recipe);
+  const uint64_t kind = in.varint();
+  if (kind > static_cast<uint64_t>(Kind::gauge)) return nullptr;
+  rule.kind = static_cast<Kind>(kind);
+  while (!in.is_broken() && !in.at_end()) {
+    const uint64_t function = in.varint();
+    const double rank = function == Output::quantile ? std::bit_cast<double>(in.fixed(8)) : 0;
+    if (function > Output::quantile || !(rank >= 0 && rank <= 1)) return nullptr;
+    rule.outputs.push_back({.function = static_cast<Output::Function>(function), .rank = rank});
+  }
+  if (in.is_broken() || rule.outputs.empty() || rule.outputs.size() > outputs_max) return nullptr;
+  return std::make_shared<const Rule>(std::move(rule));
 }
 
 void Rule::reduce(LabelBuilder& labels) const {

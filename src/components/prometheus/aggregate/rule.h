@@ -14,7 +14,9 @@ namespace alloy::prometheus::aggregate {
 enum class Kind : uint8_t { unknown = 0, counter = 1, gauge = 2 };
 
 Kind kind_of(FamilyType type);
-// Goes by the label __type__, or else by the suffix of the name. Never returns `unknown`.
+// Returns what the label __type__ says.
+Kind labelled_kind(std::span<const Label> labels);
+// Goes by the suffix of the name. Never returns `unknown`.
 Kind guess_kind(std::span<const Label> labels);
 
 struct Output {
@@ -29,7 +31,11 @@ struct Output {
 
 struct Rule {
   static Result<Rule> create(const RuleArguments& arguments);
+  // Makes a rule of another node, which has only a type and outputs. Returns null if it is invalid.
+  static std::shared_ptr<const Rule> from_recipe(uint64_t key, std::string_view recipe);
 
+  bool has_statistics() const { return outputs.size() > 1 || outputs[0].function != Output::sum; }
+  bool has_quantiles() const { return outputs.back().function == Output::quantile; }
   // Turns the labels of a matched series into those of its result.
   void reduce(LabelBuilder& labels) const;
 
@@ -38,7 +44,9 @@ struct Rule {
   SeriesSelector selector;
   Grouping grouping;
   Kind kind = Kind::unknown;
-  std::vector<Output> outputs;
+  std::vector<Output> outputs;  // It isn't empty, and the quantiles come last.
+  // The type and the outputs as they travel in records, so that an owner needn't have the rule.
+  std::string recipe;
   std::string prefix;
   bool keeps_input = false;
 };

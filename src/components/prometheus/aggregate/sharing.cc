@@ -8,6 +8,11 @@ namespace {
 constexpr Duration round_interval = 500ms;
 // This is longer than a handover and one call without an answer.
 constexpr Duration healthy_wait_max = 20s;
+// After a longer pause, the others may have taken this node for dead.
+constexpr Duration pause_max = 10s;
+// A node that is cut off stays silent for two of the default intervals at which nodes join again.
+constexpr Duration silence_time = 2min;
+constexpr std::string_view handover_suffix = "/handover";
 constexpr size_t message_bytes_usual = 4 << 20;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -38,6 +43,17 @@ size_t bytes_of(const std::deque<std::string>& texts) {
 
 }  // namespace
 
+// Where the records of one round go.
+struct Sharing::Round {
+  int64_t now_s = 0;
+  size_t excess_bytes = 0;
+  std::string own_totals = {};
+  std::string own_samples = {};
+  Messages staying = {};
+  std::map<std::string, Messages> leaving = {};
+  std::set<std::string> nodes_with_totals = {};
+};
+
 Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls,
                  Aggregator& aggregator)
     : component_(component),
@@ -46,30 +62,84 @@ Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls
       aggregator_(aggregator),
       sent_bytes_(component.metrics.counter("alloy_prometheus_aggregate_cluster_sent_bytes_total",
                                             "Bytes of samples and totals that other nodes took.")),
-      dropped_(dropped_counter(component.metrics, "owner_unreachable")) {}
+      dropped_(dropped_counter(component.metrics, "owner_unreachable")),
+      awake_(component.clock.wall()) {}
 
-void Sharing::configure(bool is_enabled, Duration stale_after) {
+void Sharing::configure(Mode mode, Duration stale_after) {
   stale_after_ = stale_after;
-  if (is_enabled_.exchange(is_enabled) == is_enabled) return;
-  Owners owners;
-  if (is_enabled) owners.follow(*cluster_.view(), component_.clock);
-  set_owners(std::move(owners));
+  if (std::exchange(mode_, mode) == mode) return;
+  if (mode == Mode::off) workers_ = {};
+  set_owners({});
+  follow_cluster();
 }
 
 Task<> Sharing::run(StopToken stop) {
-  const Cluster::Subscription serving = calls_.serve(
-      component_.global_id(), [this](std::string_view message) { return take(message); });
-  TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
-  while (co_await component_.clock.sleep(round_interval, stop) == Wake::elapsed) {
-    if (is_enabled_ && owners_.follow(*cluster_.view(), component_.clock)) set_owners(owners_);
-    distribute(sending);
+  awake_ = component_.clock.wall();
+  std::vector<Cluster::Subscription> serving;
+  TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
+  while (true) {
+    // The other nodes see from this whether they may give us results.
+    if (mode_ != Mode::clustered) {
+      serving.clear();
+    } else if (serving.empty()) {
+      const std::string id = component_.global_id();
+      serving.push_back(calls_.serve(id, [this](std::string_view text) { return take(text); }));
+      serving.push_back(
+          calls_.serve(id + std::string(handover_suffix),
+                       [this](std::string_view node) { return confirm_handover(node); }));
+    }
+    if (co_await component_.clock.sleep(round_interval, stop) == Wake::stopped) break;
+    notice_pause();
+    follow_cluster();
+    if (mode_ == Mode::clustered) ask_members(calling);
+    distribute(calling);
   }
-  co_await sending.join();
+  co_await calling.join();
+}
+
+void Sharing::notice_pause() {
+  const WallTime now = component_.clock.wall();
+  if (now - std::exchange(awake_, now) <= pause_max || mode_ == Mode::off || !workers_.has_peers())
+    return;
+  component_.logger.warn("the program was paused, so its totals begin again");
+  aggregator_.begin_again("");
+  if (mode_ == Mode::singleton) held_until_ = component_.clock.steady() + pause_max;
+  owners_ = {};
+  follow_cluster();
+}
+
+void Sharing::follow_cluster() {
+  const auto view = cluster_.view();
+  if (mode_ != Mode::off) workers_.follow(*view, component_.clock);
+  if (mode_ == Mode::singleton) workers_.take_all_for_workers();
+  const bool was_held = std::exchange(is_held_, follow_isolation(*view));
+  const bool has_changed = mode_ == Mode::clustered &&
+                           owners_.follow(workers_.ring(), view->self, component_.clock.steady());
+  if (has_changed || was_held != is_held_) set_owners(owners_);
+}
+
+// Returns true if this node mustn't send results.
+bool Sharing::follow_isolation(const ClusterView& view) {
+  const SteadyTime now = component_.clock.steady();
+  if (workers_.is_cut_off() != cut_off_since_.has_value()) {
+    cut_off_since_ = cut_off_since_ ? std::nullopt : std::optional(now);
+    has_node_label_ = false;
+    aggregator_.begin_again("");
+  }
+  if (cut_off_since_ && !has_node_label_ && now - *cut_off_since_ >= silence_time) {
+    component_.logger.warn(
+        "the other nodes are still missing, so results get the label alloy_node");
+    has_node_label_ = true;
+    aggregator_.begin_again(view.self);
+  }
+  return (cut_off_since_ && !has_node_label_) || now < held_until_ ||
+         (mode_ == Mode::clustered && !view.is_ready);
 }
 
 Task<> Sharing::leave() {
   TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
-  if (is_enabled_) owners_.follow(*cluster_.view(), component_.clock);
+  notice_pause();
+  follow_cluster();
   set_owners(owners_.without_self());
   distribute(sending);
   co_await sending.join();
@@ -77,8 +147,18 @@ Task<> Sharing::leave() {
   distribute(sending);
 }
 
+bool Sharing::is_replaceable() const {
+  return mode_ != Mode::off && (workers_.has_peers() || workers_.is_cut_off());
+}
+
+std::string Sharing::take_problem() {
+  if (cut_off_since_ && !has_node_label_)
+    problem_ = "no results are sent, because the other nodes are missing and may be sending them";
+  return std::exchange(problem_, {});
+}
+
 Result<> Sharing::take(std::string_view message) {
-  if (!is_enabled_) return fail("clustering isn't enabled in this component");
+  if (message.empty()) return {};
   if (waiting_bytes_ > 2 * waiting_bytes_max) return fail("too much waits here", ErrorKind::full);
   TRY(read_records(message, [](const Record&, std::string_view) {}));
   waiting_bytes_ += message.size();
@@ -87,12 +167,48 @@ Result<> Sharing::take(std::string_view message) {
   return {};
 }
 
+Result<> Sharing::confirm_handover(std::string_view node) {
+  const MutexLock lock(mutex_);
+  if (!handed_over_.contains(node)) return fail("the totals haven't been handed over yet");
+  return {};
+}
+
 // Totals go in front of the samples that continue them.
 void Sharing::set_owners(Owners owners) {
   owners_ = std::move(owners);
   waiting_.push_front(aggregator_.place_groups(
-      [owners = owners_](uint64_t key) { return owners.is_settled(key); },
+      [owners = owners_, is_held = is_held_](uint64_t key) {
+        return !is_held && owners.is_settled(key);
+      },
       [this](uint64_t key) { return owners_.other_owner(key) != nullptr; }));
+}
+
+void Sharing::ask_members(TaskGroup& calling) {
+  for (const std::string& node : workers_.members_to_ask(component_.clock.steady()))
+    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_component(node));
+  for (const std::string& node : std::set(owners_.unconfirmed()))
+    if (asked_nodes_.insert(node).second) calling.spawn(ask_for_handover(node));
+}
+
+// All releases that have the component take a message without records.
+Task<> Sharing::ask_for_component(std::string node) {
+  const auto taken = co_await calls_.send(node, component_.global_id(), "");
+  asked_nodes_.erase(node);
+  if (taken) workers_.note_answer(node, Workers::Answer::runs_component);
+  if (!taken && taken.error().kind() == ErrorKind::not_found)
+    workers_.note_answer(node, Workers::Answer::lacks_component);
+}
+
+// A release that doesn't know the request is given the time of a handover.
+Task<> Sharing::ask_for_handover(std::string node) {
+  const auto confirmed = co_await calls_.send(
+      node, component_.global_id() + std::string(handover_suffix), cluster_.view()->self);
+  asked_nodes_.erase(node);
+  if (confirmed || confirmed.error().kind() == ErrorKind::not_found) {
+    owners_.confirm(node);
+  } else {
+    last_error_ = ": " + node + " hasn't confirmed the handover: " + confirmed.error().message();
+  }
 }
 
 void Sharing::distribute(TaskGroup& sending) {
@@ -102,40 +218,58 @@ void Sharing::distribute(TaskGroup& sending) {
   }
   waiting_.push_back(aggregator_.take_samples_for_others());
 
-  const int64_t now_s = to_unix_milliseconds(component_.clock.wall()) / 1000;
-  size_t excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max;
-  std::string own;
-  Messages staying;
-  std::map<std::string, Messages> leaving;
-  const auto route = [&](const Record& record, std::string_view bytes) {
-    const std::string* owner = owners_.other_owner(record.head.owner_key);
-    if (owner == nullptr && (record.progress || owners_.is_settled(record.head.owner_key))) {
-      own += bytes;
-      return;
-    }
-    const bool is_sample = !record.progress && !record.inputs.empty();
-    const auto waited = (is_sample ? now_s - record.inputs.front().reading.arrived_s : 0) * 1s;
-    const bool is_dropped = is_sample && (excess_bytes > 0 || waited > stale_after_);
-    if ((is_dropped || waited > healthy_wait_max) && problem_.empty())
-      problem_ = "samples don't reach the nodes that own their results" + last_error_;
-    if (is_dropped) {
-      excess_bytes -= std::min(excess_bytes, bytes.size());
-      dropped_.add(static_cast<double>(record.inputs.size()));
-    } else {
-      const bool must_wait = owner == nullptr || busy_nodes_.contains(*owner);
-      (must_wait ? staying : leaving[*owner]).add(record, bytes);
-    }
+  Round round{.now_s = to_unix_milliseconds(component_.clock.wall()) / 1000,
+              .excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max};
+  const auto visit = [&](const Record& record, std::string_view bytes) {
+    route(record, bytes, round);
   };
-  for (; !waiting_.empty(); waiting_.pop_front()) {
-    // Absurd counts can add up to infinity, which no record may contain.
-    if (!read_records(waiting_.front(), route)) problem_ = "totals are too large to be moved";
-  }
-  waiting_ = staying.take();
+  for (; !waiting_.empty(); waiting_.pop_front())
+    if (!read_records(waiting_.front(), visit)) problem_ = "totals are too large to be moved";
+  waiting_ = round.staying.take();
   waiting_bytes_ = bytes_of(waiting_);
-  if (!own.empty()) aggregator_.take_records(own);
-  for (auto& [node, messages] : leaving) {
+  if (!round.own_totals.empty()) aggregator_.take_records(round.own_totals);
+  if (!round.own_samples.empty()) aggregator_.take_records(round.own_samples);
+
+  std::set<std::string, std::less<>> handed_over;
+  for (const std::string& node : owners_.names()) {
+    if (!round.nodes_with_totals.contains(node) && !nodes_getting_totals_.contains(node))
+      handed_over.insert(node);
+  }
+  for (auto& [node, messages] : round.leaving) {
     busy_nodes_.insert(node);
+    if (round.nodes_with_totals.contains(node)) nodes_getting_totals_.insert(node);
     sending.spawn(send(node, messages.take()));
+  }
+  const MutexLock lock(mutex_);
+  handed_over_ = std::move(handed_over);
+}
+
+void Sharing::route(const Record& record, std::string_view bytes, Round& round) {
+  const std::string* owner = owners_.other_owner(record.head.owner_key);
+  if (owner == nullptr && record.progress) {
+    round.own_totals += bytes;
+    return;
+  }
+  if (owner == nullptr && !is_held_ && owners_.is_settled(record.head.owner_key)) {
+    round.own_samples += bytes;
+    return;
+  }
+  if (record.progress) round.nodes_with_totals.insert(*owner);
+  const bool is_sample = !record.progress && !record.inputs.empty();
+  const auto waited = (is_sample ? round.now_s - record.inputs.front().reading.arrived_s : 0) * 1s;
+  // The nodes that we are cut off from may be counting the same samples.
+  const bool is_contested =
+      is_held_ && (mode_ == Mode::singleton || (cut_off_since_ && waited > Owners::handover_time));
+  const bool is_dropped =
+      is_sample && (round.excess_bytes > 0 || waited > stale_after_ || is_contested);
+  if ((is_dropped || waited > healthy_wait_max) && problem_.empty())
+    problem_ = "samples don't reach the nodes that own their results" + last_error_;
+  if (is_dropped) {
+    round.excess_bytes -= std::min(round.excess_bytes, bytes.size());
+    dropped_.add(static_cast<double>(record.inputs.size()));
+  } else {
+    const bool must_wait = owner == nullptr || busy_nodes_.contains(*owner);
+    (must_wait ? round.staying : round.leaving[*owner]).add(record, bytes);
   }
 }
 
@@ -144,12 +278,15 @@ Task<> Sharing::send(std::string node, std::deque<std::string> messages) {
     const auto sent = co_await calls_.send(node, component_.global_id(), messages.front());
     if (!sent) {
       last_error_ = ": " + node + ": " + sent.error().message();
+      if (sent.error().kind() == ErrorKind::not_found)
+        workers_.note_answer(node, Workers::Answer::lacks_component);
       break;
     }
     sent_bytes_.add(static_cast<double>(messages.front().size()));
   }
   for (; !messages.empty(); messages.pop_back()) waiting_.push_front(std::move(messages.back()));
   busy_nodes_.erase(node);
+  nodes_getting_totals_.erase(node);
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -1,5 +1,5 @@
-// Brings samples to the node of the cluster that owns their result, and moves totals when the
-// owner changes.
+// Sees to it that each result has one writer in a cluster. It brings samples to the node that owns
+// their result, and moves totals when the owner changes.
 //
 // The owner remembers the last value of each series, so it doesn't matter which node scrapes a
 // target. Whatever is on its way waits in one queue, and its destination is decided anew in each
@@ -14,6 +14,7 @@
 
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/owners.h"
+#include "components/prometheus/aggregate/workers.h"
 #include "services/cluster/cluster_calls.h"
 
 namespace alloy::prometheus::aggregate {
@@ -21,22 +22,48 @@ namespace alloy::prometheus::aggregate {
 // It is used on the component's strand.
 class Sharing {
  public:
+  enum class Mode : uint8_t {
+    off,        // The results are this node's own.
+    singleton,  // They are here now, and may be on another node at other times.
+    clustered,
+  };
+
   // All arguments outlive it.
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Aggregator& aggregator);
 
-  void configure(bool is_enabled, Duration stale_after);
-  bool is_enabled() const { return is_enabled_; }
+  // Notes that this node had peers before it was restarted.
+  void remember_peers() { workers_.remember_peers(); }
+  void configure(Mode mode, Duration stale_after);
   Task<> run(StopToken stop);
+  // Gives up the totals if the program has been paused for so long that others may have taken over.
+  void notice_pause();
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
+
+  // Tells whether another node may go on with the results while this one is away.
+  bool is_replaceable() const;
+  // Tells whether this node may send what it has left when it stops.
+  bool is_last_writer() const {
+    return !is_held_ && (mode_ != Mode::clustered || !is_replaceable());
+  }
+  bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   // Returns why samples were held up or dropped since the last call, or an empty text.
-  std::string take_problem() { return std::exchange(problem_, {}); }
+  std::string take_problem();
 
  private:
+  struct Round;
+
   Result<> take(std::string_view message);
+  Result<> confirm_handover(std::string_view node);
+  void follow_cluster();
+  bool follow_isolation(const ClusterView& view);
   void set_owners(Owners owners);
+  void ask_members(TaskGroup& calling);
+  Task<> ask_for_component(std::string node);
+  Task<> ask_for_handover(std::string node);
   void distribute(TaskGroup& sending);
+  void route(const Record& record, std::string_view bytes, Round& round);
   Task<> send(std::string node, std::deque<std::string> messages);
 
   const Options& component_;
@@ -46,17 +73,27 @@ class Sharing {
   Counter& sent_bytes_;
   Counter& dropped_;
 
-  std::atomic<bool> is_enabled_ = false;
+  Mode mode_ = Mode::off;
   Duration stale_after_{};
+  Workers workers_;
   Owners owners_;
+  WallTime awake_;           // When the program was last seen to run.
+  SteadyTime held_until_{};  // A singleton waits this long after a pause.
+  std::optional<SteadyTime> cut_off_since_;
+  bool is_held_ = false;  // No result is counted or sent here.
+  bool has_node_label_ = false;
   std::deque<std::string> waiting_;  // Rows of records, the oldest first.
   std::set<std::string> busy_nodes_;
+  std::set<std::string> nodes_getting_totals_;  // A part of the busy ones.
+  std::set<std::string> asked_nodes_;
   std::string last_error_;
   std::string problem_;
   std::atomic<size_t> waiting_bytes_ = 0;
 
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
+  // This node takes these for workers, and has none of their totals.
+  std::set<std::string, std::less<>> handed_over_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::aggregate

@@ -16,65 +16,84 @@ namespace {
 
 using namespace sample_text;
 
+constexpr std::string_view sharing_config = R"(
+  forward_to = [next]
+  interval = "2s"
+  clustering { enabled = true }
+)";
+constexpr std::string_view sharing_rule = "rule {\nmatch = \"c_total\"\nby = [\"job\"]\n}";
+
 struct AggregateNetwork {
   std::mutex mutex;  // Guards everything below, also while a node takes a message.
-  std::map<std::string, ClusterCalls::Take> takers;
-  cluster::Ring ring;
-  bool is_broken = false;
+  std::map<std::pair<std::string, std::string>, ClusterCalls::Take> takers;
+  std::map<std::string, cluster::Ring> rings;  // Each node has its own view.
+  std::set<std::string> unreachable;
   bool loses_answers = false;
+  // The backend keeps the first value for each time, and none that is older than its last one.
+  std::map<std::string, std::map<int64_t, double>> backend;
+  int refused = 0;
 };
 
 struct AggregateNode final : Cluster, ClusterCalls {
-  AggregateNode(AggregateNetwork& shared, std::string own_name, Duration age)
-      : network(shared), name(std::move(own_name)) {
+  struct Writer final : MetricsReceiver {
+    Writer(AggregateNetwork& shared, SeriesStore& own_store) : network(shared), store(own_store) {}
+    Result<> receive(const MetricBatch& batch) override {
+      const std::lock_guard lock(network.mutex);
+      for (const auto& [series, time_ms, value] : batch.samples) {
+        auto& points = network.backend[sample_text::name_of(store, *series)];
+        if (!points.empty() && points.rbegin()->first >= time_ms) {
+          ++network.refused;
+        } else if (!is_stale_marker(value)) {
+          points[time_ms] = value;
+        }
+      }
+      return {};
+    }
+    AggregateNetwork& network;
+    SeriesStore& store;
+  };
+
+  AggregateNode(AggregateNetwork& shared, std::string own_name, Duration age,
+                std::string_view rule = sharing_rule)
+      : network(shared), name(std::move(own_name)), scrapes(!rule.empty()) {
     harness.clock().advance(age);
     harness.services().add<SeriesStore>(store);
     harness.services().add<Cluster>(*this);
     harness.services().add<ClusterCalls>(*this);
-    harness.variables().set("next", encapsulate<MetricsReceiver>(next));
-    REQUIRE(harness.update(R"(
-      forward_to = [next]
-      interval = "10s"
-      rule {
-        match = "c_total"
-        by = ["job"]
-      }
-      clustering { enabled = true })"));
+    harness.variables().set("next",
+                            encapsulate<MetricsReceiver>(std::make_shared<Writer>(network, store)));
+    REQUIRE(harness.update(std::string(sharing_config) + std::string(rule)));
     harness.start();
   }
 
-  // Each round asks for the view once, and each interval ends with a report of the health.
-  void pass_second() {
+  // Both loops sleep again when they have done their work.
+  void pass(Duration time) {
     const auto sleeps = [this] { return harness.clock().sleepers() == 2; };
     REQUIRE(harness.wait_until(sleeps));
-    const int views_before = views;
-    harness.clock().advance(1s);
-    const WallTime now = harness.clock().wall();
-    const bool ends_interval = now.time_since_epoch() % 10s == 0s;
-    REQUIRE(harness.wait_until([&] {
-      return views > views_before && (!ends_interval || harness.health().updated == now) &&
-             sleeps();
-    }));
+    harness.clock().advance(time);
+    REQUIRE(harness.wait_until(sleeps));
   }
 
   std::shared_ptr<const ClusterView> view() const override {
-    ++views;
     const std::lock_guard lock(network.mutex);
-    return std::make_shared<const ClusterView>(ClusterView{.ring = network.ring, .self = name});
+    return std::make_shared<const ClusterView>(
+        ClusterView{.ring = network.rings[name], .self = name});
   }
   Subscription subscribe(std::function<void()>) override { return {}; }
-  Subscription serve(std::string, Take take) override {
+  Subscription serve(std::string id, Take take) override {
     const std::lock_guard lock(network.mutex);
-    network.takers[name] = std::move(take);
-    return Subscription([this] {
+    network.takers[{name, id}] = std::move(take);
+    return Subscription([this, id] {
       const std::lock_guard relock(network.mutex);
-      network.takers.erase(name);
+      network.takers.erase({name, id});
     });
   }
-  Task<Result<>> send(std::string node, std::string, std::string message) override {
+  Task<Result<>> send(std::string node, std::string id, std::string message) override {
     const std::lock_guard lock(network.mutex);
-    const auto taker = network.takers.find(node);
-    if (network.is_broken || taker == network.takers.end()) co_return fail("no route to host");
+    if (network.unreachable.contains(node) || network.unreachable.contains(name))
+      co_return fail("no route to host");
+    const auto taker = network.takers.find({node, id});
+    if (taker == network.takers.end()) co_return fail("no such component", ErrorKind::not_found);
     CO_TRY(taker->second(message));
     if (network.loses_answers) co_return fail("no answer");
     co_return Result<>();
@@ -82,102 +101,176 @@ struct AggregateNode final : Cluster, ClusterCalls {
 
   AggregateNetwork& network;
   const std::string name;
-  mutable std::atomic<int> views = 0;
+  bool scrapes;
+  bool is_paused = false;
   SeriesStore store;
-  std::shared_ptr<sample_text::Recorder> next = std::make_shared<sample_text::Recorder>(store);
   ComponentHarness harness{prometheus_aggregate};
 };
 
-// Each of twelve jobs has two pods, which are scraped by another node each time.
+// Each of twelve jobs has two pods, which are scraped by another node each time. Their counters
+// rise by 1 per second, after a jump that stands for a long life.
 struct Fixture {
   static constexpr size_t jobs = 12;
+  static constexpr double jump = 100'000;
   AggregateNetwork network;
   std::list<AggregateNode> nodes;
-  Duration age{};
-  size_t scrapes = 0;
-  std::map<std::string, int> totals;
+  const int64_t began_ms = to_unix_milliseconds(ManualClock().wall());
+  size_t seconds_passed = 0;
 
-  void set_members(std::vector<std::string> names) {
+  Duration age() const { return std::chrono::seconds(seconds_passed); }
+  void set_members(const std::vector<std::string>& names) {
     const std::lock_guard lock(network.mutex);
-    network.ring = cluster::Ring(std::move(names));
+    const cluster::Ring ring(names);
+    for (const std::string& name : names) network.rings[name] = ring;
   }
-  void set(bool& fault, bool value) {
+  void set_unreachable(std::set<std::string> names) {
     const std::lock_guard lock(network.mutex);
-    fault = value;
+    network.unreachable = std::move(names);
   }
-  void scrape() {
-    ++scrapes;
-    for (size_t pod = 0; pod < 2 * jobs; ++pod) {
-      auto& node = *std::next(nodes.begin(), static_cast<int>((pod + scrapes) % nodes.size()));
-      const Values values = {{fmt::format("c_total,job={},pod={}", pod / 2, pod), 100 + scrapes}};
-      CHECK(sample_text::send(*receiver_of(node.harness), node.store,
-                              static_cast<int64_t>(scrapes) * 1000, values));
-    }
+  void set_loses_answers(bool loses) {
+    const std::lock_guard lock(network.mutex);
+    network.loses_answers = loses;
   }
-  // No total may ever come from two nodes at once, fall, or run ahead.
+  static double value_at(size_t second) {
+    return static_cast<double>(second) + (second >= 2 ? jump : 0);
+  }
+  void scrape(AggregateNode& node, size_t pod) const {
+    const Values values = {
+        {fmt::format("c_total,job={},pod={}", pod / 2, pod), value_at(seconds_passed)}};
+    CHECK(
+        sample_text::send(*receiver_of(node.harness), node.store, began_ms + age() / 1ms, values));
+  }
+  // A node that is alone scrapes all pods.
   void pass(int seconds) {
-    for (; seconds > 0; --seconds, age += 1s) {
-      Texts sent;
+    for (; seconds > 0; --seconds, ++seconds_passed) {
+      std::vector<AggregateNode*> sharing;
       for (AggregateNode& node : nodes) {
-        node.pass_second();
-        for (const auto& result : node.next->take()) CHECK(sent.insert(result).second);
+        if (!node.scrapes || node.is_paused) continue;
+        const bool is_alone = node.view()->ring.names().size() == 1;
+        for (size_t pod = 0; is_alone && pod < 2 * jobs; ++pod) scrape(node, pod);
+        if (!is_alone) sharing.push_back(&node);
       }
-      for (const auto& [name, text] : sent) {
-        CHECK(std::stoi(text) >= totals[name]);
-        CHECK((totals[name] = std::stoi(text)) <= expected());
-      }
+      for (size_t pod = 0; !sharing.empty() && pod < 2 * jobs; ++pod)
+        scrape(*sharing[(pod + seconds_passed) % sharing.size()], pod);
+      for (AggregateNode& node : nodes)
+        if (!node.is_paused) node.pass(1s);
     }
   }
-  int expected() const { return 2 * (static_cast<int>(scrapes) - 1); }
-  void scrape_for(int seconds) {
-    for (; seconds > 0; --seconds) {
-      scrape();
-      pass(1);
+
+  // Each result must be up to date, and must never have risen faster than its inputs.
+  void check_rates() {
+    pass(20);
+    const std::lock_guard lock(network.mutex);
+    for (size_t job = 0; job < jobs; ++job) {
+      INFO("job ", job);
+      const auto& points = network.backend[fmt::format("c_total,job={}", job)];
+      REQUIRE(points.size() > 2);
+      CHECK(points.rbegin()->first >= began_ms + age() / 1ms - 8000);
+      for (auto last = points.lower_bound(began_ms + 2000), next = std::next(last);
+           next != points.end(); last = next++) {
+        const double rise = next->second - (next->second < last->second ? 0 : last->second);
+        REQUIRE(rise * 1000 / static_cast<double>(next->first - last->first) <= 2 * 1.3);
+      }
     }
   }
   void check_totals() {
-    pass(20);
-    CHECK(totals.size() == jobs);
-    for (const auto& [name, total] : totals) CHECK_MESSAGE(total == expected(), name);
+    check_rates();
+    const std::lock_guard lock(network.mutex);
+    CHECK(network.backend.size() == jobs);
+    CHECK(network.refused == 0);
+    for (const auto& [name, points] : network.backend) {
+      const auto [time_ms, total] = *points.rbegin();
+      CHECK_MESSAGE(total == 2 * value_at(static_cast<size_t>(time_ms - began_ms) / 1000), name);
+    }
   }
 
   Fixture() {
-    set_members({"a", "b"});
-    for (const char* name : {"a", "b"}) nodes.emplace_back(network, name, age);
-    scrape_for(13);
+    set_members({"a", "b", "c"});
+    for (const char* name : {"a", "b", "c"}) nodes.emplace_back(network, name, age());
+    // All nodes serve before the first of them asks.
+    for (AggregateNode& node : nodes) node.pass(0s);
+    pass(13);
   }
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate stays exact when targets and owners move") {
-  nodes.emplace_back(network, "c", age);
-  scrape_for(2);
-  set_members({"a", "b", "c"});
-  scrape_for(9);
+  nodes.emplace_back(network, "d", age()).scrapes = false;
+  pass(2);
+  set_members({"a", "b", "c", "d"});
+  nodes.back().scrapes = true;
+  pass(9);
   nodes.pop_front();  // The others hear of it two seconds later.
-  scrape_for(2);
-  set_members({"b", "c"});
-  scrape_for(3);
+  pass(2);
+  set_members({"b", "c", "d"});
   check_totals();
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached") {
-  set(network.is_broken, true);
-  scrape_for(12);
-  pass(20);
+  set_unreachable({"b"});
+  pass(25);
   CHECK(nodes.front().harness.health().message.ends_with("b: no route to host"));
-  set(network.is_broken, false);
+  set_unreachable({});
+  pass(100);
   check_totals();
   CHECK(nodes.front().harness.health().state == HealthState::healthy);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate counts samples and totals that come twice once") {
-  set(network.loses_answers, true);
-  set_members({"a"});
-  scrape_for(3);
-  set(network.loses_answers, false);
+  set_loses_answers(true);
+  nodes.back().scrapes = false;
+  set_members({"a", "b"});
+  {
+    const std::lock_guard lock(network.mutex);
+    network.rings["c"] = network.rings["a"];
+  }
+  pass(3);
+  set_loses_answers(false);
   check_totals();
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate gives no result to a member that lacks it") {
+  set_members({"a", "b", "c", "stranger"});
+  check_totals();
+}
+
+TEST_CASE_FIXTURE(Fixture, "an owner of results of prometheus.aggregate needn't have their rule") {
+  nodes.emplace_back(network, "d", age(), "").pass(0s);
+  set_members({"a", "b", "c", "d"});
+  check_totals();
+  CHECK(nodes.back().harness.metric("alloy_prometheus_aggregate_results") > 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a label of its own") {
+  set_unreachable({"c"});
+  set_members({"a", "b"});
+  set_members({"c"});
+  pass(100);
+  CHECK(nodes.back().harness.health().message.contains("the other nodes are missing"));
+  CHECK(network.backend.size() == jobs);
+  pass(40);
+  CHECK(network.backend.contains("c_total,alloy_node=c,job=0"));
+  set_unreachable({});
+  set_members({"a", "b", "c"});
+  check_rates();
+  CHECK(network.refused == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {
+  AggregateNode& sleeper = nodes.back();
+  sleeper.is_paused = true;
+  set_unreachable({"c"});
+  pass(30);
+  set_members({"a", "b"});
+  pass(60);
+  sleeper.is_paused = false;
+  set_unreachable({});
+  sleeper.pass(90s);
+  pass(15);  // The others still take it for dead.
+  set_members({"a", "b", "c"});
+  check_rates();
+  CHECK(network.refused == 0);
 }
 
 }  // namespace prometheus::aggregate

@@ -16,4 +16,9 @@ Result<std::string> read_state(const std::string& folder);
 // are harmless to queries, but totals from an older state would be counted twice.
 Result<> write_state(const std::string& folder, std::string records);
 
+// Replaces the totals by a mark that other nodes may go on with the results. write_state() removes
+// the mark.
+Result<> mark_state_shared(const std::string& folder);
+bool is_state_shared(const std::string& folder);
+
 }  // namespace alloy::prometheus::aggregate

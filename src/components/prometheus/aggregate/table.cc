@@ -20,40 +20,62 @@ uint32_t take_free(std::vector<Entry>& entries, std::vector<uint32_t>& free) {
   return number;
 }
 
-Total<Buckets>& histograms_of(Group& group) {
-  if (!group.histograms) group.histograms = std::make_unique<Total<Buckets>>();
-  return *group.histograms;
-}
-
-// The total goes on from the value that the backend has got last, whoever sent it. Any other value
-// would look like a jump there.
-void join_totals(Group& group, const Record& record) {
-  Progress& ours = group.progress;
-  const Progress& theirs = *record.progress;
+// If only one side has sent the result, the total goes on from there. If both have, the backend may
+// have either value, and any but zero could look like a jump.
+void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
   if (std::exchange(ours.written_ms, theirs.written_ms) == theirs.written_ms) return;
-  if (theirs.sent_ms > ours.sent_ms) {
+  const bool have_both_sent = ours.sent_ms != never && theirs.sent_ms != never;
+  ours.must_restart = ours.must_restart || theirs.must_restart || have_both_sent;
+  if (have_both_sent && theirs.sent_ms <= ours.sent_ms) return;
+  if (theirs.sent_ms != never) {
+    // Our own windows may overlap with theirs, and would then count twice.
+    ours.windows.clear();
+    ours.late = {};
+    ours.sent = {};
+    ours.sent.add(theirs.sent);
     ours.sent_ms = theirs.sent_ms;
     ours.is_open = theirs.is_open;
-    ours.total.sent = theirs.total.sent;
-    if (record.histograms) histograms_of(group).sent = record.histograms->sent;
+    ours.began_ms = never;
   }
-  ours.total.pending += theirs.total.pending;
-  if (record.histograms) histograms_of(group).pending.add(record.histograms->pending);
+  if (theirs.began_ms != never) ours.begin_at(theirs.began_ms);
+  ours.skip_until(theirs.first_point_ms);
+  ours.late.add(theirs.late);
+  ours.late_until_ms = std::max(ours.late_until_ms, theirs.late_until_ms);
+  for (const Window& window : theirs.windows) {
+    if (window.end_ms < ours.sent_ms) continue;
+    const int64_t end_ms = timing.end_from(std::max(window.end_ms, ours.sent_ms + 1));
+    ours.window_at(end_ms).increase.add(window.increase);
+    if (end_ms == window.end_ms) ours.window_at(end_ms).values.add(window.values);
+  }
 }
 
 }  // namespace
 
-void Table::configure(std::vector<RulePointer> rules, Duration stale_after) {
-  rules_ = std::move(rules);
-  stale_after_s_ = std::chrono::ceil<std::chrono::seconds>(stale_after).count();
-  for (Group& group : groups_)
-    if (group.result) set_rule(group, find_rule(group.head.rule_key));
+void Table::set_rules(std::vector<RulePointer> rules) {
+  rules_ = RuleIndex(std::move(rules));
+  for (Group& group : groups_) group.is_rule_matched = group.has_two_rules = false;
 }
 
-void Table::place_groups(OwnerTest is_here) {
+void Table::set_timing(const Timing& timing, int64_t now_ms) {
+  // What has been counted for the former intervals doesn't fit the new ones.
+  if (timing.interval_ms != timing_.interval_ms) {
+    for (Group& group : groups_)
+      if (group.has_state) group.progress.skip_until(now_ms + timing_.interval_ms);
+  }
+  timing_ = timing;
+}
+
+void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   is_here_ = std::move(is_here);
+  owned_since_ms_ = now_ms;
   for (Group& group : groups_)
     if (group.result) group.is_here = is_here_(group.head.owner_key);
+}
+
+void Table::set_node_label(std::string name) {
+  node_label_ = std::move(name);
+  for (Group& group : groups_)
+    if (group.rule) name_outputs(group);
 }
 
 InputNumber Table::find_input(uint64_t id) const {
@@ -69,10 +91,13 @@ InputNumber Table::add_input(uint64_t id, std::span<const Label> result, uint32_
   return number;
 }
 
+GroupNumber Table::find_group(uint64_t hash) const {
+  return group_ids_.find(hash, [&](GroupNumber number) { return groups_[number].hash == hash; });
+}
+
 GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   const uint64_t hash = stable_hash(result);
-  GroupNumber number =
-      group_ids_.find(hash, [&](GroupNumber n) { return groups_[n].hash == hash; });
+  GroupNumber number = find_group(hash);
   if (number != IdTable::none) return number;
   number = take_free(groups_, free_groups_);
   group_ids_.insert(hash, number);
@@ -82,130 +107,104 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
   group.head.owner_key = histogram_hash(result);
   group.guessed = guess_kind(result);
+  group.declare(labelled_kind(result));
+  group.is_part = is_histogram_part(result);
   group.is_here = is_here_(group.head.owner_key);
   return number;
 }
 
-RulePointer Table::find_rule(uint64_t key) const {
-  const auto found = std::ranges::find(rules_, key, &Rule::key);
-  return found == rules_.end() ? nullptr : *found;
+void Table::match_rule(Group& group, const RulePointer& rule) {
+  if (!std::exchange(group.is_rule_matched, true)) return set_rule(group, rule);
+  if (group.rule->recipe != rule->recipe) group.has_two_rules = true;
 }
 
-void Table::offer_rule(Group& group, uint64_t rule_key) {
-  if (group.rule || group.head.rule_key == rule_key) return;
-  group.head.rule_key = rule_key;
-  set_rule(group, find_rule(rule_key));
+void Table::offer_rule(Group& group, const Record& record) {
+  const uint64_t key = record.head.rule_key;
+  if (group.rule && (group.rule->key == key || group.is_rule_matched)) return;
+  RulePointer rule = rules_.with_key(key);
+  if (!rule && group.rule && rules_.with_key(group.rule->key)) return;
+  if (!rule) rule = Rule::from_recipe(key, record.recipe);
+  if (rule) set_rule(group, std::move(rule));
+  if (!group.rule) group.head.rule_key = key;
 }
 
 void Table::set_rule(Group& group, RulePointer rule) {
-  const bool is_same = group.rule && rule && group.rule->key == rule->key;
+  const bool is_same = group.rule && group.rule->recipe == rule->recipe;
+  group.head.rule_key = rule->key;
+  // The open intervals lack the values that other outputs need.
+  const bool lacks_values = group.rule && !is_same && group.is_total();
   group.rule = std::move(rule);
-  if (is_same || !group.rule) return;
+  if (lacks_values && !group.progress.windows.empty())
+    group.progress.skip_until(group.progress.windows.back().end_ms);
+  if (!is_same) name_outputs(group);
+}
 
+void Table::name_outputs(Group& group) {
   std::vector<SeriesRef> former = std::exchange(group.outputs, {});
   LabelBuilder labels;
   for (const Output& output : group.rule->outputs) {
     labels.reset(store_->labels_of(*group.result));
     output.rename(labels);
+    if (!node_label_.empty()) labels.set("alloy_node", node_label_);
     group.outputs.push_back(store_->intern(labels.labels()));
   }
   if (!group.progress.is_open) return;
   for (SeriesRef& series : former) {
     if (std::ranges::count(group.outputs, series.get(), &SeriesRef::get) == 0)
-      ended_.push_back(std::move(series));
+      ended_.push_back({std::move(series), group.progress.sent_ms + 1});
   }
 }
 
-Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram) {
-  Reading& last = inputs_[number].reading;
-  // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
-  if (sample.time_ms <= last.time_ms)
-    return sample.time_ms == last.time_ms ? Counted::yes : Counted::late;
-  Group& group = group_of(number);
-  const bool is_counter = group.kind() == Kind::counter;
-  if (std::isnan(sample.value)) {
-    if (last.time_ms == never) {
-      last.arrived_s = 0;  // A series that never had a value is forgotten at the next chance.
-      return Counted::yes;
-    }
-    // The value stays, so a counter that returns after a failed scrape loses nothing.
-    last.time_ms = sample.time_ms;
-    last.has_ended = true;
-    return Counted::yes;
-  }
-  if (is_counter && std::isinf(sample.value)) return Counted::invalid;
-
-  // A first sample only says where counting begins. If it is long before the second one, it is the
-  // zero at the start of an old series, whose whole life must not count as one increase.
-  const bool is_first = last.time_ms == never;
-  const double gap_ms = static_cast<double>(sample.time_ms) - static_cast<double>(last.time_ms);
-  const bool has_baseline =
-      !is_first && !(last.is_first && gap_ms > static_cast<double>(stale_after_s_) * 1000);
-  if (histogram != nullptr) {
-    if (!count_histogram(number, *histogram, has_baseline)) return Counted::invalid;
-  } else {
-    const bool was_histogram = group.histograms && histograms_.erase(number) > 0;
-    if (is_counter && has_baseline && !was_histogram) {
-      const bool is_reset = sample.value < last.value;
-      group.progress.total.pending += is_reset ? sample.value : sample.value - last.value;
-    }
-  }
-  last = {.time_ms = sample.time_ms,
-          .value = sample.value,
-          .arrived_s = sample.arrived_s,
-          .is_first = is_first};
-  group.has_state = true;
-  return Counted::yes;
-}
-
-bool Table::count_histogram(InputNumber number, const Buckets& histogram, bool has_baseline) {
-  Total<Buckets>& total = histograms_of(group_of(number));
-  const Buckets* before = histogram_of(number);
-  // The float zero that stands for a start time is a baseline for histograms too.
-  if (before == nullptr && inputs_[number].reading.value != 0) has_baseline = false;
-  if (!histogram.is_gauge && has_baseline) {
-    Buckets rise = before != nullptr ? histogram.since(*before) : histogram;
-    if (!std::isfinite(rise.sum)) rise.sum = 0;  // It would stay in the total for ever.
-    if (!total.pending.add(std::move(rise))) return false;
-  }
-  histograms_[number] = histogram;
-  return true;
-}
-
-const Buckets* Table::histogram_of(InputNumber number) const {
-  if (!groups_[inputs_[number].group].histograms) return nullptr;
-  const auto found = histograms_.find(number);
-  return found == histograms_.end() ? nullptr : &found->second;
-}
-
-void Table::adopt(const Record& record) {
+bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
+  if (room == 0 && find_group(stable_hash(record.labels)) == IdTable::none) return false;
   Group& group = groups_[find_or_add_group(record.labels)];
-  offer_rule(group, record.head.rule_key);
+  offer_rule(group, record);
   if (group.head.declared == Kind::unknown) group.declare(record.head.declared);
   group.has_state = true;
-  join_totals(group, record);
-  for (const Record::Input& input : record.inputs) {
-    InputNumber number = find_input(input.id);
-    if (number == IdTable::none) number = add_input(input.id, record.labels, 0);
-    if (input.reading.time_ms <= inputs_[number].reading.time_ms) continue;
-    inputs_[number].reading = input.reading;
-    histograms_.erase(number);
-    if (!input.histogram) continue;
-    histograms_of(group_of(number));
-    histograms_[number] = *input.histogram;
+  join_totals(group.progress, *record.progress, timing_);
+  // A backend refuses points from long ago, and the rest of their request with them.
+  if (now_ms - record.progress->written_ms > timing_.stale_after_ms) {
+    group.progress.skip_until(now_ms);
+    group.progress.is_open = false;
+    group.progress.began_ms = never;
   }
+  bool has_all = true;
+  for (const Record::Input& input : record.inputs) {
+    if (input.reading.time_ms < 0 || input.reading.time_ms > now_ms + future_max_ms) continue;
+    if (find_input(input.id) == IdTable::none) {
+      has_all = has_all && room > 0;
+      if (room == 0) continue;
+      --room;
+    }
+    adopt_input(record, input, now_ms);
+  }
+  return has_all;
+}
+
+void Table::adopt_input(const Record& record, const Record::Input& input, int64_t now_ms) {
+  InputNumber number = find_input(input.id);
+  if (number == IdTable::none) number = add_input(input.id, record.labels, 0);
+  Reading& reading = inputs_[number].reading;
+  if (input.reading.time_ms <= reading.time_ms) return;
+  reading = input.reading;
+  // The time on disk or on the way doesn't make a sample overdue.
+  const int64_t away_s = std::max(now_ms - record.progress->written_ms, int64_t{0}) / 1000;
+  reading.arrived_s = static_cast<uint32_t>(std::min(reading.arrived_s + away_s, now_ms / 1000));
+  keep_histogram(number, input.histogram ? &*input.histogram : nullptr);
+  if (!input.histogram) return;
+  group_of(number).form =
+      input.histogram->is_gauge ? Group::Form::gauge_histogram : Group::Form::histogram;
 }
 
 void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) {
   RecordWriter writer(store_->pool());
   for_each_group([&](const Group& group, std::span<const InputNumber> inputs) {
     if (!group.has_state || !is_chosen(group.head.owner_key)) return;
-    Progress progress = group.progress;
-    progress.written_ms = now_ms;
     auto next = inputs.begin();
     do {
-      writer.begin(group.head, *group.result);
-      writer.add_progress(progress, group.histograms.get());
+      writer.begin(group.head, *group.result, group.rule.get());
+      writer.add_progress(group.progress, now_ms);
+      if (next == inputs.begin()) writer.add_windows(group.progress);
       const size_t head_bytes = writer.size();
       for (; next != inputs.end() && writer.size() - head_bytes < record_bytes_max; ++next) {
         const Input& input = inputs_[*next];
@@ -226,17 +225,34 @@ void Table::give_up(const OwnerTest& is_chosen) {
       histograms_.erase(number);
     }
     group.progress = {};
-    group.histograms.reset();
     group.has_state = false;
   });
 }
 
-void Table::forget_idle(uint32_t now_s) {
-  for (InputNumber number = 1; number < inputs_.size(); ++number)
-    if (inputs_[number].group != 0 && is_idle(inputs_[number].reading, now_s)) remove_input(number);
+void Table::postpone(uint32_t pause_s, uint32_t now_s) {
+  for (Input& input : inputs_) {
+    const uint64_t arrived_s = uint64_t{input.reading.arrived_s} + pause_s;
+    input.reading.arrived_s = static_cast<uint32_t>(std::min(arrived_s, uint64_t{now_s}));
+  }
+}
+
+void Table::forget_idle(uint32_t now_s, Room room) {
+  for (InputNumber number = 1; number < inputs_.size(); ++number) {
+    if (inputs_[number].group == 0) continue;
+    const Reading& reading = inputs_[number].reading;
+    // Only the second sample tells whether a series is slower than `stale_after` expects.
+    const bool may_be_slow = reading.is_first && reading.step_ms == 0 && !reading.has_ended &&
+                             (int64_t{now_s} - reading.arrived_s) * 1000 <= learned_step_max_ms;
+    const bool is_needless = room == Room::lacking ? reading.has_ended || is_idle(reading, now_s)
+                                                   : is_idle(reading, now_s) && !may_be_slow;
+    if (is_needless) remove_input(number);
+  }
   for (GroupNumber number = 1; number < groups_.size(); ++number) {
     Group& group = groups_[number];
-    if (!group.result || group.inputs > 0 || group.progress.is_open) continue;
+    const Progress& progress = group.progress;
+    const bool has_unsent = group.is_total() && !progress.windows.empty() &&
+                            progress.windows.back().end_ms >= progress.next_ms();
+    if (!group.result || group.inputs > 0 || progress.is_open || has_unsent) continue;
     group_ids_.erase(group.hash, number);
     group = {};
     free_groups_.push_back(number);

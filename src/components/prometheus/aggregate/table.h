@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "components/prometheus/aggregate/records.h"
+#include "components/prometheus/aggregate/rule_index.h"
 #include "signals/id_table.h"
 
 namespace alloy::prometheus::aggregate {
@@ -18,6 +19,11 @@ namespace alloy::prometheus::aggregate {
 // Both kinds of numbers begin at 1, and are reused.
 using InputNumber = uint32_t;
 using GroupNumber = uint32_t;
+
+// Samples that are dated further ahead of the clock are invalid.
+inline constexpr int64_t future_max_ms = 10 * 60'000;
+// The longest time between two samples that is taken for a series' usual step.
+inline constexpr int64_t learned_step_max_ms = 60 * 60'000;
 
 struct Input {
   static constexpr uint32_t no_slot = UINT32_MAX;
@@ -30,10 +36,20 @@ struct Input {
 
 // One result, with all of its outputs.
 struct Group {
+  enum class Form : uint8_t { number, histogram, gauge_histogram };
+
   // The rule's type counts most, then the metadata, then the name.
   Kind kind() const {
     if (rule && rule->kind != Kind::unknown) return rule->kind;
     return head.declared != Kind::unknown ? head.declared : guessed;
+  }
+  bool is_guessed() const {
+    return form == Form::number && head.declared == Kind::unknown &&
+           (!rule || rule->kind == Kind::unknown);
+  }
+  // Tells whether its sum is a total of increases.
+  bool is_total() const {
+    return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
   }
   void declare(Kind kind) {
     if (kind != Kind::unknown) head.declared = kind;
@@ -42,73 +58,112 @@ struct Group {
   SeriesRef result;   // Null if this entry is free.
   uint64_t hash = 0;  // The stable hash of the result's labels.
   RecordHead head;
-  RulePointer rule;                // Null if the configuration doesn't have that rule.
-  std::vector<SeriesRef> outputs;  // One for each output of the rule that it had last.
+  // It may be a former rule or that of another node. It is null if the rule isn't known.
+  RulePointer rule;
+  std::vector<SeriesRef> outputs;  // One for each output of the rule.
   Kind guessed = Kind::gauge;
-  bool is_here = true;     // This node counts the samples and sends the result.
-  bool has_state = false;  // This node has counted or adopted something.
+  Form form = Form::number;
+  bool is_here = true;           // This node counts the samples and sends the result.
+  bool has_state = false;        // This node has counted or adopted something.
+  bool is_part = false;          // It may be a part of a classic histogram.
+  bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
+  bool has_two_rules = false;    // Another one has led here by a rule with other outputs.
   uint32_t inputs = 0;
+  uint32_t step_ms = 0;  // The longest step of its inputs at the last look.
+  // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
+  uint32_t rises = 0;
+  uint32_t falls = 0;
+  int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
   Progress progress;
-  std::unique_ptr<Total<Buckets>> histograms;  // Null until a native histogram is counted.
 };
 
-enum class Counted : uint8_t { yes, late, invalid };
+// An output that no rule has any more, and the time of its staleness marker.
+struct EndedOutput {
+  SeriesRef series;
+  int64_t time_ms = 0;
+};
 
-// Not thread-safe.
+// Not thread-safe. Counting is in counting.cc.
 class Table {
  public:
   using OwnerTest = std::function<bool(uint64_t owner_key)>;
 
-  explicit Table(SeriesStore& store) : store_(&store) {}
+  Table(SeriesStore& store, int64_t now_ms) : store_(&store), owned_since_ms_(now_ms) {}
 
-  void configure(std::vector<RulePointer> rules, Duration stale_after);
-  const std::vector<RulePointer>& rules() const { return rules_; }
+  void set_rules(std::vector<RulePointer> rules);
+  const RuleIndex& rules() const { return rules_; }
+  void set_timing(const Timing& timing, int64_t now_ms);
+  const Timing& timing() const { return timing_; }
   // Decides from now on which groups are here.
-  void place_groups(OwnerTest is_here);
+  void place_groups(OwnerTest is_here, int64_t now_ms);
+  // Gives all outputs the label `alloy_node`, or removes it if the name is empty.
+  void set_node_label(std::string name);
 
   InputNumber find_input(uint64_t id) const;
   // Adds an input, and its group if that is new.
   InputNumber add_input(uint64_t id, std::span<const Label> result, uint32_t now_s);
-  // Gives a group without a rule this one. Totals therefore go on when their rule is edited.
-  void offer_rule(Group& group, uint64_t rule_key);
+  // Notes that a series has led to the group by this rule. Totals go on when their rule is edited.
+  void match_rule(Group& group, const RulePointer& rule);
+  // The same for the rule of a record, which this node needn't have.
+  void offer_rule(Group& group, const Record& record);
 
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram);
-  // Joins a record that has totals with what is here.
-  void adopt(const Record& record);
+  // Adds an input's last value to the open intervals that end from `from_ms` to before `until_ms`.
+  void add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms);
+  void add_value(InputNumber number, InputValues& values);
+
+  // Joins a record that has totals with what is here. Returns false if that would have added more
+  // inputs than `room`.
+  bool adopt(const Record& record, int64_t now_ms, size_t room);
   // Appends the state of the chosen groups as records.
   void write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out);
   // Forgets the state of the chosen groups, which another node now has.
   void give_up(const OwnerTest& is_chosen);
+  // Takes a time in which the program didn't run out of the age of all inputs.
+  void postpone(uint32_t pause_s, uint32_t now_s);
   // Removes the inputs that have been idle for too long, and groups that have ended.
-  void forget_idle(uint32_t now_s);
-  void clear() { *this = Table(*store_); }
+  enum class Room : uint8_t { enough, lacking };
+  void forget_idle(uint32_t now_s, Room room);
+  void clear() { *this = Table(*store_, 0); }
 
   void for_each_group(const std::function<void(Group&, std::span<const InputNumber>)>& visit);
   // Returns the outputs that have ended because their rule was edited, once.
-  std::vector<SeriesRef> take_ended() { return std::exchange(ended_, {}); }
+  std::vector<EndedOutput> take_ended() { return std::exchange(ended_, {}); }
   bool is_idle(const Reading& reading, uint32_t now_s) const {
-    return int64_t{now_s} - reading.arrived_s > stale_after_s_;
+    return (int64_t{now_s} - reading.arrived_s) * 1000 > timing_.lifetime_ms(reading.step_ms);
   }
 
   Input& input(InputNumber number) { return inputs_[number]; }
   Group& group_of(InputNumber number) { return groups_[inputs_[number].group]; }
+  // These include free entries. The index is the number.
+  std::span<const Input> inputs() const { return inputs_; }
+  std::span<Group> groups() { return groups_; }
   // Returns the input's last native histogram, or null if its last sample was a float.
   const Buckets* histogram_of(InputNumber number) const;
   size_t inputs_count() const { return input_ids_.size(); }
   size_t groups_count() const { return group_ids_.size(); }
 
  private:
+  GroupNumber find_group(uint64_t hash) const;
   GroupNumber find_or_add_group(std::span<const Label> result);
-  RulePointer find_rule(uint64_t key) const;
   void set_rule(Group& group, RulePointer rule);
-  bool count_histogram(InputNumber number, const Buckets& histogram, bool has_baseline);
+  void name_outputs(Group& group);
+  void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
   void remove_input(InputNumber number);
 
+  Counted count_end(InputNumber number, const Reading& marker);
+  Counted count_increase(InputNumber number, const Reading& sample, const Buckets* histogram);
+  void count_value(InputNumber number, const Reading& sample);
+  void keep_histogram(InputNumber number, const Buckets* histogram);
+
   SeriesStore* store_;
-  std::vector<RulePointer> rules_;
-  int64_t stale_after_s_ = 0;
+  RuleIndex rules_;
+  Timing timing_;
   OwnerTest is_here_ = [](uint64_t) { return true; };
+  // Before this time, another process may have counted the same series.
+  int64_t owned_since_ms_;
+  std::string node_label_;
 
   // Inputs are in the order of their arrival, so a scrape walks through memory in a line.
   std::vector<Input> inputs_ = std::vector<Input>(1);
@@ -119,7 +174,7 @@ class Table {
   std::vector<Group> groups_ = std::vector<Group>(1);
   std::vector<GroupNumber> free_groups_;
   IdTable group_ids_;
-  std::vector<SeriesRef> ended_;
+  std::vector<EndedOutput> ended_;
 };
 
 }  // namespace alloy::prometheus::aggregate

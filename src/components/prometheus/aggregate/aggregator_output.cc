@@ -1,0 +1,155 @@
+// Decides when the aggregator closes intervals, and sends their results.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "components/prometheus/aggregate/aggregator.h"
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+// Results leave in batches of about the size of a scrape.
+constexpr size_t results_per_batch = 10'000;
+// Each look walks through all inputs.
+constexpr int64_t looks_per_interval = 12;
+// If a call is later than this, the program didn't run in between.
+constexpr int64_t pause_min_ms = 3000;
+
+// Each closing writes the whole state to disk, so it waits until it is worth that.
+bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_ms,
+                   int64_t interval_ms) {
+  if (since_last_ms >= interval_ms) return true;
+  return closings.ready > 0 && closings.ready >= 9 * closings.waiting &&
+         (2 * closings.ready >= groups || 2 * since_last_ms >= interval_ms);
+}
+
+std::string find_two_rules(Table& table, const SeriesStore& store) {
+  for (const Group& group : table.groups()) {
+    if (!group.has_two_rules) continue;
+    return fmt::format(
+        "two rules with different outputs or types have the result {}: give one of "
+        "them a prefix",
+        store.describe(*group.result));
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<Aggregator::Closed> Aggregator::close_intervals() {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  const Timing& timing = table_.timing();
+  // The calls come at whole seconds, give or take the time that it takes to wake up.
+  const int64_t second_ms = now_ms_ - now_ms_ % 1000;
+  const int64_t pause_ms = now_ms_ - std::exchange(called_ms_, now_ms_) - 1000;
+  if (pause_ms >= pause_min_ms)
+    table_.postpone(static_cast<uint32_t>(pause_ms / 1000), static_cast<uint32_t>(now_ms_ / 1000));
+  if (pause_ms < -1000) closed_ms_ = next_look_ms_ = 0;  // The clock was set back.
+  const int64_t since_last_ms = second_ms - closed_ms_;
+  if (second_ms < next_look_ms_ && since_last_ms < timing.interval_ms) return std::nullopt;
+
+  const Closings closings(table_, now_ms_, Closings::Occasion::usual);
+  const bool closes = is_worthwhile(closings, closings.here, since_last_ms, timing.interval_ms) ||
+                      (has_refused_ && 2 * since_last_ms >= timing.interval_ms);
+  next_look_ms_ = timing.end_from(now_ms_ + 1);
+  if (closings.waiting > 0 || (!closes && closings.ready > 0))
+    next_look_ms_ = std::min(next_look_ms_, second_ms + timing.interval_ms / looks_per_interval);
+  if (!closes) return std::nullopt;
+  closed_ms_ = second_ms;
+  return close_with(closings);
+}
+
+Aggregator::Closed Aggregator::close_at_stop() {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  return close_with(Closings(table_, now_ms_, Closings::Occasion::stop));
+}
+
+Aggregator::Closed Aggregator::close_with(const Closings& closings) {
+  Results results(table_, closings, now_ms_);
+  std::string problem = withhold_contested(results);
+  if (problem.empty()) problem = find_two_rules(table_, store_);
+  const bool has_refused = std::exchange(has_refused_, false);
+  if (has_refused)
+    problem = "new series are dropped, because max_series or the memory limit is reached";
+  table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000),
+                     has_refused ? Table::Room::lacking : Table::Room::enough);
+  if (now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms)
+    former_places_ = std::vector<Place>();
+  inputs_.set(static_cast<double>(table_.inputs_count()));
+  results_.set(static_cast<double>(table_.groups_count()));
+  lag_.set(static_cast<double>(closings.lag_ms) / 1000);
+  return {std::move(results), write_state(), std::move(problem)};
+}
+
+// A result with the labels of a series that passes would mix two histories in the backend.
+std::string Aggregator::withhold_contested(Results& results) {
+  std::erase_if(contested_, [this](const auto& entry) {
+    mutex_.assume_held();
+    return now_ms_ - entry.second > table_.timing().stale_after_ms;
+  });
+  std::string problem;
+  const size_t withheld = results.remove([&](const Series& series) {
+    mutex_.assume_held();
+    if (series.slot() < places_.size()) {
+      Place& place = places_[series.slot()];
+      if (place.generation == series.generation() && place.is_passed) {
+        contested_[series.uid()] = now_ms_;
+        place = {};  // Only another sample of the series brings its place back.
+      }
+    }
+    if (contested_.empty() || !contested_.contains(series.uid())) return false;
+    if (problem.empty()) {
+      problem = fmt::format(
+          "the result {} isn't sent, because a series with the same labels "
+          "passes: let the rule match that series, or give the rule a prefix",
+          store_.describe(series));
+    }
+    return true;
+  });
+  withheld_.add(static_cast<double>(withheld));
+  if (!problem.empty()) contested_problem_ = std::move(problem);
+  return contested_.empty() ? "" : contested_problem_;
+}
+
+std::string Aggregator::state() {
+  const MutexLock lock(mutex_);
+  begin_batch();
+  return write_state();
+}
+
+std::string Aggregator::write_state() {
+  // Growing the text would need its memory twice. Pages that stay untouched cost nothing.
+  std::string state;
+  state.reserve(table_.inputs_count() * 36 + table_.groups_count() * 640);
+  table_.write([](uint64_t) { return true; }, now_ms_, state);
+  return state;
+}
+
+std::vector<GuessedType> Aggregator::guessed_types() {
+  const MutexLock lock(mutex_);
+  return find_guessed_types(table_.groups(), store_);
+}
+
+Result<> Aggregator::send(const Results& results) {
+  const auto next_part = [](auto& items) {
+    const auto part = items.first(std::min(items.size(), results_per_batch));
+    items = items.subspan(part.size());
+    return part;
+  };
+  Result<> outcome;
+  auto samples = results.samples();
+  auto histograms = results.histograms();
+  while (!samples.empty() || !histograms.empty()) {
+    const MetricBatch batch{.samples = next_part(samples), .histograms = next_part(histograms)};
+    live_.show(batch);
+    if (auto sent = fanout().receive(batch); !sent) {
+      unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
+      outcome = std::move(sent);
+    }
+  }
+  return outcome;
+}
+
+}  // namespace alloy::prometheus::aggregate

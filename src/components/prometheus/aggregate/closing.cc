@@ -1,0 +1,172 @@
+#include "components/prometheus/aggregate/closing.h"
+
+#include <algorithm>
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+// Describes the inputs of a group that aren't idle.
+struct InputSummary {
+  int64_t complete_ms = INT64_MAX;  // Until then, all awaited inputs are known.
+  int64_t newest_ms = never;
+  uint32_t arrived_s = 0;  // When the last sample arrived.
+  uint32_t step_ms = 0;    // The longest one.
+  bool has_live = false;   // Some input hasn't ended.
+  bool has_histogram = false;
+
+  bool is_waiting() const { return complete_ms != INT64_MAX; }
+};
+
+int64_t step_of(const Reading& reading, const Group& group) {
+  return reading.step_ms != 0 ? reading.step_ms : group.step_ms;
+}
+
+// A gauge keeps its value until its next sample, which may come a little early.
+int64_t known_until(const Reading& reading, const Group& group) {
+  if (group.is_total()) return reading.time_ms;
+  return reading.has_ended ? INT64_MAX : reading.time_ms + step_of(reading, group) * 9 / 10;
+}
+
+std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
+  const std::span<const Input> inputs = table.inputs();
+  const std::span<Group> groups = table.groups();
+  std::vector<InputSummary> summaries(groups.size());
+  for (InputNumber number = 1; number < inputs.size(); ++number) {
+    const Reading& reading = inputs[number].reading;
+    if (reading.time_ms == never || table.is_idle(reading, now_s)) continue;
+    const Group& group = groups[inputs[number].group];
+    InputSummary& summary = summaries[inputs[number].group];
+    summary.newest_ms = std::max(summary.newest_ms, reading.time_ms);
+    summary.arrived_s = std::max(summary.arrived_s, reading.arrived_s);
+    summary.step_ms = std::max(summary.step_ms, uint32_t{reading.step_ms});
+    if (is_awaited(reading, group, table.timing(), now_s))
+      summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
+    if (reading.has_ended) continue;
+    summary.has_live = true;
+    if (group.form != Group::Form::number && !summary.has_histogram)
+      summary.has_histogram = table.histogram_of(number) != nullptr;
+  }
+  return summaries;
+}
+
+// The parts of a classic histogram may arrive in different requests, but are closed together.
+void join_parts(std::span<const Group> groups, std::vector<InputSummary>& summaries) {
+  std::unordered_map<uint64_t, InputSummary> wholes;
+  std::vector<std::pair<InputSummary*, const InputSummary*>> parts;
+  for (size_t i = 1; i < groups.size(); ++i) {
+    InputSummary& part = summaries[i];
+    if (!groups[i].is_part || !groups[i].is_total() || !part.is_waiting()) continue;
+    InputSummary& whole = wholes[groups[i].head.owner_key];
+    whole.complete_ms = std::min(whole.complete_ms, part.complete_ms);
+    whole.newest_ms = std::max(whole.newest_ms, part.newest_ms);
+    whole.arrived_s = std::max(whole.arrived_s, part.arrived_s);
+    parts.emplace_back(&part, &whole);
+  }
+  for (const auto& [part, whole] : parts) {
+    part->complete_ms = whole->complete_ms;
+    part->newest_ms = whole->newest_ms;
+    part->arrived_s = whole->arrived_s;
+  }
+}
+
+class Closer {
+ public:
+  Closer(const Timing& timing, int64_t now_ms, Closings::Occasion occasion)
+      : timing_(timing), now_ms_(now_ms), is_stop_(occasion == Closings::Occasion::stop) {}
+
+  Closing close(const Group& group, const InputSummary& inputs) const {
+    const Progress& progress = group.progress;
+    Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
+    if (inputs.is_waiting() && !is_stop_) {
+      // One input that is far behind must not hold up the others without a limit.
+      const int64_t oldest_ms = closing.until_ms - timing_.stale_after_ms - timing_.delay_max_ms;
+      closing.until_ms = std::min(std::max(inputs.complete_ms, oldest_ms), now_ms_);
+    }
+    group.is_total() ? close_total(progress, inputs, closing) : close_gauge(group, inputs, closing);
+    if (closing.last_ms < closing.from_ms) closing.last_ms = never;
+    if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && progress.late.is_zero()) {
+      // An early marker leaves room for the points of inputs that return.
+      const int64_t end_ms = inputs.newest_ms == never
+                                 ? timing_.end_until(now_ms_)
+                                 : timing_.end_from(std::max(group.ended_ms, inputs.newest_ms + 1));
+      if (end_ms <= now_ms_) closing.marker_ms = end_ms;
+    }
+    closing.is_ready = closing.is_ready || closing.last_ms != never ||
+                       (closing.marker_ms != never && progress.is_open);
+    return closing;
+  }
+
+ private:
+  void close_total(const Progress& progress, const InputSummary& inputs, Closing& closing) const {
+    const bool is_over = is_stop_ || !inputs.is_waiting();
+    // If all inputs fell silent at the same moment, the total at that moment is known.
+    const bool is_level =
+        !is_over && inputs.complete_ms >= inputs.newest_ms - timing_.interval_ms / 10 &&
+        now_ms_ - int64_t{inputs.arrived_s} * 1000 > timing_.interval_ms * 3 / 2 + 1000;
+    if ((is_over || is_level) && inputs.newest_ms <= now_ms_)
+      closing.until_ms = closing.last_ms = inputs.newest_ms;
+    // The inputs may have been forgotten to make room.
+    if (inputs.newest_ms == never) closing.until_ms = now_ms_;
+    if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && !progress.late.is_zero()) {
+      const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));
+      closing.last_ms = std::max(closing.last_ms, std::min(timing_.end_until(now_ms_), end_ms));
+    }
+    const auto next =
+        std::ranges::lower_bound(progress.windows, closing.from_ms, {}, &Window::end_ms);
+    closing.is_ready = next != progress.windows.end() && next->end_ms <= closing.until_ms;
+  }
+
+  void close_gauge(const Group& group, const InputSummary& inputs, Closing& closing) const {
+    if (inputs.newest_ms == never) return;
+    const Progress& progress = group.progress;
+    if (!inputs.is_waiting()) {
+      closing.until_ms = std::min(timing_.end_from(inputs.newest_ms), now_ms_);
+      if (!inputs.has_live)
+        closing.until_ms = std::min(std::max(group.ended_ms - 1, inputs.newest_ms), now_ms_);
+    } else if (!progress.is_open && progress.began_ms != never) {
+      // The first sum waits until each target has had its turn.
+      closing.from_ms = std::max(closing.from_ms, progress.began_ms + std::max(inputs.step_ms, 1U));
+    }
+    if (is_stop_ && inputs.newest_ms >= closing.from_ms && inputs.newest_ms <= now_ms_)
+      closing.last_ms = inputs.newest_ms;
+    closing.is_ready =
+        timing_.end_from(std::max(closing.from_ms, progress.began_ms)) <= closing.until_ms;
+  }
+
+  const Timing& timing_;
+  const int64_t now_ms_;
+  const bool is_stop_;
+};
+
+}  // namespace
+
+bool is_awaited(const Reading& reading, const Group& group, const Timing& timing, uint32_t now_s) {
+  const int64_t step_ms = step_of(reading, group);
+  const int64_t wait_ms = step_ms != 0
+                              ? std::min(step_ms, timing.stale_after_ms) + timing.delay_max_ms
+                              : std::max(timing.interval_ms, timing.delay_max_ms);
+  return (int64_t{now_s} - reading.arrived_s) * 1000 < wait_ms;
+}
+
+Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
+    : groups(table.groups().size()) {
+  auto summaries = summarize_inputs(table, static_cast<uint32_t>(now_ms / 1000));
+  join_parts(table.groups(), summaries);
+  const Closer closer(table.timing(), now_ms, occasion);
+  for (size_t i = 1; i < groups.size(); ++i) {
+    Group& group = table.groups()[i];
+    if (!group.result || !group.is_here || !group.has_state) continue;
+    const InputSummary& inputs = summaries[i];
+    group.step_ms = inputs.step_ms;
+    if (inputs.has_live && !inputs.has_histogram) group.form = Group::Form::number;
+    groups[i] = closer.close(group, inputs);
+    ready += groups[i].is_ready ? 1U : 0U;
+    ++here;
+    const int64_t due_ms = table.timing().end_until(now_ms);
+    if (!inputs.is_waiting() || groups[i].until_ms >= due_ms) continue;
+    ++waiting;
+    lag_ms = std::max(lag_ms, now_ms - groups[i].until_ms);
+  }
+}
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,37 @@
+// Decides which intervals of each result can be closed.
+//
+// An interval waits until every input has a sample that says what it was at the interval's end. It
+// stops waiting for an input whose next sample is more than `max_delay` overdue.
+#pragma once
+
+#include <vector>
+
+#include "components/prometheus/aggregate/table.h"
+
+namespace alloy::prometheus::aggregate {
+
+// What one result can send now.
+struct Closing {
+  int64_t from_ms = 0;
+  int64_t until_ms = never;   // The intervals that end from `from_ms` until then are complete.
+  int64_t last_ms = never;    // The time of a point with everything that was counted.
+  int64_t marker_ms = never;  // The result has ended, and gets a marker then or after its points.
+  bool is_ready = false;      // At least one of these is news.
+};
+
+struct Closings {
+  enum class Occasion : uint8_t { usual, stop };
+
+  Closings(Table& table, int64_t now_ms, Occasion occasion);
+
+  std::vector<Closing> groups;  // The index is the number of the group.
+  size_t here = 0;              // The number of results that this node sends.
+  size_t ready = 0;
+  size_t waiting = 0;  // The number of results that wait for inputs of an interval that is over.
+  int64_t lag_ms = 0;  // How far the most backward of those is behind.
+};
+
+// Tells whether the next sample of an input isn't overdue yet.
+bool is_awaited(const Reading& reading, const Group& group, const Timing& timing, uint32_t now_s);
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,153 @@
+// Counts a sample into the intervals between its timestamp and that of the sample before it.
+#include <algorithm>
+#include <cmath>
+
+#include "components/prometheus/aggregate/table.h"
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+// A sender may mark a start with an ordinary zero. That arrives together with the next sample,
+// however much older it is.
+bool looks_like_start(const Reading& last, const Buckets* histogram, const Reading& sample) {
+  constexpr int64_t tolerance_ms = 2000;
+  const int64_t waited_ms = (int64_t{sample.arrived_s} - last.arrived_s) * 1000;
+  return last.is_first && last.value == 0 && (histogram == nullptr || histogram->count == 0) &&
+         sample.time_ms - last.time_ms > waited_ms + tolerance_ms;
+}
+
+// A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
+uint32_t step_after(const Reading& last, const Reading& sample) {
+  if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
+  const int64_t gap_ms = sample.time_ms - last.time_ms;
+  if (gap_ms > learned_step_max_ms || sample.is_first || last.is_start) return last.step_ms;
+  const int64_t limit_ms = last.step_ms == 0 || last.is_first ? gap_ms : 2 * int64_t{last.step_ms};
+  return static_cast<uint32_t>(std::min(gap_ms, limit_ms));
+}
+
+}  // namespace
+
+Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram) {
+  Reading& last = inputs_[number].reading;
+  if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
+  // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
+  if (sample.time_ms <= last.time_ms)
+    return sample.time_ms == last.time_ms || sample.is_first ? Counted::yes : Counted::late;
+  if (std::isnan(sample.value)) return count_end(number, sample);
+  if (sample.is_start && last.time_ms != never) return Counted::yes;
+
+  Group& group = group_of(number);
+  if (histogram != nullptr)
+    group.form = histogram->is_gauge ? Group::Form::gauge_histogram : Group::Form::histogram;
+  const bool is_total = group.is_total();
+  if (is_total && std::isinf(sample.value)) return Counted::invalid;
+  if (last.is_first && is_total && looks_like_start(last, histogram_of(number), sample))
+    last.is_start = true;
+
+  Reading next = sample;
+  next.step_ms = step_after(last, sample) & Reading::step_max_ms;
+  next.is_first = last.time_ms == never || last.is_start;
+  next.is_start = sample.is_first;
+  Counted counted = Counted::yes;
+  if (last.time_ms != never) {
+    if (is_total) counted = count_increase(number, next, histogram);
+    if (!last.is_start && !last.has_ended) count_value(number, next);
+  }
+  if (!is_total && !next.is_start) group.progress.begin_at(sample.time_ms);
+  keep_histogram(number, histogram);
+  last = next;
+  group.has_state = true;
+  return counted;
+}
+
+// The value and its time stay, so a counter that returns after a failed scrape loses nothing.
+Counted Table::count_end(InputNumber number, const Reading& marker) {
+  Reading& last = inputs_[number].reading;
+  if (last.time_ms == never) {
+    last.arrived_s = 0;  // A series that never had a value is forgotten at the next chance.
+  } else if (!last.has_ended) {
+    Group& group = group_of(number);
+    add_last_value(number, 0, marker.time_ms);
+    group.ended_ms = std::max(group.ended_ms, marker.time_ms);
+    last.has_ended = true;
+  }
+  return Counted::yes;
+}
+
+Counted Table::count_increase(InputNumber number, const Reading& sample, const Buckets* histogram) {
+  const Reading& last = inputs_[number].reading;
+  Progress::Span span{.from_ms = last.time_ms, .to_ms = sample.time_ms, .step_ms = sample.step_ms};
+  if (last.is_start) {
+    // The life of an old series isn't news, and the former process may have counted it.
+    if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
+        last.time_ms < owned_since_ms_ - timing_.delay_max_ms)
+      return Counted::yes;
+    span.closed_ms = owned_since_ms_;
+  }
+  const Buckets* before = histogram_of(number);
+  Amount increase;
+  if (histogram != nullptr) {
+    // The float zero that stands for a start time is a baseline for histograms too.
+    if (before == nullptr && last.value != 0) return Counted::yes;
+    increase.histogram =
+        std::make_unique<Buckets>(before != nullptr ? histogram->since(*before) : *histogram);
+    // It would stay in the total for ever.
+    if (!std::isfinite(increase.histogram->sum)) increase.histogram->sum = 0;
+  } else if (before == nullptr) {
+    const bool is_reset = sample.value < last.value;
+    increase.value = std::max(is_reset ? sample.value : sample.value - last.value, 0.0);
+    if (std::isinf(increase.value)) return Counted::invalid;
+  }
+  return group_of(number).progress.spread(std::move(increase), span, timing_);
+}
+
+void Table::count_value(InputNumber number, const Reading& sample) {
+  Reading& last = inputs_[number].reading;
+  Group& group = group_of(number);
+  group.rises += sample.value > last.value ? 1 : 0;
+  group.falls += sample.value < last.value ? 1 : 0;
+  // After a long silence of all inputs, the first sum must wait until each of them is back.
+  const int64_t reach_ms = timing_.reach_ms(sample.step_ms);
+  if (!group.is_total() && sample.time_ms - last.time_ms > reach_ms &&
+      group.progress.sent_ms < sample.time_ms - reach_ms / 2)
+    group.progress.skip_until(sample.time_ms);
+  last.step_ms = sample.step_ms;
+  add_last_value(number, 0, sample.time_ms);
+}
+
+void Table::add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms) {
+  const Reading& last = inputs_[number].reading;
+  Group& group = group_of(number);
+  if (group.is_total() && !(group.rule && group.rule->has_statistics())) return;
+  Progress& progress = group.progress;
+  until_ms = std::min(until_ms, last.time_ms + timing_.lifetime_ms(last.step_ms) + 1);
+  from_ms = std::max(
+      {from_ms, last.time_ms, progress.next_ms(), until_ms - timing_.reach_ms(last.step_ms) - 1});
+  for (int64_t end_ms = timing_.end_from(from_ms); end_ms < until_ms; end_ms += timing_.interval_ms)
+    add_value(number, progress.window_at(end_ms).values);
+}
+
+void Table::add_value(InputNumber number, InputValues& values) {
+  const Group& group = group_of(number);
+  const Buckets* histogram = histogram_of(number);
+  const double value = histogram != nullptr ? histogram->count : inputs_[number].reading.value;
+  values.add(value);
+  if (group.rule && group.rule->has_quantiles()) values.all.push_back(value);
+  if (histogram != nullptr && histogram->is_gauge) values.add_histogram(*histogram);
+}
+
+void Table::keep_histogram(InputNumber number, const Buckets* histogram) {
+  if (histogram != nullptr) {
+    histograms_[number] = *histogram;
+  } else if (!histograms_.empty()) {
+    histograms_.erase(number);
+  }
+}
+
+const Buckets* Table::histogram_of(InputNumber number) const {
+  if (histograms_.empty()) return nullptr;
+  const auto found = histograms_.find(number);
+  return found == histograms_.end() ? nullptr : &found->second;
+}
+
+}  // namespace alloy::prometheus::aggregate

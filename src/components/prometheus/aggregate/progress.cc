@@ -1,0 +1,121 @@
+#include "components/prometheus/aggregate/progress.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+// Making up for a closed interval takes this many times as long, so an input's rate is a quarter
+// too high meanwhile.
+constexpr int64_t catch_up_factor = 4;
+// What belongs to a time that was closed even earlier is dropped.
+constexpr int64_t late_max_ms = 15 * 60'000;
+// Parts of whole numbers are multiples of the inverse of this, which doubles add without rounding.
+constexpr double parts_per_count = 1024;
+
+double share_of(int64_t part_ms, int64_t whole_ms) {
+  return part_ms >= whole_ms ? 1 : static_cast<double>(part_ms) / static_cast<double>(whole_ms);
+}
+
+bool add_buckets(std::unique_ptr<Buckets>& sum, const Buckets& other) {
+  if (sum) return sum->add(other);
+  sum = std::make_unique<Buckets>(other);
+  return true;
+}
+
+}  // namespace
+
+bool Amount::add(const Amount& other) {
+  value += other.value;
+  return !other.histogram || add_buckets(histogram, *other.histogram);
+}
+
+Amount Amount::take(double share) {
+  if (share >= 1) return std::exchange(*this, {});
+  Amount part{.value = value * share};
+  if (const double parts = value * parts_per_count; parts == std::floor(parts))
+    part.value = std::min(value, std::round(parts * share) / parts_per_count);
+  value -= part.value;
+  if (histogram) part.histogram = std::make_unique<Buckets>(histogram->take(share));
+  return part;
+}
+
+void InputValues::add(double value) {
+  min = count == 0 ? value : std::min(min, value);
+  max = count == 0 ? value : std::max(max, value);
+  sum += value;
+  ++count;
+}
+
+void InputValues::add_histogram(const Buckets& other) { add_buckets(histogram, other); }
+
+void InputValues::add(const InputValues& other) {
+  if (other.count == 0) return;
+  min = count == 0 ? other.min : std::min(min, other.min);
+  max = count == 0 ? other.max : std::max(max, other.max);
+  sum += other.sum;
+  count += other.count;
+  if (other.histogram) add_histogram(*other.histogram);
+}
+
+Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
+  Counted counted = Counted::yes;
+  const int64_t closed_ms = std::max(sent_ms, span.closed_ms);
+  int64_t from_ms = span.from_ms;
+  begin_at(std::max(from_ms, closed_ms));
+  if (from_ms < closed_ms) {
+    const int64_t missed_ms = std::min(span.to_ms, closed_ms) - from_ms;
+    Amount missed = increase.take(share_of(missed_ms, span.to_ms - from_ms));
+    const int64_t age_ms = std::min(closed_ms - from_ms, late_max_ms);
+    if (!missed.take(share_of(closed_ms - age_ms - from_ms, missed_ms)).is_zero())
+      counted = Counted::late;
+    if (!missed.is_zero()) {
+      if (!late.add(missed)) return Counted::invalid;
+      late_until_ms = std::max(late_until_ms,
+                               closed_ms + catch_up_factor * std::max(age_ms, timing.interval_ms));
+    }
+    if (span.to_ms <= closed_ms) return counted;
+    from_ms = closed_ms;
+  }
+  if (const int64_t reach_ms = timing.reach_ms(span.step_ms); span.to_ms - from_ms > reach_ms)
+    skip_until(span.to_ms - reach_ms);
+  // An absurd increase spoils only one interval.
+  if (increase.value > exact_count_max) from_ms = span.to_ms - 1;
+  while (from_ms < span.to_ms) {
+    const int64_t end_ms = timing.end_from(std::max(from_ms + 1, first_point_ms));
+    const Amount part = increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms));
+    if (!window_at(end_ms).increase.add(part)) counted = Counted::invalid;
+    from_ms = end_ms;
+  }
+  return counted;
+}
+
+Window& Progress::window_at(int64_t end_ms) {
+  auto place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
+  if (place != windows.end() && place->end_ms == end_ms) return *place;
+  if (std::ssize(windows) >= windows_max) {
+    const Amount oldest = take_until(windows[windows_max / 2].end_ms);
+    windows.front().increase.add(oldest);
+    skip_until(windows.front().end_ms);
+    place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
+  }
+  return *windows.insert(place, {.end_ms = end_ms});
+}
+
+Amount Progress::take_until(int64_t time_ms) {
+  Amount sum;
+  auto window = windows.begin();
+  for (; window != windows.end() && window->end_ms <= time_ms; ++window) sum.add(window->increase);
+  windows.erase(windows.begin(), window);
+  return sum;
+}
+
+Amount Progress::take_late(int64_t time_ms) {
+  const int64_t last_ms = std::max({sent_ms, sent_ms == never ? began_ms : never, int64_t{0}});
+  if (late.is_zero() || time_ms <= last_ms) return {};
+  return late.take(share_of(time_ms - last_ms, late_until_ms - last_ms));
+}
+
+}  // namespace alloy::prometheus::aggregate

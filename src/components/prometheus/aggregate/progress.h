@@ -1,0 +1,112 @@
+// What a result has sent, and what it has counted for the intervals that are still open.
+//
+// A point at the time T says what the inputs were at T. For a counter, that lies on the line
+// between its samples before and after T. For a gauge, it is the last value before T.
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "components/prometheus/aggregate/buckets.h"
+
+namespace alloy::prometheus::aggregate {
+
+inline constexpr int64_t never = INT64_MIN;
+// Times lie between 0 and this, so their sums and differences can't overflow.
+inline constexpr int64_t time_max_ms = int64_t{1} << 50;
+// A result has at most this many open intervals. Beyond that, the oldest get no point.
+inline constexpr int64_t windows_max = 4096;
+// Above this, a double can't count in steps of 1.
+inline constexpr double exact_count_max = 0x1p53;
+
+struct Timing {
+  int64_t interval_ms = 60'000;
+  int64_t stale_after_ms = 300'000;
+  int64_t delay_max_ms = 30'000;
+
+  // Intervals end at multiples of their length, so all nodes use the same timestamps.
+  int64_t end_until(int64_t time_ms) const { return time_ms - time_ms % interval_ms; }
+  int64_t end_from(int64_t time_ms) const { return end_until(time_ms + interval_ms - 1); }
+  // Returns how long a sample counts if its series has one every `step_ms`.
+  int64_t lifetime_ms(int64_t step_ms) const { return std::max(stale_after_ms, step_ms * 5 / 2); }
+  // Returns how far back a sample may fill intervals.
+  int64_t reach_ms(int64_t step_ms) const {
+    return std::min(lifetime_ms(step_ms), interval_ms * (windows_max / 2));
+  }
+};
+
+// An increase of a counter or of a native histogram.
+struct Amount {
+  double value = 0;
+  std::unique_ptr<Buckets> histogram = nullptr;
+
+  // Returns false if the histograms can't be merged.
+  bool add(const Amount& other);
+  // Splits off a share between 0 and 1. The parts of a whole number add up to exactly that number.
+  Amount take(double share);
+  bool is_zero() const { return value == 0 && (!histogram || histogram->count == 0); }
+};
+
+// The values that the inputs had at one moment.
+struct InputValues {
+  uint32_t count = 0;
+  double sum = 0;
+  double min = 0;
+  double max = 0;
+  std::vector<double> all = {};                  // Only for quantiles. It isn't stored.
+  std::unique_ptr<Buckets> histogram = nullptr;  // The sum of gauge histograms.
+
+  void add(double value);
+  void add_histogram(const Buckets& other);
+  void add(const InputValues& other);
+};
+
+// An interval that is still open.
+struct Window {
+  int64_t end_ms = 0;
+  Amount increase = {};
+  InputValues values = {};
+};
+
+enum class Counted : uint8_t { yes, late, invalid };
+
+struct Progress {
+  // Describes the time between two samples of a counter.
+  struct Span {
+    int64_t from_ms = 0;
+    int64_t to_ms = 0;
+    int64_t closed_ms = never;  // Nothing may be counted until this time, as before `sent_ms`.
+    int64_t step_ms = 0;
+  };
+
+  // Divides an increase among the intervals of its span.
+  Counted spread(Amount increase, Span span, const Timing& timing);
+  Window& window_at(int64_t end_ms);
+  // Removes the windows until this time, and returns the sum of their increases.
+  Amount take_until(int64_t time_ms);
+  // Returns the part of `late` that belongs into a point at this time.
+  Amount take_late(int64_t time_ms);
+  void begin_at(int64_t time_ms) {
+    if (!is_open && (began_ms == never || time_ms < began_ms)) began_ms = time_ms;
+  }
+  void skip_until(int64_t time_ms) { first_point_ms = std::max(first_point_ms, time_ms); }
+  // Returns the earliest time that the next point may have.
+  int64_t next_ms() const { return std::max(sent_ms + 1, first_point_ms); }
+
+  int64_t sent_ms = never;     // The timestamp of the last value or staleness marker.
+  int64_t began_ms = never;    // When counting began, as long as nothing has been sent since.
+  int64_t first_point_ms = 0;  // Earlier intervals lack inputs, so they get no point.
+  // When the totals were written into a record. A record that comes twice counts once by this.
+  int64_t written_ms = never;
+  bool is_open = false;       // Values were sent, and no staleness marker after them.
+  bool must_restart = false;  // It isn't known which total the backend has.
+  Amount sent;                // The last total.
+  // Increases of intervals that were already closed. They are added bit by bit until
+  // `late_until_ms`, because all at once they would be a spike.
+  Amount late;
+  int64_t late_until_ms = 0;
+  std::vector<Window> windows;  // They are sorted by time.
+};
+
+}  // namespace alloy::prometheus::aggregate

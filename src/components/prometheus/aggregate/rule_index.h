@@ -1,0 +1,41 @@
+// Finds the first rule that matches a series without trying all rules.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "components/prometheus/aggregate/rule.h"
+
+namespace alloy::prometheus::aggregate {
+
+// Each rule is listed under the texts that one of its labels must begin with.
+class RuleIndex {
+ public:
+  RuleIndex() = default;
+  explicit RuleIndex(std::vector<RulePointer> rules);
+
+  const std::vector<RulePointer>& rules() const { return rules_; }
+  // These return null if there is no such rule.
+  RulePointer first_match(std::span<const Label> labels) const;
+  RulePointer with_key(uint64_t key) const;
+  // Returns the positions of the rules that first_match() may try.
+  std::vector<size_t> candidates(std::span<const Label> labels) const;
+
+ private:
+  struct Beginnings {
+    std::set<size_t> lengths;
+    std::map<std::string, std::vector<size_t>, std::less<>> rules;
+  };
+
+  void add(size_t position);
+
+  std::vector<RulePointer> rules_;
+  std::unordered_map<uint64_t, size_t> by_key_;
+  std::map<std::string, Beginnings, std::less<>> by_label_;
+  std::vector<size_t> unlisted_;
+};
+
+}  // namespace alloy::prometheus::aggregate

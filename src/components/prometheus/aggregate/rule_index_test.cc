@@ -1,0 +1,55 @@
+// The index finds what trying all rules in their order would, and tries few of them.
+#include "components/prometheus/aggregate/rule_index.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+RulePointer rule_matching(std::string match) {
+  const RuleArguments arguments{.match = std::move(match), .by = std::vector<std::string>()};
+  return std::make_shared<const Rule>(Rule::create(arguments).value());
+}
+
+}  // namespace
+
+TEST_CASE("the index of rules misses no series that a pattern matches") {
+  for (const char* pattern :
+       {"ab", "ab?", "ab*c", "ab{0}", "ab+", "ab|b", "(ab|b)", "(ab)?", "(a)|(b)", "a(b|c)",
+        "a(b)|c", "a[(]|c", "a\\\\(|c", "(?i)AB", "(?:a|b)", "a.", "ab|"}) {
+    const RulePointer rule = rule_matching(fmt::format(R"({{job=~"{}"}})", pattern));
+    const RuleIndex index({rule_matching(R"({job="z"})"), rule, rule_matching(R"({job!="z"})")});
+    for (const std::string_view job : {"", "a", "b", "c", "ab", "ac", "abb", "abc", "a("}) {
+      const std::vector<Label> labels = {{"__name__", "m"}, {"job", job}};
+      CHECK_MESSAGE((index.first_match(labels) == rule) == rule->selector.matches(labels), pattern,
+                    " on ", job);
+    }
+  }
+}
+
+TEST_CASE("a series tries only a few of many rules") {
+  std::vector<RulePointer> rules;
+  for (int i = 0; i < 1000; ++i) {
+    rules.push_back(rule_matching(fmt::format("m{}_total", i)));
+    rules.push_back(rule_matching(fmt::format(R"({{__name__=~"n{0}_.*|o{0}_.*"}})", i)));
+    rules.push_back(rule_matching(fmt::format(R"(shared{{job="j{}"}})", i)));
+  }
+  const RuleIndex index(rules);
+  for (const auto& [name, position] :
+       {std::pair{"m777_total", 0U}, {"o777_x", 1U}, {"shared", 2U}}) {
+    const std::vector<Label> labels = {{"__name__", name}, {"job", "j777"}};
+    CHECK(index.first_match(labels) == rules[3 * 777 + position]);
+    CHECK(index.candidates(labels).size() <= 5);
+  }
+}
+
+TEST_CASE("a rule takes up only if it names it") {
+  const std::vector<Label> up = {{"__name__", "up"}, {"job", "app"}};
+  for (const char* match : {R"({job="app"})", R"({__name__=~".+"})", R"({__name__!~"backup"})"})
+    CHECK_FALSE(rule_matching(match)->selector.aggregates(up));
+  for (const char* match : {"up", R"({__name__=~"a|up"})"})
+    CHECK(rule_matching(match)->selector.aggregates(up));
+}
+
+}  // namespace alloy::prometheus::aggregate

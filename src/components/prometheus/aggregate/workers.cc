@@ -1,0 +1,80 @@
+#include "components/prometheus/aggregate/workers.h"
+
+#include <algorithm>
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+constexpr Duration asking_interval = 2s;
+// Workers that vanish within this time of each other may have done so by the same split.
+constexpr Duration loss_memory = 5min;
+
+bool has_node(const cluster::Ring& ring, const std::string& name) {
+  return std::ranges::binary_search(ring.names(), name);
+}
+
+}  // namespace
+
+void Workers::follow(const ClusterView& view, const Clock& clock) {
+  members_ring_ = view.ring;
+  for (const ClusterView::Step& step : view.steps)
+    if (step.from <= clock.wall()) members_ring_ = step.ring;
+  const SteadyTime now = clock.steady();
+  self_ = view.self;
+  for (const std::string& name : members_ring_.names()) {
+    // Those that were there first keep their work until they say otherwise. A newcomer gets none
+    // until it has answered.
+    if (name != self_) members_.try_emplace(name, Member{.is_worker = !takes_part_});
+    lost_.erase(name);
+  }
+  takes_part_ = has_node(members_ring_, self_);
+  for (auto& [name, member] : members_) {
+    if (!view.steps.empty()) member.is_leaving = !has_node(view.steps.back().ring, name);
+    if (member.is_worker && !member.is_leaving && !has_node(members_ring_, name)) lost_[name] = now;
+  }
+  std::erase_if(members_,
+                [&](const auto& member) { return !has_node(members_ring_, member.first); });
+  had_peers_ = had_peers_ && members_.empty() && !view.has_had_peers;
+  if (!is_cut_off())
+    std::erase_if(lost_, [&](const auto& lost) { return now - lost.second > loss_memory; });
+}
+
+void Workers::note_answer(const std::string& member, Answer answer) {
+  const auto found = members_.find(member);
+  if (found == members_.end() || answer == Answer::none) return;
+  found->second.answer = answer;
+  found->second.is_worker = answer == Answer::runs_component;
+}
+
+void Workers::take_all_for_workers() {
+  for (auto& [name, member] : members_) member.is_worker = true;
+}
+
+std::vector<std::string> Workers::members_to_ask(SteadyTime now) {
+  std::vector<std::string> names;
+  for (auto& [name, member] : members_) {
+    if (member.answer == Answer::runs_component || now < member.next_request) continue;
+    member.next_request = now + asking_interval;
+    names.push_back(name);
+  }
+  return names;
+}
+
+const cluster::Ring& Workers::ring() {
+  std::vector<std::string> names = members_ring_.names();
+  std::erase_if(names,
+                [&](const auto& name) { return name != self_ && !members_[name].is_worker; });
+  // A ring is expensive to make, and usually all members are workers.
+  if (names == members_ring_.names()) {
+    ring_ = members_ring_;
+  } else if (names != ring_.names()) {
+    ring_ = names.empty() ? cluster::Ring() : cluster::Ring(std::move(names));
+  }
+  return ring_;
+}
+
+bool Workers::has_peers() const {
+  return std::ranges::any_of(members_, [](const auto& member) { return member.second.is_worker; });
+}
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,50 @@
+// Knows which nodes of a cluster can own results, and whether this node has been cut off from them.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "services/cluster/cluster.h"
+
+namespace alloy::prometheus::aggregate {
+
+// A member of the cluster is a worker if it runs the same component with clustering.
+class Workers {
+ public:
+  enum class Answer : uint8_t { none, runs_component, lacks_component };
+
+  // Takes the members that take part now.
+  void follow(const ClusterView& view, const Clock& clock);
+  void note_answer(const std::string& member, Answer answer);
+  // A singleton may run on any member, without being there now.
+  void take_all_for_workers();
+  // Returns the members whose answer is missing or may have changed.
+  std::vector<std::string> members_to_ask(SteadyTime now);
+  const cluster::Ring& ring();
+
+  // Notes that this node had peers before it was restarted.
+  void remember_peers() { had_peers_ = true; }
+  bool has_peers() const;
+  // Tells whether this node is alone, although others are likely to go on without it.
+  bool is_cut_off() const { return members_.empty() && (had_peers_ || lost_.size() > 1); }
+
+ private:
+  struct Member {
+    Answer answer = Answer::none;
+    bool is_worker = false;
+    bool is_leaving = false;  // It has announced that.
+    SteadyTime next_request;
+  };
+
+  std::map<std::string, Member> members_;   // This node isn't among them.
+  std::map<std::string, SteadyTime> lost_;  // These workers have vanished without a word.
+  cluster::Ring members_ring_;
+  cluster::Ring ring_;
+  std::string self_;
+  bool takes_part_ = false;
+  bool had_peers_ = false;
+};
+
+}  // namespace alloy::prometheus::aggregate
