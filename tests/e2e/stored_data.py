@@ -2,7 +2,7 @@
 
 Run as a program, it makes such a folder with the alloy of $ALLOY and packs it, once for each format:
 
-    ALLOY=... python3 stored_data.py stored/format-2.tar.gz
+    ALLOY=... python3 stored_data.py stored/format-3.tar.gz
 """
 import pathlib
 import shutil
@@ -12,6 +12,7 @@ import tempfile
 import time
 import urllib.request
 
+import stored_outputs
 import stored_telemetry
 from http_targets import Quiet, Server
 from log_sink import LogSink
@@ -163,8 +164,9 @@ def main(packed):
     try:
         make(folder, 34567)
         stored_telemetry.make(folder)
+        stored_outputs.make(folder)
         with tarfile.open(packed, "w:gz") as archive:
-            for name in ("storage", "logs", stored_telemetry.STORAGE):
+            for name in ("storage", "logs", stored_telemetry.STORAGE, stored_outputs.STORAGE):
                 archive.add(folder / name, name)
     finally:
         shutil.rmtree(folder)

@@ -5,6 +5,7 @@ import re
 import tarfile
 import unittest
 
+import stored_outputs
 import stored_telemetry
 from http_targets import Sink
 from log_sink import LogSink
@@ -61,6 +62,8 @@ class Upgrade(Story):
         self.assertEqual(undescribed_files(folder / "storage"), [])
         if packed.name != "format-1.tar.gz":
             self.check_telemetry(folder)
+        if packed.name not in ("format-1.tar.gz", "format-2.tar.gz"):
+            self.check_outputs(folder)
 
     def check_telemetry(self, folder):
         backend = self.enter(stored_telemetry.Backend())
@@ -71,6 +74,15 @@ class Upgrade(Story):
         self.assertEqual(undescribed_files(folder / stored_telemetry.STORAGE), [])
         # Grafana Alloy has files with these names.
         self.assertEqual(list((folder / stored_telemetry.STORAGE).glob("*/exporter_*_logs")), [])
+
+    def check_outputs(self, folder):
+        """The output that was behind gets all that it has missed, and its neighbour gets no copies."""
+        expected = stored_outputs.all_items("dead")
+        with stored_outputs.Backend() as backend, stored_outputs.outputs_alloy(folder, backend, free_port()) as alloy:
+            eventually(lambda: expected.keys() <= backend.counts().keys(), 60, "the backlog of each component")
+            self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(backend.counts(), expected)
+        self.assertEqual(undescribed_files(folder / stored_outputs.STORAGE), [])
 
 
 if __name__ == "__main__":
