@@ -48,7 +48,7 @@ TEST_CASE("a file in the place of a folder is said to be that") {
 }
 
 TEST_CASE("a file is kept also when its folder was removed meanwhile") {
-  const Folder folder;
+  const StorageFolder folder;
   const std::string path = folder.path + "/a/b/file";
   REQUIRE(replace_private_file(path, "x"));
   CHECK(read_file(path) == "x");
