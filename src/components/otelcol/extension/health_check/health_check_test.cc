@@ -64,7 +64,9 @@ TEST_CASE("a page with `auth` only answers known clients, and nobody if its hand
   };
   CHECK(status("door", "stranger") == 401);
   CHECK(status("door", "friend") == 503);  // The test has no program that could be ready.
-  CHECK(status("null", "friend") == 401);
+  check.harness.variables().set("missing", Value());
+  CHECK(status("missing", "friend") == 401);
+  CHECK(status("null", "stranger") == 503);  // A literal is a choice, as in earlier releases.
 }
 
 }  // namespace otelcol
