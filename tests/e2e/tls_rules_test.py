@@ -286,7 +286,9 @@ class Servers(Story):
         clients += [("no_certificate", False, lenient(ssl.PROTOCOL_TLS_CLIENT, None, ssl.TLSVersion.TLSv1_2),
                      {"client_ca_file": usual.ca}),
                     ("empty_file", False, good, {"client_ca_file": self.folder / "empty"}),
-                    ("empty_path", False, good, {"client_ca_file": ""}),
+                    ("empty_path", False, good, {"client_ca_file": "UNSET"}),
+                    # A literal is a choice, as in earlier releases.
+                    ("literal_empty_path", True, good, {"client_ca_file": ""}),
                     ("tls10_unasked", False, old, {}),
                     ("tls10", True, old, {"min_version": "1.0"})]
         config, trials = 'otelcol.exporter.loki "nowhere" {\n  forward_to = []\n}\n', []
@@ -295,6 +297,7 @@ class Servers(Story):
             config += SERVERS.format(label=name, **ports,
                                      otelcol=attributes(cert_file=own.cert, key_file=own.key, **settings))
             trials += [(f"{name}_{user}", is_trusted, context, port) for user, port in ports.items()]
+        config = config.replace('"UNSET"', 'sys.env("ALLOY_TEST_UNSET")')
         # The system trusts the usual client, which must not count.
         self.enter(Alloy(self.folder, config, ["--stability.level=experimental"],
                          wrap=["env", "-i", f"SSL_CERT_FILE={usual.ca}"]))
