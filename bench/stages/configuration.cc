@@ -42,7 +42,8 @@ int main() {
   const Variables scope;
   bench::stage("configuration: evaluate an expression", evaluations, [&] {
     for (int i = 0; i < evaluations; ++i) {
-      if (!evaluate(*(*parsed)->expression(), {.scope = scope, .file = ""})) std::abort();
+      EvaluationBudget budget;
+      if (!evaluate(*(*parsed)->expression(), {scope, "", budget})) std::abort();
     }
   });
 }

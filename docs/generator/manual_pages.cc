@@ -69,6 +69,16 @@ const std::map<std::string_view, std::string_view> examples = {
     {"to_secret", R"(to_secret("a") == "b")"},
     {"to_string", R"(to_string(12))"},
     {"values", R"(values({b = 1, a = 2}))"},
+    {"all", "all([true, false])"},
+    {"any", "any([true, false])"},
+    {"can", "can({a = 1}.b)"},
+    {"ends_with", R"(ends_with("a.log", ".log"))"},
+    {"merge_deep", "merge_deep({a = {b = 1}}, {a = {c = 2}})"},
+    {"sha256", R"(starts_with(sha256("abc"), "ba7816bf"))"},
+    {"slice", "slice([1, 2, 3], 1, 10)"},
+    {"starts_with", R"(starts_with("prod-eu", "prod"))"},
+    {"try", "try({a = 1}.b, 0)"},
+    {"zip", R"(zip([1, 2], ["a", "b"]))"},
     {"sys.env", R"(sys.env("NOT_SET"))"},
 };
 
@@ -76,7 +86,8 @@ Value value_of(std::string_view text) {
   const auto parsed = syntax::parse_expression(syntax::make_source("", std::string(text)));
   if (!parsed) throw std::runtime_error(fmt::format("{}: {}", text, parsed.error().to_string()));
   const Variables scope;
-  auto value = evaluate(*(*parsed)->expression(), {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  auto value = evaluate(*(*parsed)->expression(), {scope, "", budget});
   if (!value) throw std::runtime_error(fmt::format("{}: {}", text, value.error().to_string()));
   return *value;
 }
@@ -101,7 +112,9 @@ std::string old_names_section() {
     const std::string_view old = decoders.contains(name.path)
                                      ? decoders.at(name.path)
                                      : name.path.substr(name.path.find('.') + 1);
-    if (is_deprecated_standard(old)) section += fmt::format("| `{}` | `{}` |\n", old, name.path);
+    const bool is_added = is_added_standard(name.path.substr(0, name.path.find('.')));
+    if (is_deprecated_standard(old) && !is_added)
+      section += fmt::format("| `{}` | `{}` |\n", old, name.path);
   }
   return section;
 }

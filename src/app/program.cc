@@ -178,10 +178,9 @@ class Program {
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
   CostMeter cost_meter_{series_, real_clock(), memory_};
-  ConfigurationApi configuration_api_{
-      real_clock(), executor_.blocking(), schema_of_block,
-      [this](const runtime::ConfigSource& source) { return validate(source, validation_); },
-      scraped_targets_};
+  ConfigurationApi configuration_api_{real_clock(), schema_of_block, scraped_targets_};
+  StopSource stop_;
+  const pages::ClientEvaluations clients_{executor_.blocking(), real_clock(), stop_.get_token()};
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
   HttpService http_{
@@ -210,12 +209,12 @@ class Program {
        .restate = masking(references_),
        .add_more_routes =
            [this](HttpRouter& router, const std::string& api) {
-             configuration_api_.add_routes(router, api);
-             pages::CostApi{cost_meter_, series_, executor_}.add_routes(router, api);
-             add_trial_routes(router, api, series_, real_clock(), executor_.blocking());
+             configuration_api_.add_routes(router, api, validation_, clients_);
+             pages::CostApi{cost_meter_, series_}.add_routes(router, api, clients_);
+             add_trial_routes(router, api, series_, clients_);
              plan::add_plan_route(
                  router, {[this] { return controller_.get(); }, schema_of_block, validation_},
-                 executor_.blocking());
+                 clients_);
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   StartFailures start_failures_;
@@ -234,7 +233,6 @@ class Program {
                                    .clock = real_clock(),
                                    .logger = logger_.with({{"service", "storage"}}),
                                    .metrics = metrics_.registry()}};
-  StopSource stop_;
   Event reload_requested_;
   ConfigWatcher watcher_{{config_path_, options_.lock_file, executor_, real_clock(), logger_,
                           reload_requested_, [this] { return controller_->sources(); }}};
@@ -264,7 +262,8 @@ runtime::ControllerOptions Program::controller_options() {
             return read_any_config(options_.source, path, [this](const std::string& loss) {
               logger_.warn("converting the configuration: " + loss);
             });
-          }};
+          },
+          .stop = stop_.get_token()};
 }
 
 // Loads the configuration, and tells the cluster which one is in force afterwards: what was refused
@@ -410,9 +409,9 @@ Task<bool> Program::load_first() {
     co_await run_blocking(executor_.blocking(), release_program_code);
     co_return true;
   }
-  const LoadFailure& failure = loaded.error();
-  if (failure.stage != LoadFailure::Stage::evaluation) log_sink_->discard_pending();
-  status_ = report_first_load(failure, config_path_, console_);
+  if (stop_.stop_requested()) co_return false;
+  if (loaded.error().stage != LoadFailure::Stage::evaluation) log_sink_->discard_pending();
+  status_ = report_first_load(loaded.error(), config_path_, console_);
   co_return false;
 }
 

@@ -138,7 +138,8 @@ class TrialJudge {
       if (attribute == nullptr || attribute->name.name != name) continue;
       if (!references(*attribute->value).empty()) break;
       const Variables none;
-      const auto value = evaluate(*attribute->value, {.scope = none, .file = ""});
+      EvaluationBudget budget;
+      const auto value = evaluate(*attribute->value, {none, "", budget});
       if (value && value->is_string()) return value->as_string();
     }
     return std::nullopt;

@@ -85,7 +85,9 @@ void Diagnosis::work() {
 void Diagnosis::judge(const Configuration& configuration, std::set<std::string>& shown) {
   runtime::ConfigSource source{.files = {}, .module_path = configuration.module_path};
   for (const TextPointer& text : configuration.texts) source.files.push_back(text->source);
-  const syntax::Diagnostics diagnostics = runtime::validate(source, session_.language);
+  EvaluationBudget budget(runtime::check_limits);
+  budget.limit_time(real_clock(), runtime::check_time_max);
+  const syntax::Diagnostics diagnostics = runtime::validate(source, session_.language, budget);
   const bool is_parsed =
       diagnostics.empty() || std::ranges::all_of(configuration.texts, [](const TextPointer& text) {
         return can_be_parsed(text->source);

@@ -26,7 +26,8 @@ std::optional<std::string> evaluate_path(std::string_view expression,
   if (!parsed || (*parsed)->expression() == nullptr) return std::nullopt;
   Variables variables;
   variables.set("module_path", Value::string(module_path));
-  const auto value = evaluate(*(*parsed)->expression(), {.scope = variables, .file = "path"});
+  EvaluationBudget budget({.steps = 10'000, .bytes = 1 << 20});
+  const auto value = evaluate(*(*parsed)->expression(), {variables, "path", budget});
   if (!value || !value->is_string()) return std::nullopt;
   return value->as_string();
 }

@@ -7,6 +7,8 @@ namespace alloy::lsp {
 namespace {
 
 constexpr std::array names = {
+    StandardName{"all", "all(list) bool", "Tells whether all booleans of a list are true."},
+    StandardName{"any", "any(list) bool", "Tells whether any boolean of a list is true."},
     StandardName{"array.combine_maps", "array.combine_maps(left, right, keys, keep_unmatched) list",
                  "Joins each object on the left with each object on the right that has the same "
                  "values for all `keys`. Objects on the left without a match are omitted, unless "
@@ -16,6 +18,7 @@ constexpr std::array names = {
     StandardName{"array.group_by", "array.group_by(objects, key, drop_missing) list",
                  "Groups objects by their value for `key`. Each group contains its objects in "
                  "`items`. Objects without the key are omitted if `drop_missing` is true."},
+    StandardName{"can", "can(expression) bool", "Tells whether an expression can be evaluated."},
     StandardName{"coalesce", "coalesce(values...) any",
                  "Returns the first value that is not null, empty or zero, or else the last one."},
     StandardName{"constants.arch", "string", "The processor architecture: `amd64`, `arm64`."},
@@ -46,6 +49,8 @@ constexpr std::array names = {
                  "Decodes a text from the query of a URL."},
     StandardName{"encoding.url_encode", "encoding.url_encode(text) string",
                  "Encodes a text for the query of a URL."},
+    StandardName{"ends_with", "ends_with(text, suffix) bool",
+                 "Tells whether a text ends with a suffix."},
     StandardName{"file.path_join", "file.path_join(parts...) string",
                  "Joins the parts of a path with slashes and simplifies the result."},
     StandardName{"flatten", "flatten(list) list",
@@ -60,7 +65,10 @@ constexpr std::array names = {
     StandardName{"max", "max(values...) any",
                  "Returns the greatest of numbers or of texts, which may be in a list."},
     StandardName{"merge", "merge(objects...) object",
-                 "Returns one object with the fields of all. The last value for a key counts."},
+                 "Returns one object with the fields of all, which may be in a list. The last "
+                 "value for a key counts."},
+    StandardName{"merge_deep", "merge_deep(objects...) object",
+                 "Works like `merge`, but also merges the objects that have the same key."},
     StandardName{"min", "min(values...) any",
                  "Returns the least of numbers or of texts, which may be in a list."},
     StandardName{"range", "range(begin, end, step) list",
@@ -76,7 +84,13 @@ constexpr std::array names = {
     StandardName{
         "regex.replace", "regex.replace(text, pattern, replacement) string",
         "Replaces every match. `$1` and `${name}` stand for groups, and `$$` for a dollar sign."},
+    StandardName{"sha256", "sha256(text) string",
+                 "Returns the SHA-256 of a text in hexadecimal digits."},
+    StandardName{"slice", "slice(list, begin, end) list",
+                 "Returns the elements from index `begin` up to `end` or the end of the list."},
     StandardName{"sort", "sort(list) list", "Sorts numbers, or texts by their bytes."},
+    StandardName{"starts_with", "starts_with(text, prefix) bool",
+                 "Tells whether a text begins with a prefix."},
     StandardName{"string.format", "string.format(format, values...) string",
                  "Inserts values into a text with the placeholders `%s`, `%d`, `%.2f` or `%v`."},
     StandardName{"string.join", "string.join(list, separator) string",
@@ -106,8 +120,12 @@ constexpr std::array names = {
                  "Makes a secret of a text, so that it is never shown."},
     StandardName{"to_string", "to_string(value) string",
                  "Writes a number or a boolean as a text. A secret stays one."},
+    StandardName{"try", "try(expressions...) any",
+                 "Returns the value of the first expression that can be evaluated."},
     StandardName{"values", "values(object) list",
                  "Returns the values of an object, in the order of its keys."},
+    StandardName{"zip", "zip(lists...) list",
+                 "Pairs the elements of lists of the same length by their index."},
 };
 
 }  // namespace

@@ -61,6 +61,7 @@ struct ControllerOptions {
   std::string lock_file = {};  // If there is one, each load reads it into `module_lock`.
   // Reads the configuration for load_path(). It is called on a thread that may block.
   std::function<Result<ConfigSource>(const std::string& path)> read = read_config;
+  StopToken stop = {};  // Long evaluations fail once it is requested.
 };
 
 // The reason why a load failed.

@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "runtime/controller.h"
+#include "runtime/load_budget.h"
 #include "runtime/reload/tentative_load.h"
 
 namespace alloy::runtime {
@@ -18,6 +19,7 @@ struct Environment {
   // If this load fails, the program ends before anything has run.
   std::atomic<bool> is_first_load_of_program = false;
   TentativeLoad tentative;
+  LoadBudget load_budget;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

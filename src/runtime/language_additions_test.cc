@@ -54,8 +54,15 @@ TEST_CASE("a cycle of local values shows the way round, and a repeated one its f
 
 TEST_CASE("local values that nest each other without end are refused") {
   std::string text = "locals {\nv0 = 1\n";
-  for (int i = 0; i < 1001; ++i) text += fmt::format("v{} = [locals.v{}]\n", i + 1, i);
-  CHECK(test::Program().load(text + "}").contains("nested more than 1000 levels deep"));
+  for (int i = 0; i < 2001; ++i) text += fmt::format("v{} = [locals.v{}]\n", i + 1, i);
+  CHECK(test::Program().load(text + "}").contains("nested more than 2000 levels deep"));
+}
+
+TEST_CASE("the blocks of a load share one limit of memory") {
+  std::string text = "locals {\nunit = string.format(\"%999999d\", 1)\n";
+  for (int i = 0; i < 8; ++i)
+    text += fmt::format("v{} = string.join(range(100), locals.unit)\n", i);
+  CHECK(test::Program().load(text + "}").contains("makes more than 512 MiB of values"));
 }
 
 TEST_CASE("a component of the user may still be called locals") {

@@ -5,10 +5,12 @@
 #include "base/backoff.h"
 #include "base/text.h"
 #include "runtime/lifecycle.h"
+#include "runtime/nodes/component_node.h"
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/singleton_election.h"
 #include "services/tracer.h"
 #include "text/hex.h"
+#include "values/value_size.h"
 
 namespace alloy::runtime {
 namespace {
@@ -56,6 +58,18 @@ std::string controller_id(const std::string& module_id) {
   return module_id.substr(module_id.rfind('/') + 1);
 }
 
+// Local values and modules are no input, since a chain of them could then grow without end.
+uint64_t input_bytes(const Binding& binding, const syntax::Statement* block,
+                     const syntax::Statement* attribute) {
+  const syntax::Statement* const text = block != nullptr ? block : attribute;
+  uint64_t bytes = text != nullptr ? text->end.offset - text->start.offset : 0;
+  for (const NodePointer& node : binding.references) {
+    if (dynamic_cast<const ComponentNode*>(node.get()) == nullptr) continue;
+    if (const std::optional<Value> exports = node->value()) bytes += unshared_size(*exports).bytes;
+  }
+  return bytes;
+}
+
 }  // namespace
 
 std::shared_ptr<Module> Module::create(Environment& environment, ModuleOptions options) {
@@ -95,7 +109,10 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   log_warnings(*next);
 
   bool may_pass = false;
+  const bool is_outermost = options_.id == environment_.options.id;
+  if (is_outermost) environment_.load_budget.begin_load();
   syntax::Diagnostics diagnostics = co_await evaluate_all(next, next->content.occasion, &may_pass);
+  if (is_outermost) environment_.load_budget.end_load();
   trees = {};
   replace_structure(next);
   publish_exports();
@@ -185,6 +202,8 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   }
   auto [file, block, attribute] = member.binding->text.tree();
   const auto scope = std::make_shared<NodeScope>(member.binding, structure->content.variables);
+  const LoadBudget::Share share = environment_.load_budget.share_for_block(
+      input_bytes(*member.binding, block, attribute), environment_.options.stop);
   BlockContext context{.block = block,
                        .attribute = attribute,
                        .file = std::move(file),
@@ -192,12 +211,14 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                        .declares = structure->declares,
                        .arguments = structure->content.arguments,
                        .occasion = occasion,
-                       .is_singleton = structure->content.is_singleton};
+                       .is_singleton = structure->content.is_singleton,
+                       .budget = share.budget};
   const bool has_lifecycle =
       member.node->is_component() && std::ranges::any_of(block->body, is_lifecycle);
   Outcome outcome = co_await (has_lifecycle || member.node->is_switched_off()
                                   ? evaluate_with_lifecycle(member.node, std::move(context), extent)
                                   : member.node->evaluate(std::move(context)));
+  if (outcome) environment_.load_budget.keep(share);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
   const bool lacks_switched_off = !lacking.empty() && scope->is_switched_off(split(lacking, '.'));
   if (lacks_switched_off && extent == Extent::one_node) {
@@ -227,8 +248,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
 // The arguments of a component that is switched off aren't evaluated.
 Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext context,
                                               Extent extent) {
-  const auto lifecycle = decode_lifecycle(context.block->body,
-                                          {.scope = *context.scope, .file = context.file->name()});
+  const auto lifecycle = decode_lifecycle(context.block->body, context.evaluation());
   if (!lifecycle) co_return std::unexpected(Failure::decoding(lifecycle.error()));
   const bool runs = lifecycle->is_enabled && (!lifecycle->is_singleton || election_->is_elected());
   if (runs == node->is_switched_off()) {

@@ -55,8 +55,7 @@ const Schema& tracing_block_schema() { return schema_of<TracingBlock>; }
 
 Task<Outcome> TracingNode::evaluate(BlockContext context) {
   if (context.block == nullptr) co_return Outcome();
-  const auto decoded = decode<TracingBlock>(
-      context.block->body, {.scope = *context.scope, .file = context.file->name()});
+  const auto decoded = decode<TracingBlock>(context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   if (tracer_ == nullptr || tentative_.is_rehearsing()) co_return Outcome();
   Tracer::Settings settings{.sampling_fraction = decoded->sampling_fraction,

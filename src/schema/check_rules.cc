@@ -54,7 +54,9 @@ Trial try_decoding(const Schema& schema, syntax::Body body, const Evaluation& ev
     if (!value) trial.is_possible = false;
     return value.value_or(Value());  // Without one, the expression would be evaluated.
   };
+  const uint64_t bytes_before = evaluation.budget.bytes();
   const auto decoded = decode_with_stand_ins(schema, body, evaluation, stand_in);
+  evaluation.budget.release_down_to(bytes_before);
   if (!decoded) trial.mistake = decoded.error();
   return trial;
 }

@@ -8,12 +8,14 @@
 #include "schema/check_rules.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
+#include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "schema/text_place.h"
 #include "schema/unsupported.h"
 #include "schema/warnings.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/parts.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
@@ -33,6 +35,13 @@ std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& 
   if (binary != nullptr && syntax::chain_of(*binary).size() <= steps_max)
     return {binary->left, binary->right};
   return syntax::parts_of(expression);
+}
+
+// Returns the name if the expression calls a function that is in no namespace.
+std::string_view name_of_called(const syntax::Expression& expression) {
+  const auto* call = syntax::as<syntax::CallExpression>(expression);
+  const auto* name = call ? syntax::as<syntax::IdentifierExpression>(*call->value) : nullptr;
+  return name != nullptr ? name->identifier.name : "";
 }
 
 bool is_receiver_type(const MemberType& type) {
@@ -66,14 +75,19 @@ const syntax::AttributeStatement* find_attribute(const syntax::BlockStatement& b
 
 }  // namespace
 
+Evaluation StrictChecker::evaluation(Quoting quoting) const {
+  return {no_variables(), file_, budget_, quoting};
+}
+
 bool StrictChecker::is_known(const syntax::Expression& expression) const {
-  if (is_allowed_ != nullptr && !is_allowed_(expression)) return false;
+  if (!budget_.take_steps((expression.end.offset - expression.start.offset) / 16)) return false;
   return std::ranges::all_of(references(expression), [&](const Reference& reference) {
     return !contains(iterators_, reference.names.front().name) && is_known_(reference);
   });
 }
 
 bool StrictChecker::has_error_in(syntax::Span span) const {
+  if (!budget_.pass_time(found_.size())) return true;
   return std::ranges::any_of(found_, [&](const syntax::Diagnostic& known) {
     const uint32_t place = known.range.start.offset;
     return known.severity == syntax::Severity::error && known.range.file == file_ &&
@@ -92,15 +106,23 @@ void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes n
 }
 
 // The largest parts that are known are evaluated: nothing else can be said about the others.
-bool StrictChecker::check_parts(const syntax::Expression& expression) {
+std::optional<Value> StrictChecker::check_parts(const syntax::Expression& expression,
+                                                Quoting quoting) {
   if (is_known(expression)) {
-    if (has_error_in(expression.span())) return false;
-    const auto value = evaluate(expression, {.scope = no_variables(), .file = file_});
-    if (!value) add(expression.span(), value.error());
-    return value.has_value();
+    if (has_error_in(expression.span())) return std::nullopt;
+    auto value = evaluate(expression, evaluation(quoting));
+    if (value) return *std::move(value);
+    add(expression.span(), value.error());
+    return std::nullopt;
   }
-  for (const auto* part : separate_parts(expression)) check_parts(*part);
-  return false;
+  const std::string_view function = name_of_called(expression);
+  if (budget_.is_spent() || function == "try" || function == "can") return std::nullopt;
+  for (const auto* part : separate_parts(expression)) {
+    const uint64_t before = budget_.bytes();
+    check_parts(*part, function == "to_secret" ? Quoting::masked : quoting);
+    budget_.release_down_to(before);
+  }
+  return std::nullopt;
 }
 
 void StrictChecker::check_types(const MemberType& type, const syntax::Expression& expression) {
@@ -137,15 +159,17 @@ void StrictChecker::check_types(const MemberType& type, const syntax::Expression
 StrictChecker::Knowledge StrictChecker::check_attribute(
     const FoundField& found, const syntax::AttributeStatement& attribute) {
   if (has_error_in(attribute.span())) return Knowledge::wrong;
-  if (!check_parts(*attribute.value)) {
+  const Quoting quoting = may_be_secret(*found.field) ? Quoting::masked : Quoting::shown;
+  const std::optional<Value> value = check_parts(*attribute.value, quoting);
+  if (!value) {
     check_types(*found.field->type, *attribute.value);
     return has_error_in(attribute.span()) ? Knowledge::wrong : Knowledge::unknown;
   }
-  const Evaluation evaluation{.scope = no_variables(), .file = file_};
-  const auto value = evaluate(*attribute.value, evaluation);
+  if (!budget_.take_bytes(unshared_size(*value).bytes)) return Knowledge::wrong;
   const auto decoded = decode_value(*found.field->type, *value, found.member());
   if (decoded) return Knowledge::known;
-  add(attribute.value->span(), locate(*attribute.value, *value, decoded.error(), evaluation),
+  add(attribute.value->span(),
+      locate(*attribute.value, *value, decoded.error(), evaluation(quoting)),
       hint_at_value(*found.field->type, decoded.error().part));
   return Knowledge::wrong;
 }
@@ -167,7 +191,8 @@ void StrictChecker::check_refused(const Schema& schema, const void* object,
 void StrictChecker::check_map(const syntax::BlockStatement& block) {
   for (const syntax::Statement* statement : block.body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
-    if (attribute != nullptr && !has_error_in(attribute->span())) check_parts(*attribute->value);
+    if (attribute != nullptr && !has_error_in(attribute->span()))
+      check_parts(*attribute->value, Quoting::shown);
   }
 }
 
@@ -175,7 +200,7 @@ void StrictChecker::check_map(const syntax::BlockStatement& block) {
 void StrictChecker::check_dynamic(const Schema& outer, const syntax::BlockStatement& block) {
   const auto dynamic = syntax::DynamicBlock::read(block);
   if (!dynamic || syntax::is_dynamic(dynamic->generated)) return;
-  check_parts(*dynamic->for_each);
+  check_parts(*dynamic->for_each, Quoting::shown);
   iterators_.push_back(dynamic->iterator);
   check_block(outer, dynamic->generated);
   iterators_.pop_back();
@@ -194,8 +219,7 @@ void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatemen
   // Grafana Alloy only looks at labels when it runs.
   const bool needs_label = static_cast<bool>(find_label(*schema, nullptr));
   if (block.label.empty() == needs_label) {
-    const Evaluation evaluation{.scope = no_variables(), .file = file_};
-    const auto decoded = decode_into(*schema, block, evaluation, schema->create().get());
+    const auto decoded = decode_into(*schema, block, evaluation(), schema->create().get());
     if (!decoded) return add(block.header_span(), decoded.error());
   }
   check_content(*schema, block);
@@ -203,10 +227,14 @@ void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatemen
 
 void StrictChecker::check_content(const Schema& schema, const syntax::BlockStatement& block) {
   const std::shared_ptr<void> object = schema.create();
+  const uint64_t bytes_before = budget_.bytes();
   bool are_settings_known = true;
   for (const syntax::Statement* statement : block.body) {
+    if (!budget_.take_steps(1)) return;
     if (const auto* inner = syntax::as<syntax::BlockStatement>(*statement)) {
+      const uint64_t bytes_outside = budget_.bytes();
       check_block(schema, *inner);
+      budget_.release_down_to(bytes_outside);
       continue;
     }
     const auto& attribute = static_cast<const syntax::AttributeStatement&>(*statement);
@@ -222,8 +250,10 @@ void StrictChecker::check_content(const Schema& schema, const syntax::BlockState
   if (!iterators_.empty() || syntax::has_dynamic_block(block.body)) return;
   if (are_settings_known) ask_strictly(schema, block, object.get());
   if (has_error_in(block.span())) return;
+  // The same values are made again, and no more than two copies of them exist at a time.
+  budget_.release_down_to(bytes_before);
   const auto mistake =
-      find_certain_error(schema, block.body, {.scope = no_variables(), .file = file_},
+      find_certain_error(schema, block.body, evaluation(),
                          [this](const syntax::Expression& value) { return is_known(value); });
   if (mistake) add(block.header_span(), *mistake);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "schema/fields.h"
 #include "schema/find_field.h"
@@ -26,18 +27,20 @@ class StrictChecker {
   using TypeOf = std::function<Referent(const Reference&)>;
 
   // Adds to `found` what is not reported there yet.
-  StrictChecker(std::string_view file, IsKnown is_known, TypeOf type_of, syntax::Diagnostics& found)
-      : file_(file), is_known_(std::move(is_known)), type_of_(std::move(type_of)), found_(found) {}
-
-  // The expressions for which it returns false count as unknown too. Null allows all.
-  void evaluate_only(bool (*is_allowed)(const syntax::Expression&)) { is_allowed_ = is_allowed; }
+  StrictChecker(std::string_view file, IsKnown is_known, TypeOf type_of, EvaluationBudget& budget,
+                syntax::Diagnostics& found)
+      : file_(file),
+        is_known_(std::move(is_known)),
+        type_of_(std::move(type_of)),
+        budget_(budget),
+        found_(found) {}
 
   // Expressions that can't be evaluated, values that don't fit, refused and ignored fields, and
   // structs that are refused by their own validate() or check_strictly(). The block's own label is
   // not looked at.
   void check(const Schema& schema, const syntax::BlockStatement& block);
   // Checks an expression that may have any type: can it be evaluated?
-  void check(const syntax::Expression& expression) { check_parts(expression); }
+  void check(const syntax::Expression& expression) { check_parts(expression, Quoting::shown); }
 
  private:
   // Says how much is known of an attribute's value.
@@ -51,13 +54,14 @@ class StrictChecker {
   Knowledge check_attribute(const FoundField& found, const syntax::AttributeStatement& attribute);
   void check_refused(const Schema& schema, const void* object,
                      const syntax::AttributeStatement& attribute);
-  // Returns whether the whole expression is known and right.
-  bool check_parts(const syntax::Expression& expression);
+  // Returns the value if the whole expression is known and right.
+  std::optional<Value> check_parts(const syntax::Expression& expression, Quoting quoting);
   // Checks whether references provide the type that the attribute, or the elements of its list,
   // need.
   void check_types(const MemberType& wanted, const syntax::Expression& expression);
 
   void ask_strictly(const Schema& schema, const syntax::BlockStatement& block, const void* object);
+  Evaluation evaluation(Quoting quoting = Quoting::shown) const;
   bool is_known(const syntax::Expression& expression) const;
   bool has_error_in(syntax::Span span) const;
   void add(syntax::Span span, const EvaluationError& error, Notes notes = {});
@@ -65,7 +69,7 @@ class StrictChecker {
   std::string_view file_;
   IsKnown is_known_;
   TypeOf type_of_;
-  bool (*is_allowed_)(const syntax::Expression&) = nullptr;
+  EvaluationBudget& budget_;
   std::vector<std::string_view> iterators_;  // Those of the dynamic blocks around the current one.
   syntax::Diagnostics& found_;
 };

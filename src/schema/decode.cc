@@ -9,10 +9,11 @@
 
 #include "schema/find_field.h"
 #include "schema/guards.h"
+#include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
-#include "values/budget.h"
 #include "values/elements.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
@@ -29,16 +30,27 @@ struct Decoding : Evaluation {
   // In the content of a dynamic block, a null leaves the attribute out.
   bool is_generated = false;
 
-  Evaluated<Value> value_of(const syntax::AttributeStatement& attribute,
-                            const MemberType& type) const {
+  // Returns the context for the expression of one attribute.
+  Evaluation masking_if(bool is_secret) const {
+    return {scope, file, budget, is_secret ? Quoting::masked : quoting};
+  }
+
+  // Charges for the copy that decoding the value will make, in place of the value itself.
+  Evaluated<Value> value_of(const syntax::AttributeStatement& attribute, const MemberType& type,
+                            const Evaluation& evaluation) const {
     if (stand_in != nullptr) {
       if (std::optional<Value> value = (*stand_in)(attribute, type)) return *std::move(value);
     }
-    auto value = evaluate(*attribute.value, *this);
-    // Each generated block gets a copy of its own.
-    if (value && is_generated && !budget->take_whole(*value))
-      return fail_at(*this, attribute.span(), budget->refusal());
-    return value;
+    const uint64_t before = budget.bytes();
+    auto value = evaluate(*attribute.value, evaluation);
+    if (!value) return value;
+    // Lists of targets are passed on as they are, or become smaller.
+    const bool is_copied =
+        is_generated || (type.kind != MemberKind::any && type.kind != MemberKind::custom);
+    if (is_copied) budget.release_down_to(before);
+    if (is_copied ? budget.take_bytes(unshared_size(*value).bytes) : require_size(budget, *value))
+      return value;
+    return fail_at(*this, attribute.span(), budget.refusal());
   }
 };
 
@@ -76,7 +88,7 @@ class ExpandedBody {
     Generated(const syntax::BlockStatement& content, const Evaluation& outer)
         : block(content),
           scope(&outer.scope),
-          decoding{{scope, outer.file, outer.budget}, nullptr, true} {}
+          decoding{{scope, outer.file, outer.budget, outer.quoting}, nullptr, true} {}
 
     syntax::BlockStatement block;
     std::string label;
@@ -84,9 +96,7 @@ class ExpandedBody {
     Decoding decoding;
   };
 
-  Evaluated<void> generate(const syntax::BlockStatement& block, const Decoding& decoding) {
-    const Evaluation outer{decoding.scope, decoding.file,
-                           decoding.budget != nullptr ? decoding.budget : &own_budget_};
+  Evaluated<void> generate(const syntax::BlockStatement& block, const Evaluation& outer) {
     const auto dynamic = syntax::DynamicBlock::read(block);
     if (!dynamic) return fail_at(outer, dynamic.error().span, dynamic.error().message);
     const auto collection = evaluate(*dynamic->for_each, outer);
@@ -94,16 +104,21 @@ class ExpandedBody {
     const auto elements = Elements::of(*collection);
     if (!elements)
       return std::unexpected(locate(*dynamic->for_each, *collection, elements.error(), outer));
-    if (!outer.budget->take_steps(elements->size() * block_steps))
-      return fail_at(outer, block.header_span(), outer.budget->refusal());
+    if (!outer.budget.take_steps(elements->size() * block_steps))
+      return fail_at(outer, block.header_span(), outer.budget.refusal());
     for (size_t i = 0; i < elements->size(); ++i) {
+      Value key = elements->key(i);
+      if (!outer.budget.take_bytes(sizeof(Generated) + unshared_size(key).bytes))
+        return fail_at(outer, block.header_span(), outer.budget.refusal());
       Generated& one = generated_.emplace_back(dynamic->generated, outer);
-      one.scope.set(std::string(dynamic->iterator),
-                    Value::object(Object::sorted(
-                        {{"key", elements->key(i)}, {"value", elements->value(i)}})));
+      one.scope.set(
+          std::string(dynamic->iterator),
+          Value::object(Object::sorted({{"key", std::move(key)}, {"value", elements->value(i)}})));
       if (dynamic->label != nullptr) {
         const auto label = evaluate(*dynamic->label, one.decoding);
         if (!label) return std::unexpected(label.error());
+        if (!outer.budget.take_bytes(unshared_size(*label).bytes))
+          return fail_at(outer, dynamic->label->span(), outer.budget.refusal());
         const auto decoded = decode_value(member_type<std::string>, *label, &one.label);
         if (!decoded)
           return std::unexpected(locate(*dynamic->label, *label, decoded.error(), outer));
@@ -116,7 +131,6 @@ class ExpandedBody {
 
   std::vector<ScopedStatement> statements_;
   std::list<Generated> generated_;
-  EvaluationBudget own_budget_;
 };
 
 // The statements of one body on their way into one struct.
@@ -128,6 +142,9 @@ class BodyDecoder {
   Evaluated<void> run() {
     for (const auto& [statement, decoding] : body_) {
       decoding_ = decoding;
+      // A generated block may have any number of blocks in it.
+      if (!decoding->budget.take_steps(statement->kind == syntax::StatementKind::block ? 20 : 1))
+        return fail_at(*decoding, statement->span(), decoding->budget.refusal());
       auto decoded =
           syntax::visit(*statement, [this](const auto& node) { return decode_statement(node); });
       if (!decoded) return decoded;
@@ -170,15 +187,16 @@ Evaluated<void> BodyDecoder::decode_statement(const syntax::AttributeStatement& 
     return fail_at(*decoding_, attribute.span(),
                    fmt::format("\"{}\" must be a block, but is used as an attribute", name));
   }
-  auto value = decoding_->value_of(attribute, *found.field->type);
+  const Evaluation evaluation = decoding_->masking_if(may_be_secret(*found.field));
+  auto value = decoding_->value_of(attribute, *found.field->type, evaluation);
   if (!value) return std::unexpected(std::move(value).error());
   if (decoding_->is_generated && value->is_null() && !found.field->is_guard) return {};
   seen_.push_back(found.field);
   auto decoded = decode_value(*found.field->type, *value, found.member());
   if (!decoded) {
-    return std::unexpected(locate(*attribute.value, *value, decoded.error(), *decoding_));
+    return std::unexpected(locate(*attribute.value, *value, decoded.error(), evaluation));
   }
-  if (found.field->is_guard) settle_guard(found, *attribute.value, decoding_->scope);
+  if (found.field->is_guard) settle_guard(found, *attribute.value, evaluation.scope);
   return {};
 }
 
@@ -219,12 +237,13 @@ Evaluated<void> decode_map_block(const MemberType& type, const syntax::BlockStat
     if (attribute == nullptr) {
       return fail_at(decoding, statement->span(), "nested blocks not supported here");
     }
-    auto value = decoding.value_of(*attribute, *type.element);
+    const Evaluation evaluation = decoding.masking_if(may_be_secret(type));
+    auto value = decoding.value_of(*attribute, *type.element, evaluation);
     if (!value) return std::unexpected(std::move(value).error());
     void* element = type.map->insert(member, std::string(attribute->name.name));
     auto decoded = decode_value(*type.element, *value, element);
     if (!decoded) {
-      return std::unexpected(locate(*attribute->value, *value, decoded.error(), decoding));
+      return std::unexpected(locate(*attribute->value, *value, decoded.error(), evaluation));
     }
   }
   return {};

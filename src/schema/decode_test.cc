@@ -18,7 +18,8 @@ struct Decoded {
 Decoded decode_text(std::string_view body, const Scope& scope) {
   auto file = parsed(body);
   REQUIRE(file != nullptr);
-  auto decoded = decode<Arguments>(block_of(file).body, {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  auto decoded = decode<Arguments>(block_of(file).body, {scope, "", budget});
   if (decoded) return {*std::move(decoded), ""};
   return {{}, decoded.error().to_string()};
 }
@@ -155,7 +156,8 @@ TEST_CASE("a label is given to a block that is decoded by itself") {
   auto file = parsed("sources = []");
   Rule rule;
   Variables scope;
-  CHECK(decode_into(schema_of<Rule>, block_of(file), {.scope = scope, .file = ""}, &rule));
+  EvaluationBudget budget;
+  CHECK(decode_into(schema_of<Rule>, block_of(file), {scope, "", budget}, &rule));
   CHECK(rule.label == "x");
 }
 

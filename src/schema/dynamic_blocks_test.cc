@@ -4,7 +4,6 @@
 #include "schema/check.h"
 #include "schema/decode.h"
 #include "syntax/parser.h"
-#include "values/budget.h"
 #include "values/references.h"
 
 namespace alloy {
@@ -32,7 +31,8 @@ std::string steps_of(std::string text) {
   const auto file = syntax::parse_file("f", std::move(text));
   REQUIRE(file.has_value());
   const Variables none;
-  const auto recipe = decode<Recipe>((*file)->body(), {.scope = none, .file = "f"});
+  EvaluationBudget budget;
+  const auto recipe = decode<Recipe>((*file)->body(), {none, "f", budget});
   if (!recipe) return recipe.error().message();
   std::string out = recipe->last ? "last " : "";
   for (const Step& step : recipe->steps) out += step.name + ":" + step.action + " ";
@@ -59,7 +59,7 @@ TEST_CASE("the values in generated blocks count towards the limit of size") {
   REQUIRE(file.has_value());
   const Variables none;
   EvaluationBudget budget({.bytes = 1 << 20});
-  const auto recipe = decode<Recipe>((*file)->body(), {none, "f", &budget});
+  const auto recipe = decode<Recipe>((*file)->body(), {none, "f", budget});
   REQUIRE(!recipe.has_value());
   CHECK(recipe.error().message() == "the evaluation makes more than 1 MiB of values");
 }

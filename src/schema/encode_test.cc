@@ -15,7 +15,8 @@ Arguments decoded(std::string_view body) {
   auto file = parsed(body);
   REQUIRE(file != nullptr);
   Variables scope;
-  auto arguments = decode<Arguments>(block_of(file).body, {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  auto arguments = decode<Arguments>(block_of(file).body, {scope, "", budget});
   REQUIRE(arguments);
   return *std::move(arguments);
 }

@@ -1,5 +1,7 @@
 #include "schema/hidden.h"
 
+#include <algorithm>
+
 #include "base/formats/url_credentials.h"
 #include "schema/find_field.h"
 #include "values/credential_header.h"
@@ -64,6 +66,28 @@ Value shown_value(const Field& field, const Value& value) {
 
 Value shown_value(Secrecy secrecy, const Value& value) {
   return shown_part(nullptr, secrecy, value);
+}
+
+bool may_be_secret(const Field& field) {
+  return field.secrecy == Secrecy::whole || may_be_secret(*field.type);
+}
+
+bool may_be_secret(const MemberType& type) {
+  switch (type.kind) {
+    case MemberKind::secret:
+    case MemberKind::optional_secret:
+    case MemberKind::any:
+      return true;
+    case MemberKind::list:
+    case MemberKind::map:
+    case MemberKind::optional:
+      return may_be_secret(*type.element);
+    case MemberKind::structure:
+      return std::ranges::any_of(type.schema().fields,
+                                 [](const Field& field) { return may_be_secret(field); });
+    default:
+      return false;
+  }
 }
 
 }  // namespace alloy

@@ -13,4 +13,8 @@ Value shown_value(const Field& field, const Value& value);
 // The same for a value whose field has this mark.
 Value shown_value(Secrecy secrecy, const Value& value);
 
+// Tells whether the strings that are written for a field, or for a type, may be secrets.
+bool may_be_secret(const Field& field);
+bool may_be_secret(const MemberType& type);
+
 }  // namespace alloy

@@ -349,6 +349,10 @@ Diagnosed<FilePointer> parse_block(SourcePointer source, Span span) {
   return parse(std::move(source), [](Parser& parser) { parser.parse_file(); }, span);
 }
 
+Diagnosed<FilePointer> parse_body(SourcePointer source) {
+  return parse(std::move(source), [](Parser& parser) { parser.parse_inner_statements(); });
+}
+
 Diagnosed<FilePointer> parse_expression(SourcePointer source) {
   return parse(std::move(source), [](Parser& parser) { parser.parse_single_expression(); });
 }

@@ -18,6 +18,9 @@ Diagnosed<FilePointer> parse_file(std::string name, std::string text);
 // those of the whole text.
 Diagnosed<FilePointer> parse_block(SourcePointer source, Span span);
 
+// Parses statements as they would stand inside of a block.
+Diagnosed<FilePointer> parse_body(SourcePointer source);
+
 // Parses a single expression: File::expression() of the result.
 Diagnosed<FilePointer> parse_expression(SourcePointer source);
 

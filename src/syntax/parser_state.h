@@ -22,6 +22,10 @@ class Parser {
   Parser(File& file, Diagnostics& diagnostics, Span part = {});
 
   void parse_file();
+  void parse_inner_statements() {
+    ++depth_;
+    parse_file();
+  }
   void parse_single_expression();
 
  private:

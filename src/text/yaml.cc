@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "text/evaluation_budget.h"
 #include "text/saved_text.h"
 
 namespace alloy {
@@ -72,6 +73,12 @@ Result<> resolve_merges(YamlNode& map) {
   return {};
 }
 
+Result<> charge_yaml(size_t bytes) {
+  EvaluationBudget* const budget = ThreadBudget::current();
+  if (budget == nullptr || (budget->take_bytes(bytes) && budget->take_steps(bytes / 64))) return {};
+  return fail(budget->refusal(), ErrorKind::invalid);
+}
+
 // Builds the tree from the events of the parser.
 class YamlTreeBuilder {
  public:
@@ -105,6 +112,7 @@ class YamlTreeBuilder {
 
 Result<> YamlTreeBuilder::add(const yaml_event_t& event) {
   const size_t line = event.start_mark.line + 1;
+  TRY(charge_yaml(sizeof(YamlMember) + (event.end_mark.index - event.start_mark.index)));
   switch (event.type) {
     case YAML_ALIAS_EVENT:
       return add_alias(yaml_name(event.data.alias.anchor), line);
@@ -142,7 +150,7 @@ Result<> YamlTreeBuilder::count_copy(const Measured& copied) {
   copied_bytes_ += copied.bytes;
   if (copied_bytes_ > yaml_copied_bytes_max || open_.size() + copied.height > yaml_depth_max)
     return yaml_error("document contains excessive aliasing");
-  return {};
+  return charge_yaml(copied.bytes);
 }
 
 Result<> YamlTreeBuilder::add_alias(const std::string& anchor, size_t line) {

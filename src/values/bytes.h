@@ -3,13 +3,13 @@
 
 #include <string>
 
-#include "values/value.h"
+#include "values/value_size.h"
 
 namespace alloy {
 
 // The result of decoding base64. Expressions see an array of numbers, but it can be used wherever a
 // string is needed.
-class Bytes final : public Array {
+class Bytes final : public MeasuredArray {
  public:
   explicit Bytes(std::string bytes) : bytes_(std::move(bytes)) {}
 
@@ -18,6 +18,9 @@ class Bytes final : public Array {
   size_t size() const override { return bytes_.size(); }
   Value at(size_t index) const override {
     return Value::unsigned_integer(static_cast<unsigned char>(bytes_[index]));
+  }
+  ValueSize unshared_size() const override {
+    return {.bytes = value_overhead_bytes + bytes_.size(), .depth = 1};
   }
 
  private:

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "syntax/printer.h"
-#include "values/budget.h"
 #include "values/evaluation_test.h"
 #include "values/references.h"
 #include "values/secret.h"
@@ -40,13 +39,14 @@ TEST_CASE("the new words stay usable as names") {
 }
 
 TEST_CASE("loops make lists and objects") {
-  check_results({{"[for n in [1, 2, 3] : n * 2 if n != 2]", "[2, 6]"},
-                 {"[for i, n in [7, 8] : [for n in [i, n] : n]]", "[[0, 7], [1, 8]]"},
-                 {"{for k, v in {a = 1, b = 2} : k + k => v if v > 1}", "{bb = 2}"},
-                 {"[for n in null : n]", "[]"},
-                 {"[for n in 5 : n]", "1:11: 5 should be array or object, got number"},
-                 {"{for n in [1, 1] : n => n}", "1:20: the loop makes the key \"1\" twice"},
-                 {"{for n in [1] : n = n}", "1:19: expected =>, got ="}});
+  check_results(
+      {{"[for n in [1, 2, 3] : n * 2 if n != 2]", "[2, 6]"},
+       {"[for i, n in [7, 8] : [for n in [i, n] : n]]", "[[0, 7], [1, 8]]"},
+       {"{for k, v in {a = 1, b = 2} : k + k => v if v > 1}", "{bb = 2}"},
+       {"[for n in null : n]", "[]"},
+       {"[for n in 5 : n]", "1:11: 5 should be array or object, got number"},
+       {"{for n in [1, 1] : n => n}", "1:20: the loop makes the same key for the elements 0 and 1"},
+       {"{for n in [1] : n = n}", "1:19: expected =>, got ="}});
 }
 
 TEST_CASE("both branches refer to their components, and the names of a loop to none") {
@@ -99,13 +99,101 @@ TEST_CASE("secrets stay secret through conditions, loops and functions") {
   }
 }
 
+TEST_CASE("&& and || stop early, unless the right side is wrong whatever the values are") {
+  check_results({{"[for x in [null, {a = 1}, {a = 2}] : x.a if x != null && x.a == 1]", "[1]"},
+                 {"[for x in [null, {a = 1}] : x == null || x.a == 2]", "[true, false]"},
+                 {"false && secret.a || true", "true"},
+                 {"false && 1", "1:10: 1 should be one of [bool] for binop &&, got number"}});
+}
+
+TEST_CASE("try and can hide the errors of values, but neither unknown names nor limits") {
+  check_results({{"try({a = 1}.b, [][0], 3, [][0])", "3"},
+                 {"[can({a = 1}.a), can(encoding.from_json(\"{\"))]", "[true, false]"},
+                 {"try([][0], {}.b)", "1:15: field \"b\" does not exist"},
+                 {"try(missing, 1)", "1:5: identifier \"missing\" does not exist"},
+                 {"can(1, 2)", "1:1: expected 1 args, got 2"},
+                 {"try(string.join(range(1000), string.format(\"%999999d\", 1)), 1)",
+                  "1:5: the evaluation makes more than 512 MiB of values"}});
+}
+
+TEST_CASE("the everyday functions") {
+  check_results(
+      {{"[starts_with(\"ab\", \"a\"), ends_with(\"ab\", \"a\")]", "[true, false]"},
+       {"[slice([1, 2, 3], 1, 2), slice([1], 0, 9), slice([1], 3, 2)]", "[[2], [1], []]"},
+       {"slice([1], -1, 1)", "1:12: -1 should be a whole number from 0"},
+       {"zip([1, 2], [3, 4])", "[[1, 3], [2, 4]]"},
+       {"zip([1], [])", "1:10: [] isn't as long as the first list"},
+       {"[any([]), any([false, true]), all([]), all([false, true])]", "[false, true, true, false]"},
+       {"all([null])", "1:5: an element should be bool, got null"},
+       {"sha256(\"abc\")", "\"ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad\""},
+       {"sha256(secret)", "(secret)"},
+       {"merge([{a = 1}, {a = 2, b = 3}])", "{a = 2, b = 3}"},
+       {"merge_deep({a = {b = 1}, c = {d = 1}}, {a = {e = 2}, c = 1}, {c = {f = 1}})",
+        "{a = {b = 1, e = 2}, c = {f = 1}}"},
+       {"[to_number(\"+5\"), can(to_number(\"-+5.0\"))]", "[5, false]"},
+       {"to_number(null)", "1:11: null doesn't spell a number"}});
+}
+
+TEST_CASE("functions compare as == does, and take the content of a file as a text") {
+  Variables scope;
+  scope.set("plain", encapsulate(OptionalSecret{"prod", false}));
+  scope.set("hidden", encapsulate(OptionalSecret{"prod", true}));
+  const auto result = [&](const std::string& text) { return shown(evaluate_text(text, scope)); };
+  const std::array operands = {"plain", "hidden", "to_secret(plain)", "\"prod\"", "\"dev\"", "1"};
+  for (const char* a : operands) {
+    for (const char* b : {"\"prod\"", "\"dev\"", "to_secret(plain)", "1.0"}) {
+      CAPTURE(fmt::format("{} and {}", a, b));
+      const std::string same = result(fmt::format("{} == {}", a, b));
+      CHECK(result(fmt::format("contains([{}], {})", a, b)) == same);
+      CHECK(result(fmt::format("contains([{}], {})", b, a)) == same);
+      CHECK(result(fmt::format("length(distinct([{}, {}])) == 1", a, b)) == same);
+    }
+  }
+  CHECK(result("contains([\"prod\"], plain)") == "true");
+  CHECK(result("[sort([plain, \"a\"]), max(\"a\", plain)]") == R"([["a", "prod"], "prod"])");
+  CHECK(result(R"(contains(encoding.from_base64("cHJvZC1ldQ=="), "prod"))") == "true");
+  CHECK(result(R"(contains("a", {a = 1}["b"]))") == "1:15: null should be string, got null");
+}
+
+TEST_CASE("no message quotes a secret or a value") {
+  Variables scope;
+  scope.set("from_environment", Value::string("hunter2"));
+  for (const char* text :
+       {R"(regex.match(to_secret("hunter2"), "^h"))", R"(length([to_secret(`hunter2`)][0]))",
+        R"(to_secret(["hunter2"]))", R"(to_secret("hunter2" - 1))",
+        "{for t in [1, 2] : from_environment => 1}",
+        R"(regex.match("", from_environment + "("))"}) {
+    CAPTURE(text);
+    const std::string error = evaluate_text(text, scope).error;
+    CHECK(error.starts_with("1:"));
+    CHECK(!error.contains("hunter2"));
+  }
+}
+
+TEST_CASE("long chains of texts, and joins of long lists, take linear work") {
+  const auto fits = [](std::string text) {
+    const auto file = syntax::parse_expression(syntax::make_source("", std::move(text)));
+    REQUIRE(file.has_value());
+    EvaluationBudget budget({.steps = 300'000, .bytes = 16 << 20});
+    const auto value = evaluate(*(*file)->expression(), {Variables(), "", budget});
+    return value ? shown(*value) : value.error().message();
+  };
+  std::string chain = "\"\"";
+  for (int i = 0; i < 30'000; ++i) chain += " + \"abcdefgh\"";
+  CHECK(fits("length(" + chain + ")") == "240000");
+  CHECK(fits("[for l in [[for i in range(3000) : {id = i}]] : "
+             "length(array.combine_maps(l, l, [\"id\"]))]") == "[3000]");
+  // What a loop only makes on the way is no longer counted.
+  CHECK(fits("length([for i in range(20) : 1 if range(100000) != []])") == "20");
+}
+
 TEST_CASE("an evaluation ends at its limits of steps and size") {
   const auto refusal = [](std::string text) {
     const auto file = syntax::parse_expression(syntax::make_source("", std::move(text)));
     REQUIRE(file.has_value());
     EvaluationBudget budget({.steps = 10'000, .bytes = 1 << 20});
     const Variables none;
-    const auto value = evaluate(*(*file)->expression(), {none, "", &budget});
+    const auto value = evaluate(*(*file)->expression(), {none, "", budget});
     return value ? "" : value.error().message();
   };
   CHECK(refusal("[for a in range(50) : [for b in range(50) : 1]]") == "");
@@ -162,7 +250,8 @@ TEST_CASE("formatting keeps the value and the comments of random conditions and 
     const auto file = syntax::parse_file("", text);
     REQUIRE(file.has_value());
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*(*file)->body().front());
-    const auto value = evaluate(*attribute->value, {.scope = scope, .file = ""});
+    EvaluationBudget budget;
+    const auto value = evaluate(*attribute->value, {scope, "", budget});
     REQUIRE(value.has_value());
     return shown(*value);
   };

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <span>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
 #include <fmt/format.h>
@@ -11,53 +11,19 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "syntax/literal.h"
-#include "values/budget.h"
+#include "syntax/parts.h"
+#include "values/access_chain.h"
 #include "values/convert.h"
 #include "values/elements.h"
 #include "values/function.h"
 #include "values/operators.h"
 #include "values/stdlib.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
 
 using syntax::Expression;
-
-// The nodes of a chain of accesses: those of a, a.b and a.b.c for a.b.c. The common short ones need
-// no memory of their own.
-class Chain {
- public:
-  explicit Chain(const syntax::AccessExpression& last) {
-    size_ = 1;
-    for (const auto* node = &last; node != nullptr;) {
-      const Expression* inner = node->value;
-      ++size_;
-      node = syntax::as<syntax::AccessExpression>(*inner);
-    }
-    if (size_ > small_.size()) large_.resize(size_);
-    const Expression* node = &last;
-    for (size_t i = size_; i-- > 0;) {
-      nodes()[i] = node;
-      if (const auto* access = syntax::as<syntax::AccessExpression>(*node)) node = access->value;
-    }
-  }
-
-  size_t size() const { return size_; }
-  const Expression& operator[](size_t index) const {
-    return *(large_.empty() ? small_[index] : large_[index]);
-  }
-  // Returns an identifier other than the first one.
-  const syntax::Identifier& name(size_t index) const {
-    return static_cast<const syntax::AccessExpression&>((*this)[index]).name;
-  }
-
- private:
-  const Expression** nodes() { return large_.empty() ? small_.data() : large_.data(); }
-
-  size_t size_ = 0;
-  std::array<const Expression*, 12> small_{};
-  std::vector<const Expression*> large_;
-};
 
 // Tells whether Grafana Alloy confuses two operands and reports the second one although the first
 // is wrong. It identifies small values only by their content.
@@ -72,11 +38,20 @@ bool are_confused(const Value& left, const Value& right) {
   return a.kind() == NumberKind::integer && b.kind() == a.kind() && a == b && a.as_unsigned() < 256;
 }
 
+// Tells whether an expression has a name in it, and charges for looking.
+bool has_name(const Expression& expression, EvaluationBudget& budget) {
+  if (expression.kind == syntax::ExpressionKind::identifier) return true;
+  const auto parts = syntax::parts_of(expression);
+  return !budget.take_steps(parts.size() / 4) ||
+         std::ranges::any_of(parts, [&](const auto* part) { return has_name(*part, budget); });
+}
+
 // The names of a loop, for one element after the other.
 class LoopScope final : public Scope {
  public:
-  LoopScope(const syntax::LoopExpression& loop, const Elements& elements, const Scope& outer)
-      : loop_(loop), elements_(elements), outer_(outer) {}
+  LoopScope(const syntax::LoopExpression& loop, const Elements& elements, const Scope& outer,
+            EvaluationBudget& budget)
+      : loop_(loop), elements_(elements), outer_(outer), budget_(budget) {}
 
   void move_to(size_t index) {
     index_ = index;
@@ -84,23 +59,31 @@ class LoopScope final : public Scope {
   }
   Found resolve(std::span<const std::string_view> path) const override {
     if (path.front() == loop_.value_name.name) return {value_, 1};
-    if (path.front() == loop_.key_name.name) return {elements_.key(index_), 1};
-    return outer_.resolve(path);
+    if (path.front() != loop_.key_name.name) return outer_.resolve(path);
+    Value key = elements_.key(index_);
+    budget_.take_bytes(unshared_size(key).bytes);
+    return {std::move(key), 1};
   }
 
  private:
   const syntax::LoopExpression& loop_;
   const Elements& elements_;
   const Scope& outer_;
+  EvaluationBudget& budget_;
   size_t index_ = 0;
   Value value_;
 };
 
 class Evaluator {
  public:
-  explicit Evaluator(const Evaluation& evaluation) : evaluation_(evaluation) {}
+  // `is_fatal` is set by mistakes that `try` and `can` must not hide.
+  Evaluator(const Evaluation& evaluation, bool& is_fatal)
+      : evaluation_(evaluation), budget_(evaluation.budget), is_fatal_(is_fatal) {}
 
-  Evaluated<Value> operator()(const syntax::LiteralExpression& node) { return literal_value(node); }
+  Evaluated<Value> operator()(const syntax::LiteralExpression& node) {
+    if (!budget_.take_bytes(node.text.size() + value_overhead_bytes)) return refuse(node);
+    return literal_value(node);
+  }
   Evaluated<Value> operator()(const syntax::ParenExpression& node) { return run(*node.inner); }
   Evaluated<Value> operator()(const syntax::IdentifierExpression& node);
   Evaluated<Value> operator()(const syntax::AccessExpression& node);
@@ -117,21 +100,35 @@ class Evaluator {
   }
   Evaluated<Value> operator()(const syntax::LoopExpression& node);
 
+  // Of all that the parts of an expression have made, only its value stays in memory.
   Evaluated<Value> run(const Expression& node) {
-    if (evaluation_.budget != nullptr && !evaluation_.budget->take_steps(1)) return refuse(node);
-    return syntax::visit(node, *this);
+    if (!budget_.take_steps(1)) return refuse(node);
+    const uint64_t before = budget_.bytes();
+    Evaluated<Value> value = syntax::visit(node, *this);
+    if (budget_.is_spent()) return is_fatal_ && !value ? std::move(value) : refuse(node);
+    if (budget_.bytes() > before)
+      budget_.release_down_to(before + (value ? unshared_size(*value).bytes : 0));
+    return value;
   }
 
  private:
+  using Steps = std::span<const syntax::BinaryExpression* const>;
+  using KeyPlaces = std::unordered_map<std::string, size_t>;
+
   Evaluated<bool> run_condition(const Expression& node);
-  Evaluated<std::string> run_key(const Expression& node, std::unordered_set<std::string>& seen);
-  // Counts a result of an operator or function.
-  Evaluated<Value> counted(Value value, const Expression& node) {
-    if (evaluation_.budget == nullptr || evaluation_.budget->take_outermost(value)) return value;
-    return refuse(node);
-  }
+  Evaluated<std::string> run_key(const Expression& node, size_t index, KeyPlaces& seen);
+  Evaluated<std::vector<Value>> run_arguments(const syntax::CallExpression& node,
+                                              Function::Arguments how);
+  Evaluated<std::vector<Value>> run_until_valid(const syntax::CallExpression& node,
+                                                Function::Arguments how);
+  std::unexpected<EvaluationError> fail_call(const syntax::CallExpression& node,
+                                             std::span<const Value> arguments, CallError error);
+  Evaluated<Value> apply(const Value& left, const syntax::BinaryExpression& step,
+                         const Value& right);
+  Evaluated<Value> join_texts(const Value& left, Value right, Steps& steps);
   std::unexpected<EvaluationError> refuse(const Expression& node) {
-    return fail_in(node.span(), evaluation_.budget->refusal());
+    is_fatal_ = true;
+    return fail_in(node.span(), budget_.refusal());
   }
   std::unexpected<EvaluationError> fail_at(const Expression& node, const ValueError& error) {
     return std::unexpected(locate(node, error.part, error, evaluation_));
@@ -148,12 +145,15 @@ class Evaluator {
   Evaluated<Value> index_object(const Object& object, const Value& index, const Expression& node);
 
   const Evaluation& evaluation_;
+  EvaluationBudget& budget_;
+  bool& is_fatal_;
 };
 
 // The value of the longest prefix of a path that a scope knows. The path starts with the identifier
 // `first`; `taken` becomes the length of the prefix.
 Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, const Expression& first,
                                     size_t& taken) {
+  budget_.take_steps(path.back().size() / EvaluationBudget::bytes_per_step);
   Scope::Found found = evaluation_.scope.resolve(path);
   if (found.names > 0) {
     taken = found.names;
@@ -161,6 +161,7 @@ Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, cons
   }
   taken = 1;
   if (const Value* standard = find_standard(path.front())) return *standard;
+  is_fatal_ = true;
   return fail_in(first.span(), fmt::format("identifier {} does not exist", quote(path.front())));
 }
 
@@ -190,7 +191,8 @@ Evaluated<Value> Evaluator::member(const Value& value, const Expression& node,
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::AccessExpression& node) {
-  Chain chain(node);
+  AccessChain chain(node);
+  budget_.take_steps(chain.size() / 8);
   Evaluated<Value> value = Value();
   size_t taken = 1;
   if (const auto* first = syntax::as<syntax::IdentifierExpression>(chain[0])) {
@@ -212,6 +214,7 @@ Evaluated<Value> Evaluator::operator()(const syntax::AccessExpression& node) {
 Evaluated<Value> Evaluator::index_object(const Object& object, const Value& index,
                                          const Expression& node) {
   if (!index.is_string()) return fail_at(node, ValueError::wrong_type(index, ValueType::string));
+  take_reading(budget_, index);
   const Value* found = object.find(index.as_string());
   return found == nullptr ? Value() : *found;
 }
@@ -246,27 +249,77 @@ Evaluated<Value> Evaluator::operator()(const syntax::IndexExpression& node) {
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::ArrayExpression& node) {
-  std::vector<Value> elements;
-  elements.reserve(node.elements.size());
+  ListBuilder list(budget_);
   for (const Expression* element : node.elements) {
     auto value = run(*element);
     if (!value) return value;
-    elements.push_back(*std::move(value));
+    if (!list.add(*std::move(value))) return refuse(node);
   }
-  return Value::array(std::move(elements));
+  return list.finish().value();
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::ObjectExpression& node) {
-  std::vector<Object::Member> members;
-  members.reserve(node.fields.size());
+  ObjectBuilder object(budget_);
   for (const syntax::ObjectField& field : node.fields) {
     auto value = run(*field.value);
     if (!value) return value;
     // The key "" keeps its quotes, as in Grafana Alloy.
-    bool is_empty = field.quoted && field.name.name.empty();
-    members.push_back({is_empty ? "\"\"" : std::string(field.name.name), *std::move(value)});
+    const bool is_empty = field.quoted && field.name.name.empty();
+    if (!object.add(is_empty ? "\"\"" : field.name.name, *std::move(value))) return refuse(node);
   }
-  return Value::object(Object::sorted(std::move(members)));
+  return object.finish().value();
+}
+
+Evaluated<std::vector<Value>> Evaluator::run_until_valid(const syntax::CallExpression& node,
+                                                         Function::Arguments how) {
+  const bool takes_one = how == Function::Arguments::only_one_if_valid;
+  if (node.arguments.empty() || (takes_one && node.arguments.size() > 1)) {
+    is_fatal_ = true;
+    return fail_in(node.span(), fmt::format("expected {}1 args, got {}",
+                                            takes_one ? "" : "at least ", node.arguments.size()));
+  }
+  for (const Expression* const& argument : node.arguments) {
+    auto value = run(*argument);
+    if (value) return std::vector{*std::move(value)};
+    // The message, which may quote the whole argument, has been made in vain.
+    if (!budget_.take_steps(20 + argument->end.offset - argument->start.offset) && !is_fatal_)
+      return refuse(node);
+    if (is_fatal_ || (!takes_one && &argument == &node.arguments.back()))
+      return std::unexpected(std::move(value).error());
+  }
+  return std::vector<Value>();
+}
+
+Evaluated<std::vector<Value>> Evaluator::run_arguments(const syntax::CallExpression& node,
+                                                       Function::Arguments how) {
+  if (how == Function::Arguments::first_valid || how == Function::Arguments::only_one_if_valid)
+    return run_until_valid(node, how);
+  std::vector<Value> arguments;
+  arguments.reserve(node.arguments.size());
+  for (const Expression* argument : node.arguments) {
+    auto value = run(*argument);
+    if (!value) return std::unexpected(std::move(value).error());
+    if (!take_reading(budget_, *value)) return refuse(node);
+    arguments.push_back(*std::move(value));
+  }
+  return arguments;
+}
+
+std::unexpected<EvaluationError> Evaluator::fail_call(const syntax::CallExpression& node,
+                                                      std::span<const Value> arguments,
+                                                      CallError error) {
+  if (error.is_plain) {
+    is_fatal_ = true;
+    return std::unexpected(EvaluationError::whole(std::move(error.error.message)));
+  }
+  if (!error.argument) return fail_at(*node.value, error.error);
+  const Expression& argument = *node.arguments[*error.argument];
+  const Value& value = arguments[*error.argument];
+  EvaluationError located = locate_argument(argument, value, error.error, evaluation_);
+  if (located.diagnostic().range.start.valid() || !error.has_place_for_null)
+    return std::unexpected(std::move(located));
+  return fail_in(argument.span(), fmt::format("{} {}", value.is_null() ? "null" : "an element",
+                                              error.error.predicate()));
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::CallExpression& node) {
@@ -275,27 +328,18 @@ Evaluated<Value> Evaluator::operator()(const syntax::CallExpression& node) {
   if (!function->is_function()) {
     return fail_at(*node.value, ValueError::wrong_type(*function, ValueType::function));
   }
-  std::vector<Value> arguments;
-  arguments.reserve(node.arguments.size());
-  for (const Expression* argument : node.arguments) {
-    auto value = run(*argument);
-    if (!value) return value;
-    if (evaluation_.budget != nullptr && !evaluation_.budget->take_argument(*value))
-      return refuse(node);
-    arguments.push_back(*std::move(value));
-  }
-  CallResult result = function->as_function()->call(arguments);
-  if (result) return counted(*std::move(result), node);
-  CallError& error = result.error();
-  if (error.is_plain) {
-    return std::unexpected(EvaluationError::whole(std::move(error.error.message)));
-  }
-  if (error.argument) {
-    return std::unexpected(locate_argument(*node.arguments[*error.argument],
-                                           arguments[*error.argument], error.error, evaluation_));
-  }
-  error.error.part = *function;
-  return fail_at(*node.value, error.error);
+  const Function::Arguments how = function->as_function()->arguments();
+  Evaluation of_arguments = evaluation_;
+  if (how == Function::Arguments::all_but_never_shown) of_arguments.quoting = Quoting::masked;
+  Evaluator inside(of_arguments, is_fatal_);
+  const auto arguments = inside.run_arguments(node, how);
+  if (!arguments) return std::unexpected(arguments.error());
+  CallResult result = function->as_function()->call(*arguments, budget_);
+  if (budget_.is_spent() || (result && !require_size(budget_, result->value())))
+    return refuse(node);
+  if (result) return result->value();
+  if (!result.error().argument) result.error().error.part = *function;
+  return inside.fail_call(node, *arguments, std::move(result).error());
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::UnaryExpression& node) {
@@ -306,20 +350,53 @@ Evaluated<Value> Evaluator::operator()(const syntax::UnaryExpression& node) {
   return *std::move(result);
 }
 
+Evaluated<Value> Evaluator::apply(const Value& left, const syntax::BinaryExpression& step,
+                                  const Value& right) {
+  if (!take_operation(budget_, left, step.operation, right)) return refuse(step);
+  auto result = apply_binary(left, step.operation, right);
+  if (result) return *std::move(result);
+  const bool is_left =
+      result.error().operand == OperandError::Operand::left && !are_confused(left, right);
+  return fail_at(is_left ? *step.left : *step.right, result.error().error);
+}
+
+// Appends texts for as long as the steps add them, so that a long chain takes linear time. `right`
+// is the operand of the first step, and the last step that was done stays in front.
+Evaluated<Value> Evaluator::join_texts(const Value& left, Value right, Steps& steps) {
+  TextBuilder text(budget_);
+  text.append(left.as_string());
+  while (right.is_string()) {
+    if (!text.append(right.as_string())) return refuse(*steps.front());
+    if (steps.size() == 1 || steps[1]->operation != syntax::TokenKind::plus)
+      return text.finish().value();
+    steps = steps.subspan(1);
+    auto next = run(*steps.front()->right);
+    if (!next) return next;
+    right = *std::move(next);
+  }
+  const Value joined = text.finish().value();
+  return budget_.is_spent() ? refuse(*steps.front()) : apply(joined, *steps.front(), right);
+}
+
 Evaluated<Value> Evaluator::operator()(const syntax::BinaryExpression& node) {
+  using syntax::TokenKind;
   const auto chain = syntax::chain_of(node);
+  const uint64_t before = budget_.bytes();
+  budget_.take_steps(chain.size() / 8);
   auto left = run(*chain.front()->left);
-  for (const syntax::BinaryExpression* step : chain) {
-    if (!left) return left;
-    auto right = run(*step->right);
+  for (Steps steps = chain; left && !steps.empty(); steps = steps.subspan(1)) {
+    const syntax::BinaryExpression& step = *steps.front();
+    const bool is_decided =
+        left->is_boolean() &&
+        step.operation == (left->as_boolean() ? TokenKind::logical_or : TokenKind::logical_and);
+    // An operand without names is wrong whatever the values are, so it is still reported.
+    if (is_decided && has_name(*step.right, budget_)) continue;
+    auto right = run(*step.right);
     if (!right) return right;
-    auto result = apply_binary(*left, step->operation, *right);
-    if (!result) {
-      const bool is_left =
-          result.error().operand == OperandError::Operand::left && !are_confused(*left, *right);
-      return fail_at(is_left ? *step->left : *step->right, result.error().error);
-    }
-    left = counted(*std::move(result), *step);
+    left = step.operation == TokenKind::plus && left->is_string()
+               ? join_texts(*left, *std::move(right), steps)
+               : apply(*left, step, *right);
+    if (left) budget_.release_down_to(before + unshared_size(*left).bytes);
   }
   return left;
 }
@@ -333,16 +410,18 @@ Evaluated<bool> Evaluator::run_condition(const Expression& node) {
                  fmt::format("a condition should be bool, got {}", name_of(value->type())));
 }
 
-Evaluated<std::string> Evaluator::run_key(const Expression& node,
-                                          std::unordered_set<std::string>& seen) {
+// The message doesn't quote a key, since it may come from the environment.
+Evaluated<std::string> Evaluator::run_key(const Expression& node, size_t index, KeyPlaces& seen) {
   const auto value = run(node);
   if (!value) return std::unexpected(value.error());
   if (value->is_null()) return fail_in(node.span(), "a key should be string, got null");
+  if (!budget_.take_bytes(unshared_size(*value).bytes)) return refuse(node);
   auto key = to_text(*value);
   if (!key) return fail_at(node, key.error());
-  if (!evaluation_.budget->take_outermost(*value)) return refuse(node);
-  if (seen.insert(*key).second) return *std::move(key);
-  return fail_in(node.span(), fmt::format("the loop makes the key {} twice", quote(*key)));
+  const auto [first, is_new] = seen.try_emplace(*key, index);
+  if (is_new) return *std::move(key);
+  return fail_in(node.span(), fmt::format("the loop makes the same key for the elements {} and {}",
+                                          first->second, index));
 }
 
 Evaluated<Value> Evaluator::operator()(const syntax::LoopExpression& node) {
@@ -350,14 +429,13 @@ Evaluated<Value> Evaluator::operator()(const syntax::LoopExpression& node) {
   if (!collection) return collection;
   const auto elements = Elements::of(*collection);
   if (!elements) return fail_at(*node.collection, elements.error());
-  EvaluationBudget own_budget;
-  LoopScope scope(node, *elements, evaluation_.scope);
-  const Evaluation inside{scope, evaluation_.file,
-                          evaluation_.budget != nullptr ? evaluation_.budget : &own_budget};
-  Evaluator body(inside);
-  std::vector<Value> list;
-  std::vector<Object::Member> members;
-  std::unordered_set<std::string> keys;
+  LoopScope scope(node, *elements, evaluation_.scope, budget_);
+  const Evaluation inside{scope, evaluation_.file, budget_, evaluation_.quoting};
+  Evaluator body(inside, is_fatal_);
+  ListBuilder list(budget_);
+  ObjectBuilder object(budget_);
+  KeyPlaces keys;
+  uint64_t member_bytes = 0;
   for (size_t i = 0; i < elements->size(); ++i) {
     scope.move_to(i);
     if (node.condition != nullptr) {
@@ -367,24 +445,25 @@ Evaluated<Value> Evaluator::operator()(const syntax::LoopExpression& node) {
     }
     auto value = body.run(*node.value);
     if (!value) return value;
-    if (!inside.budget->take_whole(*value)) return body.refuse(node);
     if (node.key == nullptr) {
-      list.push_back(*std::move(value));
+      if (!list.add(*std::move(value))) return refuse(node);
       continue;
     }
-    auto key = body.run_key(*node.key, keys);
+    const auto key = body.run_key(*node.key, i, keys);
     if (!key) return std::unexpected(key.error());
-    members.push_back({*std::move(key), *std::move(value)});
+    member_bytes += unshared_size(*value).bytes;
+    if (!budget_.require_size(member_bytes, 0) || !object.add(*key, *std::move(value)))
+      return refuse(node);
   }
-  return body.counted(node.key == nullptr ? Value::array(std::move(list))
-                                          : Value::object(Object::sorted(std::move(members))),
-                      node);
+  return (node.key == nullptr ? list.finish() : object.finish()).value();
 }
 
 }  // namespace
 
 Evaluated<Value> evaluate(const Expression& expression, const Evaluation& evaluation) {
-  return Evaluator(evaluation).run(expression);
+  const ThreadBudget charged(&evaluation.budget);
+  bool is_fatal = false;
+  return Evaluator(evaluation, is_fatal).run(expression);
 }
 
 Evaluated<Value> literal_value(const syntax::LiteralExpression& literal) {

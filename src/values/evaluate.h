@@ -7,20 +7,22 @@
 
 #include "syntax/ast.h"
 #include "syntax/diagnostics.h"
+#include "text/evaluation_budget.h"
 #include "values/scope.h"
 #include "values/value.h"
 #include "values/value_error.h"
 
 namespace alloy {
 
-class EvaluationBudget;
+// Says whether messages may quote the strings of an expression.
+enum class Quoting : unsigned char { shown, masked };
 
 // The context of an evaluation.
 struct Evaluation {
   const Scope& scope;
   std::string_view file;  // The name of the text, for ranges.
-  // Null outside of loops, generated blocks and local values: the text limits the work there.
-  EvaluationBudget* budget = nullptr;
+  EvaluationBudget& budget;
+  Quoting quoting = Quoting::shown;
 };
 
 // The reason why a block or expression could not be evaluated: an error with a position, or one
@@ -55,7 +57,7 @@ class EvaluationError {
 template <class T>
 using Evaluated = std::expected<T, EvaluationError>;
 
-// The value of an expression.
+// The value of an expression. It is never larger or deeper than the budget allows.
 Evaluated<Value> evaluate(const syntax::Expression& expression, const Evaluation& evaluation);
 
 // The diagnostic for a value that came from an expression and does not fit where it is used: points

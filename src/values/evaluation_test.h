@@ -19,7 +19,8 @@ struct TestResult {
 inline TestResult evaluate_text(std::string_view text, const Scope& scope) {
   auto file = syntax::parse_expression(syntax::make_source("", std::string(text)));
   if (!file) return {{}, file.error().to_string()};
-  auto value = evaluate(*(*file)->expression(), {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  auto value = evaluate(*(*file)->expression(), {scope, "", budget});
   return value ? TestResult{*std::move(value), ""} : TestResult{{}, value.error().to_string()};
 }
 

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "syntax/masked_strings.h"
 #include "syntax/printer.h"
 #include "values/evaluate.h"
 
@@ -109,7 +110,9 @@ EvaluationError locate(Walk walk, const ValueError& error, const Evaluation& eva
   syntax::Diagnostic diagnostic;
   std::string text = walk.steps();
   if (const Expression* node = walk.node()) {
-    text = syntax::print(*node) + text;
+    const std::string written = syntax::print(*node);
+    const bool is_masked = evaluation.quoting == Quoting::masked || written.contains("to_secret");
+    text = (is_masked ? syntax::mask_strings(written) : written) + text;
     diagnostic.range = {std::string(evaluation.file), node->start, node->end};
   }
   diagnostic.message = fmt::format("{} {}", text, error.predicate());

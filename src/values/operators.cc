@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "values/secret.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
@@ -214,13 +215,35 @@ ValueError not_accepted(const Operands& operands, TokenKind operation, const Val
 
 }  // namespace
 
+bool take_operation(EvaluationBudget& budget, const Value& left, TokenKind operation,
+                    const Value& right) {
+  if (left.is_number() || left.is_boolean()) return true;
+  if (operation == TokenKind::equal || operation == TokenKind::not_equal)
+    return take_comparison(budget, left, right);
+  if (left.is_array() || left.is_object() || right.is_array() || right.is_object()) return true;
+  return budget.take_bytes(unshared_size(left).bytes + unshared_size(right).bytes);
+}
+
+bool are_equal(const Value& original_left, const Value& original_right) {
+  if (!original_left.is_capsule() && !original_right.is_capsule())
+    return equal(original_left, original_right);
+  // Unwrapping copies the texts, which would be wasted on texts of different lengths.
+  if (unshared_size(original_left).bytes != unshared_size(original_right).bytes) return false;
+  Value left = original_left;
+  Value right = original_right;
+  unwrap_secrets(left, right);
+  return equal(left, right);
+}
+
 std::expected<Value, OperandError> apply_binary(const Value& original_left, TokenKind operation,
                                                 const Value& original_right) {
+  if (operation == TokenKind::equal || operation == TokenKind::not_equal) {
+    return Value::boolean(are_equal(original_left, original_right) ==
+                          (operation == TokenKind::equal));
+  }
   Value left = original_left;
   Value right = original_right;
   if (left.is_capsule() || right.is_capsule()) unwrap_secrets(left, right);
-  if (operation == TokenKind::equal) return Value::boolean(equal(left, right));
-  if (operation == TokenKind::not_equal) return Value::boolean(!equal(left, right));
 
   Operands operands = operands_of(operation);
   if (!operands.accept(left.type())) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "syntax/token.h"
+#include "text/evaluation_budget.h"
 #include "values/value_error.h"
 
 namespace alloy {
@@ -14,6 +15,14 @@ struct OperandError {
   Operand operand = Operand::left;
 };
 
+// Compares as `==` does: unlike for equal(), a secret and a text can be the same.
+bool are_equal(const Value& left, const Value& right);
+
+// Charges for an operator before it is applied.
+bool take_operation(EvaluationBudget& budget, const Value& left, syntax::TokenKind operation,
+                    const Value& right);
+
+// The caller has charged for the operation, or its operands are literals.
 std::expected<Value, OperandError> apply_binary(const Value& left, syntax::TokenKind operation,
                                                 const Value& right);
 Converted<Value> apply_unary(syntax::TokenKind operation, const Value& operand);

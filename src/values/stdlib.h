@@ -21,6 +21,8 @@ const Value* find_standard(std::string_view name);
 bool is_deprecated_standard(std::string_view name);
 // Tells whether the top-level name is one that Grafana Alloy doesn't have.
 bool is_added_standard(std::string_view name);
+// Tells whether the top-level name tells something about the machine, which clients must not see.
+bool is_standard_of_machine(std::string_view name);
 // Tells whether a component that begins with this name is warned of, as Grafana Alloy does.
 bool warns_of_shadowing(std::string_view name);
 // Tells whether the dotted name ("array.group_by") requires the experimental stability level.

@@ -7,20 +7,35 @@
 
 #include "base/text.h"
 #include "values/secret.h"
+#include "values/value_size.h"
 
 namespace alloy {
 namespace {
 
+// Adds an element or a member to the size of what holds it. Sums that don't wrap around stay too
+// large for every budget.
+void add_part(ValueSize& whole, uint64_t own_bytes, const Value& part) {
+  const ValueSize size = unshared_size(part);
+  whole.bytes = std::min(whole.bytes + own_bytes + size.bytes, uint64_t{1} << 60);
+  whole.depth = std::max(whole.depth, size.depth + 1);
+}
+
+constexpr ValueSize empty_collection_size = {.bytes = value_overhead_bytes, .depth = 1};
+
 // An array of values that an expression or a function made.
-class PlainArray final : public Array {
+class PlainArray final : public MeasuredArray {
  public:
-  explicit PlainArray(std::vector<Value> elements) : elements_(std::move(elements)) {}
+  explicit PlainArray(std::vector<Value> elements) : elements_(std::move(elements)) {
+    for (const Value& element : elements_) add_part(unshared_size_, sizeof(Value), element);
+  }
 
   size_t size() const override { return elements_.size(); }
   Value at(size_t index) const override { return elements_[index]; }
+  ValueSize unshared_size() const override { return unshared_size_; }
 
  private:
   std::vector<Value> elements_;
+  ValueSize unshared_size_ = empty_collection_size;
 };
 
 bool equal_arrays(const Array& left, const Array& right) {
@@ -116,6 +131,12 @@ bool equal(const Value& left, const Value& right) {
 ArrayPointer Array::concatenate(std::span<const ArrayPointer>) const { return nullptr; }
 
 std::optional<bool> Array::equals(const Array&) const { return std::nullopt; }
+
+Object::Object(std::vector<Member> members, bool is_sorted)
+    : members_(std::move(members)), is_sorted_(is_sorted), unshared_size_(empty_collection_size) {
+  for (const Member& member : members_)
+    add_part(unshared_size_, sizeof(Member) + member.key.size(), member.value);
+}
 
 ObjectPointer Object::sorted(std::vector<Member> members) {
   std::vector<size_t> order(members.size());

@@ -45,6 +45,12 @@ enum class ValueType : unsigned char {
 // As diagnostics and the API spell it: "bool", "number", …
 std::string_view name_of(ValueType type);
 
+// The size of a value as if it shared nothing; see value_size.h.
+struct ValueSize {
+  uint64_t bytes = 0;
+  uint64_t depth = 0;
+};
+
 class Value {
  public:
   // The null value.
@@ -137,15 +143,16 @@ class Object {
 
   std::span<const Member> members() const { return members_; }
   size_t size() const { return members_.size(); }
+  ValueSize unshared_size() const { return unshared_size_; }
   // Returns the value for the key, or null.
   const Value* find(std::string_view key) const;
 
  private:
-  Object(std::vector<Member> members, bool is_sorted)
-      : members_(std::move(members)), is_sorted_(is_sorted) {}
+  Object(std::vector<Member> members, bool is_sorted);
 
   std::vector<Member> members_;
   bool is_sorted_;
+  ValueSize unshared_size_;
 };
 
 }  // namespace alloy

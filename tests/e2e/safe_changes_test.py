@@ -414,7 +414,9 @@ class Plan(WithWaitingLines):
         self.alloy = self.enter(Alloy(self.folder, ""))
         scrape = 'prometheus.scrape "s" {\ntargets = []\nforward_to = []\nscrape_interval = %s\n}\n'
         self.assertIn('invalid duration "SOON"', self.plan(scrape % 'string.to_upper("soon")')[1])
-        for unknown in ("constants.hostname", 'string.format("%s", "soon")', '[for a in ["soon"] : a][0]'):
+        for known in ('string.format("%s", "soon")', '[for a in ["soon"] : a][0]'):
+            self.assertIn('invalid duration "soon"', self.plan(scrape % known)[1])
+        for unknown in ("constants.hostname", 'sys.env("HOME")'):
             self.assertEqual(self.plan(scrape % unknown)[0], 0, unknown)
         # Each of these loops would take a second.
         numbers = list(range(200))

@@ -96,7 +96,8 @@ Answer evaluate_and_spell(std::string text) {
   const auto file = parse_expression(make_source("", std::move(text)));
   if (!file) return {"errors", file.error().summary()};
   const Variables scope;
-  const auto value = evaluate(*(*file)->expression(), {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  const auto value = evaluate(*(*file)->expression(), {scope, "", budget});
   if (!value) return {"errors", value.error().to_string()};
   return {"ok", spell(*value)};
 }

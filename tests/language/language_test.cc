@@ -63,7 +63,8 @@ Value value_of(std::string_view text) {
   const auto file = syntax::parse_expression(syntax::make_source("", std::string(text)));
   REQUIRE(file.has_value());
   const Variables scope;
-  auto value = evaluate(*(*file)->expression(), {.scope = scope, .file = ""});
+  EvaluationBudget budget;
+  auto value = evaluate(*(*file)->expression(), {scope, "", budget});
   REQUIRE_MESSAGE(value.has_value(), value.error().to_string());
   return *value;
 }

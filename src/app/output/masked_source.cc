@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/formats/url_credentials.h"
+#include "schema/hidden.h"
 #include "syntax/parser.h"
 #include "syntax/parts.h"
 #include "syntax/printer.h"
@@ -25,30 +26,6 @@ void find_strings(const Expression& expression, std::vector<Span>& found) {
   if (literal != nullptr && literal->literal_kind == syntax::TokenKind::string)
     found.push_back(literal->span());
   for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
-}
-
-bool may_be_secret(const MemberType& type);
-
-bool may_be_secret(const Field& field) {
-  return field.secrecy == Secrecy::whole || may_be_secret(*field.type);
-}
-
-bool may_be_secret(const MemberType& type) {
-  switch (type.kind) {
-    case MemberKind::secret:
-    case MemberKind::optional_secret:
-    case MemberKind::any:
-      return true;
-    case MemberKind::list:
-    case MemberKind::map:
-    case MemberKind::optional:
-      return may_be_secret(*type.element);
-    case MemberKind::structure:
-      return std::ranges::any_of(type.schema().fields,
-                                 [](const Field& field) { return may_be_secret(field); });
-    default:
-      return false;
-  }
 }
 
 // The struct that blocks of this type are.
@@ -106,7 +83,12 @@ class Masker {
     std::vector<std::pair<Span, Secrecy>> all;
     for (const Span& span : found_) all.emplace_back(span, Secrecy::whole);
     for (const Span& span : urls_) all.emplace_back(span, Secrecy::url);
-    std::ranges::sort(all, std::greater(), [](const auto& one) { return one.first.start.offset; });
+    // A string that was found twice is masked as a whole.
+    const auto offset = [](const auto& one) { return one.first.start.offset; };
+    std::ranges::sort(all, std::greater(), [&](const auto& one) {
+      return std::pair(offset(one), one.second == Secrecy::whole);
+    });
+    all.erase(std::ranges::unique(all, {}, offset).begin(), all.end());
     for (const auto& [span, secrecy] : all) {
       const size_t size = span.end.offset + 1 - span.start.offset;
       const std::string secret = text.substr(span.start.offset, size);
@@ -139,6 +121,7 @@ class Masker {
         } else if (attribute->name.name == "headers") {
           mask_headers(*attribute->value);
         }
+        mask_declared_secrets(*attribute->value);
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, block->name) : nullptr;
         const bool is_known = field != nullptr && field->secrecy == Secrecy::none;
@@ -148,6 +131,13 @@ class Masker {
   }
 
   void mask(const Expression& expression) { find_strings(expression, found_); }
+
+  void mask_declared_secrets(const Expression& expression) {
+    const auto* call = syntax::as<syntax::CallExpression>(expression);
+    const auto* name = call ? syntax::as<syntax::IdentifierExpression>(*call->value) : nullptr;
+    if (name != nullptr && name->identifier.name == "to_secret") return mask(expression);
+    for (const Expression* part : syntax::parts_of(expression)) mask_declared_secrets(*part);
+  }
 
   // Any part of a URL that is put together may be its password or key.
   void mask_url(const Expression& expression) {

@@ -41,15 +41,9 @@ void write_diagnostics(JsonWriter& json, const syntax::Diagnostics& diagnostics)
 
 }  // namespace
 
-ConfigurationApi::ConfigurationApi(
-    Clock& clock, AnyExecutor blocking, FindSchema find_schema,
-    std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge,
-    const ScrapedTargets& targets)
-    : clock_(clock),
-      blocking_(std::move(blocking)),
-      find_schema_(std::move(find_schema)),
-      judge_(std::move(judge)),
-      targets_(targets) {}
+ConfigurationApi::ConfigurationApi(Clock& clock, FindSchema find_schema,
+                                   const ScrapedTargets& targets)
+    : clock_(clock), find_schema_(std::move(find_schema)), targets_(targets) {}
 
 ConfigurationApi::TargetsByComponent ConfigurationApi::count_targets() const {
   TargetsByComponent counts;
@@ -135,22 +129,26 @@ net::ServerResponse ConfigurationApi::show() const {
   return pages::json_answer(json);
 }
 
-// Only looks at the text: nothing that it names is read or called.
-Task<net::ServerResponse> ConfigurationApi::check(net::ServerRequest request) const {
-  const auto text = co_await request.body->read_all(checked_bytes_max);
-  if (!text) co_return pages::error_answer(400, text.error().message());
-  JsonWriter json;
-  write_diagnostics(json, co_await run_blocking(blocking_, [&] {
-                      return judge_(runtime::config_from_text("checked.alloy", *text));
-                    }));
-  co_return pages::json_answer(json);
-}
-
-void ConfigurationApi::add_routes(HttpRouter& router, const std::string& api) {
+void ConfigurationApi::add_routes(HttpRouter& router, const std::string& api,
+                                  runtime::ValidateOptions validation,
+                                  const pages::ClientEvaluations& evaluations) {
   router.add(api + "configuration", [this](net::ServerRequest) { return pages::ready(show()); },
              {"GET", "HEAD"});
+  validation.hides_machine = true;
+  // It only looks at the text: nothing that it names is read or fetched.
+  const auto check = [validation](pages::ClientEvaluations::Text text, EvaluationBudget& budget) {
+    const auto source = runtime::config_from_text("checked.alloy", std::string(text.body));
+    JsonWriter json;
+    write_diagnostics(json, runtime::validate(source, validation, budget));
+    return pages::json_answer(json);
+  };
   router.add(api + "configuration/check",
-             [this](net::ServerRequest request) { return check(std::move(request)); }, {"POST"});
+             evaluations.handler({.limits = runtime::check_limits,
+                                  .time_max = runtime::check_time_max,
+                                  .body_bytes_max = checked_bytes_max,
+                                  .reports_refusal = true},
+                                 check),
+             {"POST"});
 }
 
 }  // namespace alloy::app

@@ -2,7 +2,6 @@
 // another text: /api/v1/configuration.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -10,9 +9,10 @@
 
 #include "app/output/masked_source.h"
 #include "base/clock.h"
-#include "base/executor.h"
 #include "runtime/controller.h"
+#include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
+#include "services/pages/client_evaluations.h"
 #include "services/pages/json_writer.h"
 #include "services/scraped_targets.h"
 
@@ -22,11 +22,7 @@ class ConfigurationApi {
  public:
   using Sources = std::vector<syntax::SourcePointer>;
 
-  // `judge` finds errors without running anything. It runs on `blocking`: a large text takes
-  // long.
-  ConfigurationApi(Clock& clock, AnyExecutor blocking, FindSchema find_schema,
-                   std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge,
-                   const ScrapedTargets& targets);
+  ConfigurationApi(Clock& clock, FindSchema find_schema, const ScrapedTargets& targets);
 
   // Notes how many targets each component has, so that the pages can show what a load did to them.
   void loading();
@@ -37,7 +33,8 @@ class ConfigurationApi {
   std::string summary() const;
 
   // Adds the routes below `api`, which ends with a slash. Must outlive them.
-  void add_routes(HttpRouter& router, const std::string& api);
+  void add_routes(HttpRouter& router, const std::string& api, runtime::ValidateOptions validation,
+                  const pages::ClientEvaluations& evaluations);
 
  private:
   struct Load {
@@ -52,12 +49,9 @@ class ConfigurationApi {
   TargetsByComponent count_targets() const;
   void write_changed_targets(pages::JsonWriter& json, const TargetsByComponent& before) const;
   net::ServerResponse show() const;
-  Task<net::ServerResponse> check(net::ServerRequest request) const;
 
   Clock& clock_;
-  const AnyExecutor blocking_;
   const FindSchema find_schema_;
-  const std::function<syntax::Diagnostics(const runtime::ConfigSource&)> judge_;
   const ScrapedTargets& targets_;
 
   mutable std::mutex mutex_;  // Guards everything below.

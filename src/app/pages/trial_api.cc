@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include <boost/asio/strand.hpp>
-
 #include "app/pages/trial_scope.h"
 #include "components/loki/process/trial.h"
 #include "schema/decode.h"
@@ -13,12 +11,10 @@
 #include "services/pages/relabel_trace.h"
 #include "syntax/parser.h"
 #include "text/json_document.h"
-#include "values/budget.h"
 
 namespace alloy::app {
 namespace {
 
-using net::ServerRequest;
 using net::ServerResponse;
 using pages::JsonWriter;
 using pages::write_labels;
@@ -29,19 +25,17 @@ constexpr size_t lines_max = 200;
 constexpr size_t blocks_bytes_max = 64 << 10;
 constexpr ptrdiff_t values_max = 1000;
 constexpr size_t labels_bytes_max = 16 << 20;  // What all rules together may make and show.
-constexpr Duration rules_time_max = 2s;
+constexpr Duration trial_time_max = 2s;
 
 // Blocks as a struct. Their expressions see no variable of the environment and no component.
 template <Structure T>
-Result<T> decode_text(std::string text) {
+Result<T> decode_text(std::string text, EvaluationBudget& budget) {
   if (text.size() > blocks_bytes_max || std::ranges::count(text, '=') > values_max)
     return fail("these are too many blocks to try at once", ErrorKind::invalid);
-  const auto file = syntax::parse_file("here", std::move(text));
+  const auto file = syntax::parse_body(syntax::make_source("here", std::move(text)));
   if (!file) return std::unexpected(file.error().to_error());
   const TrialScope scope;
-  // Loops and dynamic blocks must not make much more than a client could have written out.
-  EvaluationBudget budget({.steps = 200'000, .bytes = 16 << 20});
-  auto decoded = decode<T>((*file)->body(), {.scope = scope, .file = "here", .budget = &budget});
+  auto decoded = decode<T>((*file)->body(), {scope, "here", budget});
   if (!decoded) return fail(decoded.error().to_string(), ErrorKind::invalid);
   return *std::move(decoded);
 }
@@ -74,11 +68,12 @@ void write_steps(JsonWriter& json, std::span<const loki::process::TrialStep> ste
   json.close(']');
 }
 
-Result<std::string> try_logs(std::string_view body, SeriesStore& store, Clock& clock) {
+Result<std::string> try_logs(std::string_view body, SeriesStore& store, Clock& clock,
+                             EvaluationBudget& budget) {
   TRY(const auto document, JsonDocument::parse(body));
   const JsonNode root = document.root();
   TRY(const auto arguments,
-      decode_text<loki::process::TrialArguments>(std::string(root["stages"].text())));
+      decode_text<loki::process::TrialArguments>(std::string(root["stages"].text()), budget));
   std::vector<std::string> lines;
   for (const std::string_view line : root["lines"].texts()) lines.emplace_back(line);
   const LabelSet labels = labels_of(root["labels"]);
@@ -121,11 +116,10 @@ size_t bytes_after(const RelabelRule& rule, const LabelSet& labels) {
   return bytes + joined * (groups + 1) + rule.replacement.size() + rule.target_label.size();
 }
 
-Result<std::string> try_rules(std::string_view body, Clock& clock) {
-  const SteadyTime end = clock.steady() + rules_time_max;
+Result<std::string> try_rules(std::string_view body, EvaluationBudget& budget) {
   TRY(const auto document, JsonDocument::parse(body));
   TRY(const auto arguments,
-      decode_text<RulesArguments>(std::string(document.root()["rules"].text())));
+      decode_text<RulesArguments>(std::string(document.root()["rules"].text()), budget));
   LabelSet labels = labels_of(document.root()["labels"]);
   TRY(document.check());
   JsonWriter json;
@@ -135,7 +129,7 @@ Result<std::string> try_rules(std::string_view body, Clock& clock) {
   size_t bytes = 0;
   for (const RelabelRule& rule : arguments.rules) {
     bytes += bytes_after(rule, labels);
-    if (bytes > labels_bytes_max || clock.steady() > end)
+    if (bytes > labels_bytes_max || !budget.look())
       return fail("this is too much to try at once: take fewer rules or shorter labels");
     const pages::RuleStep step =
         pages::RelabelTrace(RelabelRules({rule}), LabelNameRules::utf8).steps(labels).front();
@@ -150,34 +144,32 @@ Result<std::string> try_rules(std::string_view body, Clock& clock) {
   return json.take();
 }
 
-using Try = std::function<Result<std::string>(std::string_view body)>;
-
-// Some attempts take a second or two, and others must not wait for them.
-Task<ServerResponse> answer(Try attempt, AnyExecutor blocking, ServerRequest request) {
-  const auto body = co_await request.body->read_all(request_bytes_max);
-  if (!body) co_return pages::error_answer(400, body.error().message());
-  const auto result = co_await run_blocking(blocking, [&] { return attempt(*body); });
-  if (!result) co_return pages::error_answer(400, result.error().message());
+Result<ServerResponse> answer_with(const Result<std::string>& result) {
+  if (!result) return std::unexpected(result.error());
   JsonWriter json;
   json.raw(*result);
-  co_return pages::json_answer(json);
+  return pages::json_answer(json);
 }
 
 }  // namespace
 
-void add_trial_routes(HttpRouter& router, const std::string& api, SeriesStore& store, Clock& clock,
-                      const AnyExecutor& blocking) {
-  // Trials take turns, so that their limits also hold for many clients together.
-  const AnyExecutor turns = boost::asio::make_strand(blocking);
-  const auto add = [&](const std::string& path, const Try& attempt) {
+void add_trial_routes(HttpRouter& router, const std::string& api, SeriesStore& store,
+                      const pages::ClientEvaluations& evaluations) {
+  using Text = pages::ClientEvaluations::Text;
+  const auto add = [&](const std::string& path, pages::ClientEvaluations::Work work) {
     router.add(api + path,
-               [attempt, turns](ServerRequest request) {
-                 return answer(attempt, turns, std::move(request));
-               },
+               evaluations.handler({.limits = pages::snippet_limits,
+                                    .time_max = trial_time_max,
+                                    .body_bytes_max = request_bytes_max},
+                                   std::move(work)),
                {"POST"});
   };
-  add("logs/try", [&](std::string_view body) { return try_logs(body, store, clock); });
-  add("relabel/try", [&](std::string_view body) { return try_rules(body, clock); });
+  add("logs/try", [&store, &clock = evaluations.clock](Text text, EvaluationBudget& budget) {
+    return answer_with(try_logs(text.body, store, clock, budget));
+  });
+  add("relabel/try", [](Text text, EvaluationBudget& budget) {
+    return answer_with(try_rules(text.body, budget));
+  });
 }
 
 }  // namespace alloy::app

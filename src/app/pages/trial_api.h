@@ -4,15 +4,14 @@
 
 #include <string>
 
-#include "base/clock.h"
-#include "base/executor.h"
 #include "services/http/http_router.h"
+#include "services/pages/client_evaluations.h"
 #include "signals/series.h"
 
 namespace alloy::app {
 
-// Adds the routes below `api`, which ends with a slash. What is tried runs on `blocking`.
-void add_trial_routes(HttpRouter& router, const std::string& api, SeriesStore& store, Clock& clock,
-                      const AnyExecutor& blocking);
+// Adds the routes below `api`, which ends with a slash.
+void add_trial_routes(HttpRouter& router, const std::string& api, SeriesStore& store,
+                      const pages::ClientEvaluations& evaluations);
 
 }  // namespace alloy::app

@@ -15,7 +15,7 @@ struct Trials {
   SeriesStore store;
   HttpRouter router;
 
-  Trials() { add_trial_routes(router, "/", store, clock, executor.blocking()); }
+  Trials() { add_trial_routes(router, "/", store, {executor.blocking(), clock, {}}); }
 
   static Task<> ask(const HttpRouter* router, net::ServerRequest request, std::string* answer) {
     *answer = (co_await router->handle(std::move(request))).body;

@@ -1,12 +1,14 @@
-// The names that expressions see in texts from clients of the pages.
+// The names that expressions see in texts from clients.
 #pragma once
 
 #include "values/scope.h"
 
 namespace alloy::app {
 
-// It has a list of functions of the standard library, and hides all the others. They don't reach
-// the environment or files, and their results aren't much larger than their arguments.
+// Stands for a name that can't be used: a function that only fails.
+Scope::Found refused_name(std::span<const std::string_view> path);
+
+// It hides the parts of the standard library that tell something about the machine.
 class TrialScope final : public Scope {
  public:
   Found resolve(std::span<const std::string_view> path) const override;

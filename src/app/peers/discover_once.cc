@@ -64,8 +64,9 @@ Task<Result<TargetList>> discover_once(Executor* executor, std::string_view comp
   CO_TRY(const ComponentType* const type, component_type(component));
   const auto parsed = syntax::parse_file(std::string(component), std::string(body));
   if (!parsed) co_return std::unexpected(parsed.error().to_error());
-  const auto arguments = decode(*type->arguments, (*parsed)->body(),
-                                {.scope = variables, .file = std::string(component)});
+  EvaluationBudget budget({}, stop);
+  const auto arguments =
+      decode(*type->arguments, (*parsed)->body(), {variables, component, budget});
   if (!arguments) co_return fail(arguments.error().to_string(), ErrorKind::invalid);
 
   MetricRegistry metrics;

@@ -22,7 +22,6 @@ using runtime::SourcedStatement;
 using syntax::AttributeStatement;
 using syntax::BlockStatement;
 
-constexpr EvaluationBudget::Limits plan_limits = {.steps = 20'000'000, .bytes = 128 << 20};
 // Outlining a statement costs about as much as this many steps of an evaluation.
 constexpr uint64_t steps_per_statement = 50;
 constexpr int module_depth_max = 50;
@@ -119,7 +118,8 @@ class Flattener {
       Names names(budget_, place.names);
       names.set(std::string(dynamic->iterator), std::move(element));
       const Term label = dynamic->label ? names.term_of(*dynamic->label, file_) : Term();
-      add_block(dynamic->generated, label.value ? label.meaning : label.masked,
+      add_block(dynamic->generated,
+                label.value ? text_of(*label.value, Strings::shown) : label.masked,
                 {place.path, place.schema, &names}, counts);
     };
     const auto element = [](Value key, Value value) {
@@ -163,13 +163,14 @@ const BlockStatement& block_of(const SourcedStatement& statement) {
 
 class Outliner {
  public:
-  explicit Outliner(const FindSchema& find_schema) : find_schema_(find_schema) {}
+  Outliner(const FindSchema& find_schema, EvaluationBudget& budget)
+      : find_schema_(find_schema), budget_(budget) {}
 
   Result<Outline> outline(std::vector<SourcedStatement> statements) {
     Names names(budget_, nullptr);
     add_module(std::move(statements), {.names = &names});
-    if (!budget_.take_steps(0) || is_too_deep_)
-      return fail("the configuration is too much work for a plan", ErrorKind::invalid);
+    if (budget_.is_spent()) return too_much_work(budget_.refusal());
+    if (is_too_deep_) return too_much_work("its modules are nested too deeply");
     return std::move(outline_);
   }
 
@@ -288,15 +289,20 @@ class Outliner {
   }
 
   const FindSchema& find_schema_;
-  EvaluationBudget budget_{plan_limits};
+  EvaluationBudget& budget_;
   bool is_too_deep_ = false;
   Outline outline_;
 };
 
 }  // namespace
 
+std::unexpected<Error> too_much_work(std::string_view reason) {
+  return fail(fmt::format("the configuration is too much work for a plan: {}", reason),
+              ErrorKind::invalid);
+}
+
 Result<Outline> make_outline(const std::vector<syntax::SourcePointer>& sources,
-                             const FindSchema& find_schema) {
+                             const FindSchema& find_schema, EvaluationBudget& budget) {
   std::vector<SourcedStatement> statements;
   std::vector<syntax::FilePointer> files;  // Names point into them.
   for (const syntax::SourcePointer& source : sources) {
@@ -306,7 +312,7 @@ Result<Outline> make_outline(const std::vector<syntax::SourcePointer>& sources,
     for (const syntax::Statement* statement : (*file)->body())
       statements.push_back({statement, *file});
   }
-  return Outliner(find_schema).outline(std::move(statements));
+  return Outliner(find_schema, budget).outline(std::move(statements));
 }
 
 }  // namespace alloy::app::plan

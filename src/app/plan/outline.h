@@ -10,6 +10,7 @@
 #include "app/output/masked_source.h"
 #include "base/error.h"
 #include "syntax/source.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::app::plan {
 
@@ -30,6 +31,8 @@ using Outline = std::map<std::string, OutlinedBlock>;
 
 // Fails if a text can't be parsed, or is too much work.
 Result<Outline> make_outline(const std::vector<syntax::SourcePointer>& sources,
-                             const FindSchema& find_schema);
+                             const FindSchema& find_schema, EvaluationBudget& budget);
+
+std::unexpected<Error> too_much_work(std::string_view reason);
 
 }  // namespace alloy::app::plan

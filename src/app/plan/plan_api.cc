@@ -1,34 +1,17 @@
 #include "app/plan/plan_api.h"
 
-#include <boost/asio/strand.hpp>
-
-#include "app/pages/trial_scope.h"
 #include "app/plan/plan.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_counts.h"
-#include "syntax/parts.h"
 #include "text/json_document.h"
-#include "values/references.h"
 
 namespace alloy::app::plan {
 namespace {
 
 constexpr size_t plan_request_bytes_max = 8 << 20;
-
-// Validation has no budget for a whole text, so it leaves out loops, and whatever the pages hide.
-bool is_harmless(const syntax::Expression& expression) {
-  for (std::vector open = {&expression}; !open.empty();) {
-    const syntax::Expression* const part = open.back();
-    open.pop_back();
-    if (syntax::as<syntax::LoopExpression>(*part) != nullptr) return false;
-    std::ranges::copy(syntax::parts_of(*part), std::back_inserter(open));
-  }
-  return std::ranges::none_of(references(expression), [](const Reference& reference) {
-    std::vector<std::string_view> path;
-    for (const syntax::Identifier& name : reference.names) path.push_back(name.name);
-    return TrialScope().resolve(path).value.is_function();
-  });
-}
+// A plan checks the new text, and then evaluates it and the one in force with all their modules.
+constexpr EvaluationLimits plan_limits = {.steps = 20'000'000, .bytes = 128 << 20};
+constexpr Duration plan_time_max = 20s;  // `alloy plan` waits longer.
 
 void add_running(const runtime::Controller& controller, const std::string& module_id,
                  Running& running) {
@@ -75,7 +58,8 @@ std::string json_of(const Plan& plan) {
   return json.take();
 }
 
-Result<std::string> plan_for(std::string_view body, const PlanContext& context) {
+Result<std::string> plan_for(std::string_view body, const PlanContext& context,
+                             EvaluationBudget& budget) {
   TRY(const auto document, JsonDocument::parse(body));
   if (!document.root()["files"].is_array()) return fail("the request needs a list of files");
   runtime::ConfigSource next;
@@ -85,38 +69,38 @@ Result<std::string> plan_for(std::string_view body, const PlanContext& context) 
   TRY(document.check());
   syntax::Diagnostics errors;
   runtime::ValidateOptions validation = context.validation;
-  validation.may_evaluate = is_harmless;
-  for (const syntax::Diagnostic& found : runtime::validate(next, validation))
+  validation.hides_machine = true;
+  for (const syntax::Diagnostic& found : runtime::validate(next, validation, budget))
     if (found.severity == syntax::Severity::error) errors.add(found);
+  if (budget.is_spent()) return too_much_work(budget.refusal());
   if (!errors.empty())
     return fail("the configuration has mistakes:\n" +
                 syntax::render(errors, next.files, syntax::Colour::off));
   const runtime::Controller& controller = *context.controller();
-  TRY(const Outline before, make_outline(controller.sources(), context.find_schema));
-  TRY(const Outline after, make_outline(next.files, context.find_schema));
+  const auto in_force = controller.sources();
+  for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
+  TRY(const Outline before, make_outline(in_force, context.find_schema, budget));
+  TRY(const Outline after, make_outline(next.files, context.find_schema, budget));
   return json_of(make_plan(before, after, find_running(controller)));
-}
-
-Task<net::ServerResponse> answer_with_plan(std::shared_ptr<const PlanContext> context,
-                                           AnyExecutor blocking, net::ServerRequest request) {
-  const auto body = co_await request.body->read_all(plan_request_bytes_max);
-  if (!body) co_return pages::error_answer(400, body.error().message());
-  const auto plan = co_await run_blocking(blocking, [&] { return plan_for(*body, *context); });
-  if (!plan) co_return pages::error_answer(400, plan.error().message());
-  pages::JsonWriter json;
-  json.raw(*plan);
-  co_return pages::json_answer(json);
 }
 
 }  // namespace
 
-void add_plan_route(HttpRouter& router, PlanContext context, const AnyExecutor& blocking) {
-  // Plans take turns, so that their limits also hold for many clients together.
+void add_plan_route(HttpRouter& router, PlanContext context,
+                    const pages::ClientEvaluations& evaluations) {
+  const auto answer = [context = std::move(context)](
+                          pages::ClientEvaluations::Text text,
+                          EvaluationBudget& budget) -> Result<net::ServerResponse> {
+    TRY(const std::string plan, plan_for(text.body, context, budget));
+    pages::JsonWriter json;
+    json.raw(plan);
+    return pages::json_answer(json);
+  };
   router.add(std::string(plan_path),
-             [shared = std::make_shared<const PlanContext>(std::move(context)),
-              turns = AnyExecutor(boost::asio::make_strand(blocking))](net::ServerRequest request) {
-               return answer_with_plan(shared, turns, std::move(request));
-             },
+             evaluations.handler({.limits = plan_limits,
+                                  .time_max = plan_time_max,
+                                  .body_bytes_max = plan_request_bytes_max},
+                                 answer),
              {"POST"});
 }
 

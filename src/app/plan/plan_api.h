@@ -3,10 +3,10 @@
 #pragma once
 
 #include "app/output/masked_source.h"
-#include "base/executor.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
+#include "services/pages/client_evaluations.h"
 
 namespace alloy::app::plan {
 
@@ -19,6 +19,7 @@ struct PlanContext {
   runtime::ValidateOptions validation;
 };
 
-void add_plan_route(HttpRouter& router, PlanContext context, const AnyExecutor& blocking);
+void add_plan_route(HttpRouter& router, PlanContext context,
+                    const pages::ClientEvaluations& evaluations);
 
 }  // namespace alloy::app::plan

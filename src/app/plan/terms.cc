@@ -11,6 +11,8 @@
 #include "values/capsule.h"
 #include "values/evaluate.h"
 #include "values/references.h"
+#include "values/secret.h"
+#include "values/value_size.h"
 
 namespace alloy::app::plan {
 namespace {
@@ -40,6 +42,7 @@ std::string spelling_of(const syntax::Expression& expression, const syntax::File
   std::pmr::monotonic_buffer_resource memory;
   syntax::Diagnostics ignored;
   syntax::Scanner scanner(*file.source(), memory, ignored, expression.span());
+  scanner.begin_colons();
   std::string text;
   TokenKind last = TokenKind::left_paren;
   syntax::Token token;
@@ -61,7 +64,7 @@ std::string spelling_of(const syntax::Expression& expression, const syntax::File
 }  // namespace
 
 Term Term::of(Value value) {
-  std::string meaning = text_of(value, Strings::shown);
+  std::string meaning = text_of(value, Strings::meaning);
   return {.value = std::move(value), .meaning = std::move(meaning)};
 }
 
@@ -79,8 +82,12 @@ Term Names::term_of(const syntax::Expression& expression, const syntax::File& fi
   for (const Reference& reference : references(expression))
     add_meanings(reference.to_string(), depth, of_names);
   has_met_hidden_name_ = false;
-  const auto value = evaluate(expression, {.scope = *this, .file = "", .budget = &budget_});
-  if (value && !has_met_hidden_name_ && budget_.take_whole(*value)) return Term::of(*value);
+  const uint64_t bytes_before = budget_.bytes();
+  const auto value = evaluate(expression, {*this, "", budget_});
+  budget_.release_down_to(bytes_before);
+  // The value is kept as a text, too.
+  if (value && !has_met_hidden_name_ && budget_.take_bytes(unshared_size(*value).bytes))
+    return Term::of(*value);
   // Each use of a block's text costs its length, however often a module repeats it.
   if (!budget_.take_steps(expression.end.offset - expression.start.offset + 1)) return {};
   return {.meaning = sha256_hex(spelling_of(expression, file, Strings::shown) + of_names),
@@ -121,7 +128,7 @@ Scope::Found Names::look_up(std::span<const std::string_view> path) const {
     const auto found = entries_.find(name);
     if (found == entries_.end()) continue;
     const std::optional<Term>& term = found->second.term;
-    return term && term->value ? Found{*term->value, size} : TrialScope().resolve(path);
+    return term && term->value ? Found{*term->value, size} : refused_name(path);
   }
   return outer_ != nullptr ? outer_->look_up(path) : TrialScope().resolve(path);
 }
@@ -139,9 +146,11 @@ std::string text_of(const Value& value, Strings strings) {
     return fmt::format("{{{}}}", fmt::join(parts, ", "));
   }
   if (value.is_string())
-    return strings == Strings::shown ? quote(value.as_string()) : std::string(masked_string);
+    return strings != Strings::masked ? quote(value.as_string()) : std::string(masked_string);
   if (value.is_number()) return value.as_number().to_string();
   if (value.is_boolean()) return value.as_boolean() ? "true" : "false";
+  if (value.secret() != nullptr && strings == Strings::meaning)
+    return fmt::format("to_secret({})", quote(value.secret()->text()));
   return value.secret() != nullptr ? value.as_capsule()->display() : value.describe();
 }
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "syntax/ast.h"
-#include "values/budget.h"
+#include "text/evaluation_budget.h"
 #include "values/scope.h"
 
 namespace alloy::app::plan {
@@ -53,8 +53,8 @@ class Names final : public Scope {
   mutable bool has_met_hidden_name_ = false;
 };
 
-// Returns the value as an expression on one line. Secrets and other capsules hide themselves.
-enum class Strings : unsigned char { shown, masked };
+// Returns the value as an expression on one line. Only a meaning has the texts of secrets.
+enum class Strings : unsigned char { shown, masked, meaning };
 std::string text_of(const Value& value, Strings strings);
 
 }  // namespace alloy::app::plan

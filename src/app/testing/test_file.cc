@@ -89,19 +89,20 @@ Result<> TestBlock::validate() const {
 
 const Schema& test_file_schema() { return schema_of<TestFileBody>; }
 
-syntax::Diagnostics check_test_file(const syntax::SourcePointer& source) {
-  auto parsed = parse_test_file(source);
+syntax::Diagnostics check_test_file(const syntax::SourcePointer& source, EvaluationBudget& budget) {
+  auto parsed = parse_test_file(source, budget);
   return parsed ? Diagnostics() : std::move(parsed).error();
 }
 
-syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source) {
+syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source,
+                                            EvaluationBudget& budget) {
   auto parsed = syntax::parse_file(source);
   if (!parsed) return std::unexpected(std::move(parsed).error());
   const syntax::File& file = **parsed;
   Diagnostics errors = check_block(test_file_schema(), as_block(file), source->name);
   if (!errors.empty()) return std::unexpected(std::move(errors));
   const Variables nothing;
-  auto body = decode<TestFileBody>(file.body(), {.scope = nothing, .file = source->name});
+  auto body = decode<TestFileBody>(file.body(), {nothing, source->name, budget});
   if (!body) {
     return std::unexpected(
         Diagnostics(body.error().to_diagnostic({.file = source->name}, "this is no test file")));

@@ -12,6 +12,7 @@
 #include "app/testing/metric_notation.h"
 #include "app/testing/telemetry_notation.h"
 #include "syntax/diagnostics.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::app::testing {
 
@@ -165,10 +166,11 @@ struct TestFile {
 };
 
 // Reads a file of tests. All that is wrong with it, and not only the first error.
-syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source);
+syntax::Diagnosed<TestFile> parse_test_file(const syntax::SourcePointer& source,
+                                            EvaluationBudget& budget);
 
 // Returns the errors in the file, for `validate` and editors.
-syntax::Diagnostics check_test_file(const syntax::SourcePointer& source);
+syntax::Diagnostics check_test_file(const syntax::SourcePointer& source, EvaluationBudget& budget);
 
 // Returns the schema of the whole file.
 const Schema& test_file_schema();

@@ -110,7 +110,8 @@ class TestRun {
   Result<> run_into(const std::string& path, FileResult& result) {
     TRY(std::string text, read_file(path));
     const syntax::SourcePointer source = syntax::make_source(path, std::move(text));
-    auto file = parse_test_file(source);
+    EvaluationBudget budget;
+    auto file = parse_test_file(source, budget);
     if (!file) return fail(render(file.error(), source));
     std::erase_if(file->tests, [this](const Test& test) { return !names_.matches(test.name); });
     if (file->tests.empty()) return {};

@@ -61,8 +61,8 @@ Task<> ComponentHarness::apply(ComponentHarness* self, std::shared_ptr<const voi
 Result<> ComponentHarness::update(std::string_view body) {
   auto parsed = syntax::parse_file("test", std::string(body));
   if (!parsed) return std::unexpected(parsed.error().to_error());
-  auto arguments =
-      decode(*type_.arguments, (*parsed)->body(), {.scope = variables_, .file = "test"});
+  EvaluationBudget budget;
+  auto arguments = decode(*type_.arguments, (*parsed)->body(), {variables_, "test", budget});
   if (!arguments) return fail(arguments.error().to_string(), ErrorKind::invalid);
   const bool is_first = component_ == nullptr;
   if (is_first) component_ = type_.create(make_options());

@@ -16,8 +16,9 @@ struct Decoded {
 Decoded decode_text(std::string_view body) {
   auto file = schema_test::parsed(body);
   REQUIRE(file != nullptr);
-  auto decoded = decode<HttpClientArguments>(schema_test::block_of(file).body,
-                                             {.scope = Variables(), .file = ""});
+  EvaluationBudget budget;
+  auto decoded =
+      decode<HttpClientArguments>(schema_test::block_of(file).body, {Variables(), "", budget});
   if (decoded) return {*std::move(decoded), ""};
   return {{}, decoded.error().message()};
 }

@@ -125,11 +125,17 @@ Converted<Value> ArgumentType::accept(const Value& value) const {
   return allows_null_ && value.is_null() ? value : accept_from(0, value);
 }
 
+Evaluation ArgumentType::quoting(Evaluation evaluation) const {
+  if (accept_innermost_ == accept_secret) evaluation.quoting = Quoting::masked;
+  return evaluation;
+}
+
 Evaluated<Value> ArgumentType::accept(const syntax::Expression& written, const Value& value,
                                       const Evaluation& evaluation) const {
   auto accepted = accept(value);
   if (accepted) return *std::move(accepted);
-  syntax::Diagnostic error = locate(written, value, accepted.error(), evaluation).diagnostic();
+  syntax::Diagnostic error =
+      locate(written, value, accepted.error(), quoting(evaluation)).diagnostic();
   // A null has no place of its own.
   if (!error.range.start.valid()) {
     error = {.range = {std::string(evaluation.file), written.start, written.end},

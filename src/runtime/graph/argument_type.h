@@ -23,6 +23,8 @@ class ArgumentType {
   // The same, with the place of an error in the caller's attribute.
   Evaluated<Value> accept(const syntax::Expression& written, const Value& value,
                           const Evaluation& evaluation) const;
+  // Masks the strings in messages if the argument holds secrets.
+  Evaluation quoting(Evaluation evaluation) const;
 
  private:
   using Accept = Converted<Value> (*)(const Value& value);

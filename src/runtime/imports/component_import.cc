@@ -103,8 +103,7 @@ std::expected<ModuleRequestPointer, Failure> ComponentImport::decode_request(
   // An import may poll more often than an answer may take: the component's own check is not made.
   Schema schema = *type_.arguments;
   schema.validate = nullptr;
-  auto decoded = decode(schema, context.block->body,
-                        Evaluation{.scope = *context.scope, .file = context.file->name()});
+  auto decoded = decode(schema, context.block->body, context.evaluation());
   if (!decoded) return std::unexpected(Failure::decoding(decoded.error()));
   const Value values = encode(*type_.arguments, decoded->get());
   const std::string url = text_of(values, "url");

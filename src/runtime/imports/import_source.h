@@ -38,8 +38,7 @@ std::unique_ptr<ImportSource> make_git_import(const std::string& id, Environment
 // Decodes the arguments of an import.
 template <class T>
 std::expected<T, Failure> decode_import(const BlockContext& context) {
-  auto decoded =
-      decode<T>(context.block->body, {.scope = *context.scope, .file = context.file->name()});
+  auto decoded = decode<T>(context.block->body, context.evaluation());
   if (!decoded) return std::unexpected(Failure::decoding(decoded.error()));
   return *std::move(decoded);
 }

@@ -99,7 +99,8 @@ Result<ModuleLock::Entries> read_lock_file(const std::string& path) {
   const auto file = syntax::parse_file(syntax::make_source(path, std::move(text)));
   if (!file) return std::unexpected(file.error().to_error());
   const Variables none;
-  const auto decoded = decode<LockFile>((*file)->body(), {.scope = none, .file = path});
+  EvaluationBudget budget;
+  const auto decoded = decode<LockFile>((*file)->body(), {none, path, budget});
   if (!decoded) return fail(decoded.error().to_string(), ErrorKind::invalid);
   ModuleLock::Entries entries;
   for (const LockEntry& entry : decoded->modules) {

@@ -61,8 +61,7 @@ ComponentNode::ComponentNode(Environment& environment, const ComponentType& type
 ComponentNode::~ComponentNode() = default;
 
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
-  auto decoded = decode(*type_.arguments, context.block->body,
-                        {.scope = *context.scope, .file = context.file->name()});
+  auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.is_singleton;
   std::shared_ptr<Instance> instance;
@@ -112,8 +111,7 @@ Task<Outcome> ComponentNode::rehearse(std::shared_ptr<Instance> instance, Argume
   }
   if (!listens_differently(type_, running.get(), arguments.get())) co_return Outcome();
   // Structs of arguments can't be copied, so the block is decoded once more.
-  const auto moved = decode(*type_.arguments, context.block->body,
-                            {.scope = *context.scope, .file = context.file->name()});
+  const auto moved = decode(*type_.arguments, context.block->body, context.evaluation());
   if (!moved) co_return std::unexpected(Failure::decoding(moved.error()));
   copy_outputs(type_, running.get(), moved->get());
   tentative.add_move(

@@ -99,8 +99,7 @@ constexpr auto LoggingBlock::schema() {
 Evaluated<std::shared_ptr<void>> decode_or_default(const Schema& schema,
                                                    const BlockContext& context) {
   if (context.block == nullptr) return schema.create();
-  return decode(schema, context.block->body,
-                Evaluation{.scope = *context.scope, .file = context.file->name()});
+  return decode(schema, context.block->body, context.evaluation());
 }
 
 }  // namespace

@@ -20,8 +20,7 @@ Evaluated<ObjectPointer> with_declared_types(const Object& arguments, syntax::Bo
     const auto given = std::ranges::find(members, block->label, &Object::Member::key);
     if (given == members.end()) continue;
     auto accepted = ArgumentType::written_in(*block).accept(
-        *find_attribute(caller.block->body, block->label), given->value,
-        {.scope = *caller.scope, .file = caller.file->name()});
+        *find_attribute(caller.block->body, block->label), given->value, caller.evaluation());
     if (!accepted) return std::unexpected(std::move(accepted).error());
     given->value = *std::move(accepted);
   }
@@ -152,7 +151,7 @@ std::vector<std::shared_ptr<Module>> CustomNode::modules() const {
 }
 
 Evaluated<ObjectPointer> evaluate_attributes(const BlockContext& context) {
-  const Evaluation evaluation{.scope = *context.scope, .file = context.file->name()};
+  const Evaluation evaluation = context.evaluation();
   std::vector<Object::Member> members;
   for (const auto* statement : context.block->body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);

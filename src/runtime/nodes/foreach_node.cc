@@ -64,8 +64,8 @@ Task<Outcome> ForeachNode::evaluate(BlockContext context) {
       statements.push_back(statement);
   }
   if (block == nullptr) co_return failed("the block template is missing in the foreach block");
-  auto decoded = decode(schema_of<ForeachArguments>, syntax::Body(statements),
-                        Evaluation{.scope = *context.scope, .file = context.file->name()});
+  auto decoded =
+      decode(schema_of<ForeachArguments>, syntax::Body(statements), context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   co_return co_await load_children(
       std::move(context), block,

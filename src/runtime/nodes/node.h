@@ -47,6 +47,9 @@ struct BlockContext {
   ObjectPointer arguments;  // The arguments from the user of the module; null at the root.
   Occasion occasion = Occasion::load;
   bool is_singleton = false;  // It is a singleton, or inside one.
+  std::shared_ptr<EvaluationBudget> budget;
+
+  Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
 };
 
 // A running node.

@@ -3,7 +3,6 @@
 #include "runtime/graph/argument_type.h"
 #include "runtime/graph/blocks.h"
 #include "schema/decode.h"
-#include "values/budget.h"
 
 namespace alloy::runtime {
 namespace {
@@ -47,7 +46,7 @@ struct ExportBlock {
 
 template <class T>
 Evaluated<T> decode_block(const BlockContext& context) {
-  return decode<T>(context.block->body, {.scope = *context.scope, .file = context.file->name()});
+  return decode<T>(context.block->body, context.evaluation());
 }
 
 }  // namespace
@@ -79,16 +78,8 @@ std::optional<Value> ArgumentNode::value() const {
   return value_;
 }
 
-// Local values can double each other's size, so each has a budget.
 Task<Outcome> LocalNode::evaluate(BlockContext context) {
-  EvaluationBudget budget;
-  const syntax::Expression& expression = *context.attribute->value;
-  auto value = alloy::evaluate(expression, {*context.scope, context.file->name(), &budget});
-  if (value && !budget.take_whole(*value)) {
-    value = std::unexpected(
-        EvaluationError::at({.range = {context.file->name(), expression.start, expression.end},
-                             .message = budget.refusal()}));
-  }
+  auto value = alloy::evaluate(*context.attribute->value, context.evaluation());
   if (!value) co_return std::unexpected(Failure::decoding(value.error()));
   {
     std::lock_guard lock(mutex_);

@@ -30,12 +30,14 @@ using syntax::Diagnostics;
 
 // The blocks of all files, or what can't be read as a configuration.
 std::expected<std::vector<FileBlock>, Diagnostics> parse(const ConfigSource& source,
-                                                         const ValidateOptions& options) {
+                                                         const ValidateOptions& options,
+                                                         EvaluationBudget& budget) {
   std::vector<FileBlock> blocks;
   Diagnostics found;
   for (const syntax::SourcePointer& text : source.files) {
     if (options.check_test_file != nullptr && is_test_file(*text)) {
-      found.merge(options.check_test_file(text));
+      // A test file can read the environment.
+      if (!options.hides_machine) found.merge(options.check_test_file(text, budget));
       continue;
     }
     auto file = syntax::parse_file(text);
@@ -58,6 +60,7 @@ std::expected<std::vector<FileBlock>, Diagnostics> parse(const ConfigSource& sou
 // Comparisons of unknown names with all others in one check: enough for some hundred in an ordinary
 // configuration, and for the first few in a large one.
 constexpr size_t comparisons_max = 200'000;
+constexpr uint64_t steps_per_block = 20;
 // The number of members that a message about a cycle lists.
 constexpr size_t members_shown = 10;
 
@@ -83,12 +86,13 @@ std::string did_you_mean_node(const ValidatedModule& module, const std::string& 
 
 class Validator {
  public:
-  explicit Validator(const ValidateOptions& options) : options_(options) {}
+  Validator(const ValidateOptions& options, EvaluationBudget& budget)
+      : options_(options), budget_(budget) {}
 
   Diagnostics run(const std::vector<FileBlock>& blocks) {
     const auto root = ModuleBuilder(options_, variables_).build_root(blocks);
     check(*root);
-    if (options_.is_strict) validate_strictly(*root, options_, variables_, found_);
+    if (options_.is_strict) validate_strictly(*root, options_, variables_, budget_, found_);
     return std::move(found_);
   }
 
@@ -116,6 +120,7 @@ class Validator {
   }
 
   const ValidateOptions& options_;
+  EvaluationBudget& budget_;
   VariableNames variables_ = {"module_path"};
   Diagnostics found_;
   size_t comparisons_ = 0;
@@ -125,6 +130,8 @@ void Validator::check(ValidatedModule& module) {
   Graph graph(module.nodes.size());
   for (size_t i = 0; i < module.nodes.size(); ++i) {
     ValidatedNode& node = module.nodes[i];
+    if (!budget_.take_steps(steps_per_block)) return;
+    const uint64_t bytes_before = budget_.bytes();
     if (node.is_component) {
       check_component_block(module, node);
     } else {
@@ -135,6 +142,7 @@ void Validator::check(ValidatedModule& module) {
     if (node.module != nullptr) check(*node.module);
     for (const Reference& reference : node.references())
       check_reference(module, i, reference, graph);
+    budget_.release_down_to(bytes_before);
   }
   check_cycles(module, graph);
 }
@@ -183,9 +191,8 @@ void Validator::check_argument(const CustomArgument& argument, const syntax::Exp
                                const ValidatedNode& node) {
   check_expression(member_type<Value>, given, node.block.file->name(), found_);
   if (!references(given).empty()) return;
-  if (options_.may_evaluate != nullptr && !options_.may_evaluate(given)) return;
   const Variables none;
-  const Evaluation evaluation{.scope = none, .file = node.block.file->name()};
+  const Evaluation evaluation{none, node.block.file->name(), budget_};
   const auto value = evaluate(given, evaluation);
   if (!value) return;
   const auto accepted = argument.type.accept(given, *value, evaluation);
@@ -300,16 +307,31 @@ void Validator::check_cycles(const ValidatedModule& module, const Graph& graph) 
 
 }  // namespace
 
-Diagnostics validate(const ConfigSource& source, const ValidateOptions& options) {
-  const auto blocks = parse(source, options);
+Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
+                     EvaluationBudget& budget) {
+  budget.allow_for_input(source.size());
+  const ThreadBudget charged(&budget);
+  const auto blocks = parse(source, options, budget);
   if (!blocks) return blocks.error();
-  return Validator(options).run(*blocks);
+  Diagnostics found = Validator(options, budget).run(*blocks);
+  const auto names_limit = [&](const auto& one) { return one.message.contains(budget.refusal()); };
+  if (budget.is_spent() && std::ranges::none_of(found, names_limit))
+    found.add_error({.file = source.files.front()->name}, budget.refusal());
+  return found;
+}
+
+Diagnostics validate(const ConfigSource& source, const ValidateOptions& options) {
+  EvaluationBudget budget(
+      {.steps = 10 * EvaluationLimits().steps, .bytes = 2 * EvaluationLimits().bytes});
+  return validate(source, options, budget);
 }
 
 void add_notes(Diagnostics& errors, const ConfigSource& source, ValidateOptions options) {
+  EvaluationBudget budget(check_limits);
+  budget.limit_time(real_clock(), check_time_max);
   options.is_strict = true;
   std::map<std::pair<std::string, uint32_t>, std::vector<std::string>> notes_by_line;
-  for (const syntax::Diagnostic& found : validate(source, options)) {
+  for (const syntax::Diagnostic& found : validate(source, options, budget)) {
     if (found.notes.empty()) continue;
     notes_by_line.try_emplace({found.range.file, found.range.start.line}, found.notes);
   }

@@ -17,6 +17,7 @@
 #include "runtime/config_source.h"
 #include "syntax/ast.h"
 #include "syntax/diagnostics.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::runtime {
 
@@ -35,12 +36,21 @@ struct ValidateOptions {
   bool is_strict = false;
   // Finds what is wrong with a file of tests (see test_files.h). Null: such a file is judged as a
   // configuration, which it isn't.
-  syntax::Diagnostics (*check_test_file)(const syntax::SourcePointer& source) = nullptr;
-  // The expressions for which it returns false are taken as unknown. Null allows all.
-  bool (*may_evaluate)(const syntax::Expression& expression) = nullptr;
+  syntax::Diagnostics (*check_test_file)(const syntax::SourcePointer& source,
+                                         EvaluationBudget& budget) = nullptr;
+  // The text comes from a client, so no message may tell anything about this machine.
+  bool hides_machine = false;
 };
 
-// Everything that is wrong; nothing if the configuration is fine.
+// The limits for a check that somebody waits for: in the pages, or in an editor.
+inline constexpr EvaluationLimits check_limits = {.steps = 5'000'000, .bytes = 64 << 20};
+inline constexpr Duration check_time_max = std::chrono::seconds(10);
+
+// Everything that is wrong; nothing if the configuration is fine. The budget is raised for the size
+// of the text. If it is spent, the check ends with an error that says so.
+syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
+                             EvaluationBudget& budget);
+// The same for a command, with a budget for several evaluations of all that a load allows.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options);
 
 // Gives the errors of a failed load the notes that strict validation has for their lines.

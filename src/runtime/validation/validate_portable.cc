@@ -11,6 +11,7 @@
 #include "syntax/literal.h"
 #include "syntax/parser.h"
 #include "syntax/parts.h"
+#include "syntax/printer.h"
 #include "values/references.h"
 #include "values/stdlib.h"
 
@@ -84,6 +85,24 @@ constexpr std::array additions = std::to_array<std::string_view>({
     "prometheus.remote_write/endpoint/tenant",
     "remote.kubernetes.lease",
 });
+
+// Recognises `x != null && x.a`: the right side looks into what the left one compares with null.
+// Other uses only differ from Grafana Alloy for certain values, which the text doesn't show.
+bool relies_on_stopping_early(const syntax::BinaryExpression& step) {
+  using syntax::TokenKind;
+  if (step.operation != TokenKind::logical_and && step.operation != TokenKind::logical_or)
+    return false;
+  const syntax::Expression* left = step.left;
+  while (const auto* paren = syntax::as<syntax::ParenExpression>(*left)) left = paren->inner;
+  const auto* test = syntax::as<syntax::BinaryExpression>(*left);
+  if (test != nullptr && test->operation == step.operation)
+    test = syntax::as<syntax::BinaryExpression>(*test->right);
+  const auto* with = test ? syntax::as<syntax::LiteralExpression>(*test->right) : nullptr;
+  if (with == nullptr || with->literal_kind != TokenKind::null) return false;
+  const std::string tested = syntax::print(*test->left);
+  const std::string right = syntax::print(*step.right);
+  return right.contains(tested + ".") || right.contains(tested + "[");
+}
 
 class UnportableFinder {
  public:
@@ -173,6 +192,12 @@ class UnportableFinder {
     const syntax::Span start{expression.start, expression.start.plus(1)};
     if (expression.kind == syntax::ExpressionKind::conditional) add(start, "conditions with if");
     if (expression.kind == syntax::ExpressionKind::loop) add(start, "loops with for");
+    if (const auto* last = syntax::as<syntax::BinaryExpression>(expression)) {
+      for (const syntax::BinaryExpression* step : syntax::chain_of(*last))
+        if (relies_on_stopping_early(*step))
+          add({step->operation_position, step->operation_position.plus(1)},
+              fmt::format("{} that stops early", syntax::name_of(step->operation)));
+    }
     for (const syntax::Expression* part : syntax::parts_of(expression)) visit(*part);
   }
 

@@ -32,8 +32,8 @@ bool is_node(const ValidatedModule& module, const Reference& reference) {
 class StrictValidator {
  public:
   StrictValidator(const ValidateOptions& options, const VariableNames& variables,
-                  syntax::Diagnostics& found)
-      : options_(options), variables_(variables), found_(found) {}
+                  EvaluationBudget& budget, syntax::Diagnostics& found)
+      : options_(options), variables_(variables), budget_(budget), found_(found) {}
 
   void check(const ValidatedModule& module);
   void mark_used(const ValidatedModule& module);
@@ -54,6 +54,7 @@ class StrictValidator {
 
   const ValidateOptions& options_;
   const VariableNames& variables_;
+  EvaluationBudget& budget_;
   syntax::Diagnostics& found_;
   std::set<const ValidatedNode*> used_;
 };
@@ -92,11 +93,11 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
   const auto is_known = [&](const Reference& reference) {
     const std::string_view first = reference.names.front().name;
     if (variables_.contains(first) || depends_on_machine(first)) return false;
+    if (options_.hides_machine && is_standard_of_machine(first)) return false;
     return find_standard(first) != nullptr && !is_node(module, reference);
   };
   const auto type_of = [&](const Reference& reference) { return referent_of(module, reference); };
-  StrictChecker checker(node.block.file->name(), is_known, type_of, found_);
-  checker.evaluate_only(options_.may_evaluate);
+  StrictChecker checker(node.block.file->name(), is_known, type_of, budget_, found_);
   syntax::BlockStatement block = *node.block.statement;
   block.body = node.lifecycle;
   if (!node.lifecycle.empty()) checker.check(lifecycle_holder_schema(), block);
@@ -113,7 +114,10 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
 
 void StrictValidator::check(const ValidatedModule& module) {
   for (const ValidatedNode& node : module.nodes) {
+    if (budget_.is_spent()) return;
+    const uint64_t bytes_before = budget_.bytes();
     check_node(module, node);
+    budget_.release_down_to(bytes_before);
     if (node.module != nullptr) check(*node.module);
   }
 }
@@ -204,8 +208,9 @@ void StrictValidator::warn_of_unused(const ValidatedModule& module) {
 }  // namespace
 
 void validate_strictly(const ValidatedModule& root, const ValidateOptions& options,
-                       const VariableNames& variables, syntax::Diagnostics& found) {
-  StrictValidator validator(options, variables, found);
+                       const VariableNames& variables, EvaluationBudget& budget,
+                       syntax::Diagnostics& found) {
+  StrictValidator validator(options, variables, budget, found);
   validator.mark_used(root);
   validator.check(root);
   validator.warn_of_unused(root);

@@ -14,6 +14,7 @@ namespace alloy::runtime {
 
 // Adds to `found`, which holds what was found without being strict.
 void validate_strictly(const ValidatedModule& root, const ValidateOptions& options,
-                       const VariableNames& variables, syntax::Diagnostics& found);
+                       const VariableNames& variables, EvaluationBudget& budget,
+                       syntax::Diagnostics& found);
 
 }  // namespace alloy::runtime

@@ -55,6 +55,12 @@ std::string_view HttpRouter::route_of(const net::ServerRequest& request) const {
   return route != nullptr ? std::string_view(route->path) : "/";
 }
 
+std::vector<std::string_view> HttpRouter::paths() const {
+  std::vector<std::string_view> all;
+  for (const Route& route : routes_) all.push_back(route.path);
+  return all;
+}
+
 Links HttpRouter::links_to(const net::ServerRequest& request) const {
   const Route* route = find(request);
   return route != nullptr ? route->links : Links::refused;

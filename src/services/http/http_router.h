@@ -30,6 +30,8 @@ class HttpRouter {
   void set_links(Links links) { links_ = links; }
   Links links_to(const net::ServerRequest& request) const;
 
+  // Returns the paths and prefixes of all routes.
+  std::vector<std::string_view> paths() const;
   // Returns the path or prefix of the route that answers a request, or "/" if there is none.
   std::string_view route_of(const net::ServerRequest& request) const;
 

@@ -283,7 +283,11 @@ void HttpService::set_components(const ComponentDirectory& directory,
 
 void HttpService::open() { state_->is_open = true; }
 
-void HttpService::set_ready() { state_->is_ready = true; }
+void HttpService::set_ready() {
+  state_->options.logger.debug("serving routes",
+                               {{"paths", fmt::to_string(fmt::join(state_->router.paths(), " "))}});
+  state_->is_ready = true;
+}
 
 Task<> HttpService::run(StopToken stop) {
   const auto state = state_;

@@ -16,6 +16,9 @@
 namespace alloy::pages {
 namespace {
 
+// Each is tried with every series.
+constexpr size_t matchers_max = 100;
+
 // The default interval of prometheus.aggregate.
 constexpr double result_interval_seconds = 60;
 
@@ -47,6 +50,8 @@ Result<SeriesSelector> selector_in(std::string_view query) {
   if (text.empty()) return SeriesSelector();
   auto selector = SeriesSelector::parse(text);
   if (!selector) return fail("match: " + selector.error().message());
+  if (selector->size() > matchers_max)
+    return fail(fmt::format("match: a selector can have {} matchers at most", matchers_max));
   return selector;
 }
 
@@ -162,30 +167,18 @@ class RuleNotes {
   std::set<std::string_view> gauges_;
 };
 
-using CostAnswer = net::ServerResponse (CostApi::*)(std::string_view) const;
-
-// Requests take turns, since each needs memory for all series.
-Task<net::ServerResponse> answer_elsewhere(CostApi api, std::shared_ptr<Mutex> turn,
-                                           CostAnswer answer, std::string query) {
-  co_return co_await run_blocking(api.executor.blocking(), [&] {
-    const MutexLock lock(*turn);
-    return (api.*answer)(query);
-  });
-}
-
 }  // namespace
 
-void CostApi::add_routes(HttpRouter& router, const std::string& api) const {
-  const auto turn = std::make_shared<Mutex>();
-  const auto add = [&](const std::string& path, CostAnswer answer) {
-    router.add(path,
-               [self = *this, turn, answer](net::ServerRequest request) {
-                 return answer_elsewhere(self, turn, answer, std::move(request.query));
-               },
-               {"GET", "HEAD"});
-  };
-  add(api + "cost", &CostApi::list);
-  add(api + "cost/try", &CostApi::try_rule);
+// Both routes share a handler and so take turns, since each request needs memory for all series.
+void CostApi::add_routes(HttpRouter& router, const std::string& api,
+                         const ClientEvaluations& evaluations) const {
+  const net::Handler handler = evaluations.handler(
+      {.limits = snippet_limits, .time_max = 30s},
+      [self = *this](ClientEvaluations::Text text, EvaluationBudget&) {
+        return text.path.ends_with("/try") ? self.try_rule(text.query) : self.list(text.query);
+      });
+  router.add(api + "cost", handler, {"GET", "HEAD"});
+  router.add(api + "cost/try", handler, {"GET", "HEAD"});
 }
 
 net::ServerResponse CostApi::list(std::string_view query) const {

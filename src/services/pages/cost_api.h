@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "base/executor.h"
 #include "services/cost_meter.h"
 #include "services/http/http_router.h"
+#include "services/pages/client_evaluations.h"
 
 namespace alloy::pages {
 
@@ -13,10 +13,10 @@ namespace alloy::pages {
 struct CostApi {
   CostMeter& meter;
   const SeriesStore& store;
-  Executor& executor;
 
   // Adds the routes below `api`, which ends with a slash.
-  void add_routes(HttpRouter& router, const std::string& api) const;
+  void add_routes(HttpRouter& router, const std::string& api,
+                  const ClientEvaluations& evaluations) const;
 
   // These answer the parameters of a URL. They take a moment for a million series.
   net::ServerResponse list(std::string_view query) const;

@@ -12,8 +12,7 @@ struct CostFixture {
   MemoryBudget memory{0, clock, [] { return uint64_t{0}; }};
   CostMeter meter{store, clock, memory};
   CostMeter::Writer writer{&meter};
-  Executor executor{1};
-  CostApi api{meter, store, executor};
+  CostApi api{meter, store};
 
   CostFixture() { writer.set_tenancies({Tenancy()}); }
   // Each of these series has 21 + 15 + 10 = 46 bytes per sample.

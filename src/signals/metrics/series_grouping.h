@@ -24,6 +24,7 @@ class SeriesSelector {
   // nothing, and `up` unless it names that, since alerts rely on `up == 0`.
   bool aggregates(std::span<const Label> labels) const;
   const std::vector<LogSelector::Matcher>& matchers() const { return matchers_; }
+  size_t size() const { return matchers_.size(); }
 
  private:
   std::vector<LogSelector::Matcher> matchers_;

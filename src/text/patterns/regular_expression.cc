@@ -9,6 +9,7 @@
 #include <re2/re2.h>
 
 #include "base/formats/matchable_text.h"
+#include "text/patterns/compile_pattern.h"
 #include "text/patterns/search_expression.h"
 
 namespace alloy {
@@ -113,11 +114,9 @@ Result<RegularExpression> RegularExpression::create(std::string_view source) {
   result.source_ = source;
   result.expression_ = ExpressionsInUse::get().find(result.source_);
   if (result.expression_ != nullptr) return result;
-  re2::RE2::Options options;
-  options.set_log_errors(false);
   std::vector<std::string> names;
   TRY(const std::string adapted, as_re2(source, names));
-  auto expression = std::make_shared<const re2::RE2>("^(?s:" + adapted + ")$", options);
+  TRY(auto expression, compile_pattern("^(?s:" + adapted + ")$"));
   if (!expression->ok()) {
     return fail(regexp_error(*expression), ErrorKind::invalid);
   }
@@ -127,6 +126,7 @@ Result<RegularExpression> RegularExpression::create(std::string_view source) {
 }
 
 RegularExpression RegularExpression::known(std::string_view source) {
+  const ThreadBudget exempt(nullptr);
   auto result = create(source);
   ASSERT(result.has_value());
   return *std::move(result);
@@ -135,6 +135,7 @@ RegularExpression RegularExpression::known(std::string_view source) {
 int RegularExpression::group_count() const { return expression_->NumberOfCapturingGroups(); }
 
 bool RegularExpression::matches(std::string_view text) const {
+  if (!may_search(*expression_, text.size())) return false;
   const MatchableText matchable(text);
   text = matchable.view();
   return expression_->Match({text.data(), text.size()}, 0, text.size(), re2::RE2::ANCHOR_BOTH,
@@ -150,6 +151,7 @@ bool RegularExpression::match(std::string_view text, std::span<std::string_view>
     many_pieces.resize(groups.size());
     pieces = many_pieces.data();
   }
+  if (!may_search(*expression_, text.size())) return false;
   const MatchableText matchable(text);
   text = matchable.view();
   if (!expression_->Match({text.data(), text.size()}, 0, text.size(), re2::RE2::ANCHOR_BOTH, pieces,

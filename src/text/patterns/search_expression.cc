@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "base/text.h"
+#include "text/patterns/compile_pattern.h"
 #include "text/patterns/regular_expression.h"
 
 namespace alloy {
@@ -117,13 +118,10 @@ std::string regexp_error(const re2::RE2& expression) {
 }
 
 Result<SearchExpression> SearchExpression::create(std::string_view source) {
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  options.set_max_mem(int64_t{64} << 20);
   SearchExpression made;
   made.source_ = source;
   TRY(const std::string adapted, as_re2(source, made.names_));
-  made.expression_ = std::make_shared<const re2::RE2>(adapted, options);
+  TRY(made.expression_, compile_pattern(adapted, int64_t{64} << 20));
   if (!made.expression_->ok()) {
     std::string error = regexp_error(*made.expression_);
     // An error that quotes the whole expression quotes it as it was written.
@@ -139,6 +137,7 @@ Result<SearchExpression> SearchExpression::create(std::string_view source) {
 int SearchExpression::group_count() const { return expression_->NumberOfCapturingGroups(); }
 
 bool SearchExpression::matches(std::string_view text) const {
+  if (!may_search(*expression_, text.size())) return false;
   const MatchableText matchable(text);
   text = matchable.view();
   return expression_->Match({text.data(), text.size()}, 0, text.size(), re2::RE2::UNANCHORED,
@@ -154,6 +153,7 @@ bool SearchExpression::search(std::string_view text, std::span<std::string_view>
 
 bool SearchExpression::search_valid(std::string_view text, size_t start,
                                     std::span<std::string_view> groups) const {
+  if (!may_search(*expression_, text.size() - start)) return false;
   constexpr size_t few = 16;
   re2::StringPiece few_pieces[few];
   std::vector<re2::StringPiece> many_pieces;

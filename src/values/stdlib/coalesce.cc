@@ -32,11 +32,12 @@ bool is_empty(const Value& value) {
   return secret->is_always_secret() || !secret->is_secret();
 }
 
-CallResult coalesce(std::span<const Value> arguments) {
+CallResult coalesce(Arguments arguments, EvaluationBudget&) {
   for (const Value& argument : arguments) {
-    if (!is_empty(argument)) return argument;
+    if (!is_empty(argument)) return ChargedValue::existing(argument);
   }
-  return arguments.empty() ? Value() : arguments.back();
+  const Value last = arguments.empty() ? Value() : arguments.back();
+  return ChargedValue::existing(last);
 }
 
 }  // namespace

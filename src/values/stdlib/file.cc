@@ -1,4 +1,5 @@
 // file.*: the names of files.
+#include <algorithm>
 #include <vector>
 
 #include "base/text.h"
@@ -29,14 +30,18 @@ std::string clean_path(std::string_view path) {
   return out.empty() ? "." : out;
 }
 
-CallResult path_join(std::span<const std::string> arguments) {
+CallResult path_join(Texts arguments, EvaluationBudget& budget) {
   std::string joined;
   for (const std::string& part : arguments) {
     if (part.empty()) continue;
     if (!joined.empty()) joined += '/';
     joined += part;
   }
-  return Value::string(joined.empty() ? joined : clean_path(joined));
+  // Cleaning keeps two lists of the parts.
+  const auto parts = static_cast<uint64_t>(std::ranges::count(joined, '/'));
+  return ChargedValue::make(budget, joined.size() + 2 * parts * sizeof(std::string_view), [&] {
+    return Value::string(joined.empty() ? "" : clean_path(joined));
+  });
 }
 
 }  // namespace

@@ -44,10 +44,27 @@ std::string_view type_text(const Value& value) {
   return value.as_capsule()->type_name();
 }
 
+// Charges for what is written into a text. Before each value, the most that it can become must fit.
+class OutputMeter {
+ public:
+  OutputMeter(const std::string& out, EvaluationBudget& budget) : out_(out), budget_(budget) {}
+
+  bool may_write(uint64_t bytes_max) {
+    const size_t written = out_.size() - std::exchange(charged_, out_.size());
+    return budget_.take_steps(1) && budget_.take_bytes(written) && budget_.require_bytes(bytes_max);
+  }
+
+ private:
+  const std::string& out_;
+  EvaluationBudget& budget_;
+  size_t charged_ = 0;
+};
+
 // Writes single values.
 class ValuePrinter {
  public:
-  ValuePrinter(std::string& out, const FormatFlags& flags) : out_(out), flags_(flags) {}
+  ValuePrinter(std::string& out, const FormatFlags& flags, OutputMeter& meter)
+      : out_(out), flags_(flags), meter_(meter) {}
 
   void print(const Value& value, char32_t verb);
 
@@ -63,6 +80,7 @@ class ValuePrinter {
 
   std::string& out_;
   const FormatFlags& flags_;
+  OutputMeter& meter_;
 };
 
 void ValuePrinter::print_bad_verb(const Value& value, char32_t verb) {
@@ -80,6 +98,9 @@ void ValuePrinter::print_bad_verb(const Value& value, char32_t verb) {
 }
 
 void ValuePrinter::print(const Value& value, char32_t verb) {
+  const bool may_escape = flags_.sharp_v || (verb != 's' && verb != 'v');
+  const size_t text_bytes = value.is_string() ? value.as_string().size() * (may_escape ? 5 : 1) : 0;
+  if (!meter_.may_write(text_bytes + static_cast<size_t>(flags_.width + flags_.precision))) return;
   if (verb == 'T') return append_text(out_, flags_, type_text(value));
   if (verb == 'w') return print_bad_verb(value, verb);
   switch (value.type()) {
@@ -170,7 +191,7 @@ void ValuePrinter::print_inner(const Value& value, char32_t verb) {
 
 void ValuePrinter::print_array(const Array& array, char32_t verb) {
   out_ += flags_.sharp_v ? "[]interface {}{" : "[";
-  for (size_t i = 0; i < array.size(); ++i) {
+  for (size_t i = 0; i < array.size() && meter_.may_write(0); ++i) {
     if (i > 0) out_ += flags_.sharp_v ? ", " : " ";
     print_inner(array.at(i), verb);
   }
@@ -193,8 +214,8 @@ void ValuePrinter::print_object(const Object& object, char32_t verb) {
 // Reads directives and hands the arguments they ask for to a printer.
 class Formatter {
  public:
-  Formatter(std::string_view format, std::span<const Value> arguments)
-      : format_(format), arguments_(arguments) {}
+  Formatter(std::string_view format, std::span<const Value> arguments, EvaluationBudget& budget)
+      : format_(format), arguments_(arguments), meter_(out_, budget) {}
 
   std::string run();
 
@@ -214,13 +235,17 @@ class Formatter {
   void write_extra();
   bool at_end() const { return at_ >= format_.size(); }
   bool is_at(char c) const { return !at_end() && format_[at_] == c; }
-  void print(const Value& value, char32_t verb) { ValuePrinter(out_, flags_).print(value, verb); }
+  void print(const Value& value, char32_t verb) {
+    ValuePrinter(out_, flags_, meter_).print(value, verb);
+  }
   void print_next(char32_t verb);
 
   std::string_view format_;
   std::span<const Value> arguments_;
   std::string out_;
+  OutputMeter meter_;
   size_t at_ = 0;
+  size_t next_close_ = 0;
   size_t next_ = 0;  // The argument for the next directive.
   FormatFlags flags_;
   bool is_reordered_ = false;  // An index was used somewhere: unused arguments are no error.
@@ -229,7 +254,7 @@ class Formatter {
 };
 
 std::string Formatter::run() {
-  while (!at_end()) {
+  while (!at_end() && meter_.may_write(format_.size() - at_)) {
     size_t percent = std::min(format_.find('%', at_), format_.size());
     out_ += format_.substr(at_, percent - at_);
     at_ = percent;
@@ -238,6 +263,7 @@ std::string Formatter::run() {
     read_directive();
   }
   if (!is_reordered_ && next_ < arguments_.size()) write_extra();
+  meter_.may_write(0);
   return std::move(out_);
 }
 
@@ -376,7 +402,9 @@ void Formatter::read_index() {
   is_after_index_ = false;
   if (!is_at('[')) return;
   is_reordered_ = true;
-  size_t close = format_.find(']', at_);
+  // Without a closing bracket, the search is not repeated for each further directive.
+  const size_t close = next_close_ < at_ || next_close_ == 0 ? format_.find(']', at_) : next_close_;
+  next_close_ = close;
   if (close == std::string_view::npos || format_.size() - at_ < 3) {
     is_index_good_ = false;
     ++at_;
@@ -410,8 +438,9 @@ void Formatter::write_extra() {
 
 }  // namespace
 
-std::string format(std::string_view format, std::span<const Value> arguments) {
-  return Formatter(format, arguments).run();
+std::string format(std::string_view format, std::span<const Value> arguments,
+                   EvaluationBudget& budget) {
+  return Formatter(format, arguments, budget).run();
 }
 
 }  // namespace alloy::stdlib

@@ -6,7 +6,8 @@ namespace alloy::stdlib {
 namespace {
 
 std::string formatted(std::string_view text, std::vector<Value> arguments = {}) {
-  return format(text, arguments);
+  EvaluationBudget budget;
+  return format(text, arguments, budget);
 }
 Value number(int64_t value) { return Value::integer(value); }
 Value text(const char* value) { return Value::string(value); }

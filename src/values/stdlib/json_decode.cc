@@ -1,9 +1,11 @@
 #include "values/stdlib/json_decode.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "values/stdlib/large_json.h"
+#include "values/value_size.h"
 
 namespace alloy::stdlib {
 namespace {
@@ -30,6 +32,13 @@ Result<Value> decode_json(std::string_view text, JsonReader dialect) {
     return read_large_json(text);
   }
   return StrictJsonParser<ValueMaker>(text, dialect).run();
+}
+
+bool take_json_decoding(EvaluationBudget& budget, std::string_view text) {
+  const auto values = static_cast<uint64_t>(
+      std::ranges::count_if(text, [](char c) { return c == ',' || c == '[' || c == '{'; }));
+  return budget.take_steps(values + text.size() / 32) &&
+         budget.take_bytes(text.size() + values * (sizeof(Value) + value_overhead_bytes));
 }
 
 Value read_plain_json(std::string_view text) {

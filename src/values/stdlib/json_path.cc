@@ -7,6 +7,7 @@
 
 #include "base/formats/matchable_text.h"
 #include "base/text.h"
+#include "text/patterns/compile_pattern.h"
 #include "values/stdlib/json_decode.h"
 #include "values/stdlib/library.h"
 
@@ -17,7 +18,8 @@ constexpr size_t results_max = 1'000'000;
 
 class Finder {
  public:
-  Finder(const Value& root, const Value& current) : root_(root), current_(current) {}
+  Finder(const Value& root, const Value& current, EvaluationBudget& budget)
+      : root_(root), current_(current), budget_(budget) {}
 
   std::vector<Value> run(const JsonPath& path) {
     if (path.is_empty) return {};
@@ -25,9 +27,11 @@ class Finder {
     for (const JsonStep& step : path.steps) {
       std::vector<Value> next;
       for (const Value& value : values) {
+        if (!budget_.take_steps(1)) return {};
         std::visit([&](const auto& what) { follow(what, value, next); }, step.what);
         if (next.size() > results_max) break;
       }
+      if (!budget_.take_steps(1 + next.size() / 4)) return {};
       values = std::move(next);
     }
     return values;
@@ -48,7 +52,7 @@ class Finder {
     }
   };
 
-  static std::vector<Value> children(const Value& value);
+  std::vector<Value> children(const Value& value);
   void follow(JsonStep::All, const Value& value, std::vector<Value>& out);
   void follow(JsonStep::Descend, const Value& value, std::vector<Value>& out);
   void follow(const JsonStep::Slice& slice, const Value& value, std::vector<Value>& out);
@@ -57,14 +61,26 @@ class Finder {
 
   // A path may lead to several values. Then the filter is tried with each of them.
   std::vector<Operand> evaluate(const JsonFilter& filter);
-  static Operand apply(Kind kind, const Operand& left, const Operand& right);
+  // No operator does more than compare or copy its operands.
+  bool take_operands(const Operand& left, const Operand& right) {
+    const auto bytes = [](const Operand& one) {
+      return one.value ? unshared_size(*one.value).bytes : 0;
+    };
+    return budget_.take_steps(1 + (bytes(left) + bytes(right)) / 128);
+  }
+  Operand apply(Kind kind, const Operand& left, const Operand& right);
 
   const Value& root_;
   const Value& current_;
+  EvaluationBudget& budget_;
 };
 
 std::vector<Value> Finder::children(const Value& value) {
   std::vector<Value> list;
+  const size_t count = value.is_array()    ? value.as_array()->size()
+                       : value.is_object() ? value.as_object()->size()
+                                           : 0;
+  if (!budget_.take_steps(1 + count / 4)) return list;
   if (value.is_array()) {
     for (size_t i = 0; i < value.as_array()->size(); ++i) list.push_back(value.as_array()->at(i));
   } else if (value.is_object()) {
@@ -101,11 +117,12 @@ void Finder::follow(const JsonStep::Slice& slice, const Value& value, std::vecto
 
 void Finder::follow(const JsonStep::Filter& filter, const Value& value, std::vector<Value>& out) {
   for (const Value& child : children(value)) {
-    if (Finder(root_, child).holds(*filter.condition)) out.push_back(child);
+    if (Finder(root_, child, budget_).holds(*filter.condition)) out.push_back(child);
   }
 }
 
 void Finder::follow(const JsonStep::Keys& keys, const Value& value, std::vector<Value>& out) {
+  if (!budget_.take_steps(keys.size())) return;
   for (const JsonStep::Key& key : keys) {
     if (const auto* name = std::get_if<std::string>(&key)) {
       const Value* found = value.is_object() ? value.as_object()->find(*name) : nullptr;
@@ -136,11 +153,13 @@ std::optional<Value> length_of(const Value& value) {
   return Value::integer(static_cast<int64_t>(length));
 }
 
-bool matches(const std::string& text, const std::string& expression) {
-  const RE2 pattern(expression, RE2::Quiet);
+bool matches(const std::string& text, const std::string& expression, EvaluationBudget& budget) {
+  const auto pattern = find_or_compile_pattern(expression, budget);
+  if (pattern == nullptr || !pattern->ok() || !take_search(budget, *pattern, text.size()))
+    return false;
   const MatchableText matchable(text);
   const re2::StringPiece searched(matchable.view().data(), matchable.view().size());
-  return pattern.ok() && RE2::PartialMatch(searched, pattern);
+  return RE2::PartialMatch(searched, *pattern);
 }
 
 // Whole numbers stay whole, also when they are divided.
@@ -176,6 +195,7 @@ std::optional<int> order_of(const Value& left, const Value& right) {
 }
 
 std::vector<Finder::Operand> Finder::evaluate(const JsonFilter& filter) {
+  if (!budget_.take_steps(1)) return {};
   if (filter.kind == Kind::literal) return {{filter.literal}};
   if (filter.kind == Kind::nothing) return {{}};
   if (filter.kind == Kind::path) {
@@ -195,7 +215,8 @@ std::vector<Finder::Operand> Finder::evaluate(const JsonFilter& filter) {
   std::vector<Operand> results;
   for (const Operand& a : left) {
     for (const Operand& b : right) {
-      if (results.size() < results_max) results.push_back(apply(filter.kind, a, b));
+      if (results.size() == results_max || !take_operands(a, b)) return results;
+      results.push_back(apply(filter.kind, a, b));
     }
   }
   return results;
@@ -238,11 +259,12 @@ Finder::Operand Finder::apply(Kind kind, const Operand& left, const Operand& rig
       return {left.value ? length_of(a) : std::nullopt};
     case Kind::matches:
     case Kind::search:
-      return give(are_texts && matches(a.as_string(), b.as_string()));
+      return give(are_texts && matches(a.as_string(), b.as_string(), budget_));
     case Kind::match_whole:
-      return give(are_texts && matches(a.as_string(), "^(?:" + b.as_string() + ")$"));
+      return give(are_texts && matches(a.as_string(), "^(?:" + b.as_string() + ")$", budget_));
     case Kind::add:
-      if (are_texts) return {Value::string(a.as_string() + b.as_string())};
+      if (are_texts && budget_.take_bytes(unshared_size(a).bytes + unshared_size(b).bytes))
+        return {Value::string(a.as_string() + b.as_string())};
       [[fallthrough]];
     default:
       if (!a.is_number() || !b.is_number()) return {};
@@ -254,19 +276,26 @@ bool Finder::holds(const JsonFilter& filter) {
   return std::ranges::any_of(evaluate(filter), &Operand::is_true);
 }
 
-CallResult json_path(std::span<const std::string> arguments) {
+CallResult json_path(Texts arguments, EvaluationBudget& budget) {
+  // The tree of a path takes this much for each of its bytes at most.
+  constexpr uint64_t bytes_per_path_byte = 128;
+  if (!budget.take_bytes(arguments[1].size() * bytes_per_path_byte) ||
+      !take_json_decoding(budget, arguments[0]))
+    return std::unexpected(spent(budget));
   auto path = parse_json_path(arguments[1]);
   if (!path) return std::unexpected(CallError::failed(path.error().message()));
-  if (trim(arguments[0]).empty()) return Value::array(find_all(*path, Value()));
-  auto root = decode_json(arguments[0], JsonReader::json_path);
+  const auto root =
+      trim(arguments[0]).empty() ? Value() : decode_json(arguments[0], JsonReader::json_path);
   if (!root) return std::unexpected(CallError::failed(root.error().message()));
-  return Value::array(find_all(*path, *root));
+  ListBuilder found(budget);
+  for (Value& value : find_all(*path, *root, budget)) found.add(std::move(value));
+  return found.finish();
 }
 
 }  // namespace
 
-std::vector<Value> find_all(const JsonPath& path, const Value& root) {
-  return Finder(root, root).run(path);
+std::vector<Value> find_all(const JsonPath& path, const Value& root, EvaluationBudget& budget) {
+  return Finder(root, root, budget).run(path);
 }
 
 Value json_path_function() { return text_function(2, &json_path); }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "text/evaluation_budget.h"
 #include "values/value.h"
 
 namespace alloy::stdlib {
@@ -76,7 +77,8 @@ struct JsonFilter {
 
 Result<JsonPath> parse_json_path(std::string_view text);
 
-// All values that the path leads to, in the order of the document.
-std::vector<Value> find_all(const JsonPath& path, const Value& root);
+// All values that the path leads to, in the order of the document. They are incomplete if the
+// budget is spent.
+std::vector<Value> find_all(const JsonPath& path, const Value& root, EvaluationBudget& budget);
 
 }  // namespace alloy::stdlib

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "values/stdlib/json_decode.h"
+#include "values/value_size.h"
 
 namespace alloy::stdlib {
 namespace {
@@ -17,6 +18,7 @@ namespace {
 constexpr size_t element_size_min = 64;
 // Each level means another look at the whole text; what is nested deeper becomes values at once.
 constexpr int levels_max = 8;
+constexpr size_t parsed_bytes_per_step = 32;
 
 // Takes an array or object apart: gives the text of each element or member.
 class Parts {
@@ -50,7 +52,7 @@ class Parts {
   size_t at_ = 0;
 };
 
-class TextArray final : public Array {
+class TextArray final : public MeasuredArray {
  public:
   TextArray(std::string_view text, const std::vector<std::string_view>& elements) : text_(text) {
     places_.reserve(elements.size());
@@ -61,7 +63,14 @@ class TextArray final : public Array {
   size_t size() const override { return places_.size(); }
   Value at(size_t index) const override {
     const auto [begin, size] = places_[index];
-    return read_large_json(std::string_view(text_).substr(begin, size));
+    EvaluationBudget* const budget = ThreadBudget::current();
+    if (budget != nullptr && !budget->take_steps(size / parsed_bytes_per_step)) return {};
+    Value element = read_large_json(std::string_view(text_).substr(begin, size));
+    if (budget != nullptr) budget->take_steps(alloy::unshared_size(element).bytes / 256);
+    return element;
+  }
+  ValueSize unshared_size() const override {
+    return {.bytes = text_.size() + places_.size() * sizeof(Place), .depth = 1};
   }
   std::optional<bool> equals(const Array& other) const override {
     const auto* same_kind = dynamic_cast<const TextArray*>(&other);

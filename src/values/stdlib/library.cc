@@ -19,33 +19,69 @@ namespace {
 
 class NativeFunction final : public Function {
  public:
-  using Call = CallResult (*)(std::span<const Value> arguments);
+  using Call = CallResult (*)(stdlib::Arguments, EvaluationBudget&);
 
-  explicit NativeFunction(Call call) : call_(call) {}
-  CallResult call(std::span<const Value> arguments) const override { return call_(arguments); }
+  NativeFunction(Call call, Arguments how) : call_(call), how_(how) {}
+  CallResult call(std::span<const Value> arguments, EvaluationBudget& budget) const override {
+    return call_(arguments, budget);
+  }
+  Arguments arguments() const override { return how_; }
 
  private:
   Call call_;
+  Arguments how_;
 };
+
+// A function that Grafana Alloy doesn't have. All of these see the content of a file as a text.
+class AddedFunction final : public Function {
+ public:
+  explicit AddedFunction(FunctionPointer inner) : inner_(std::move(inner)) {}
+
+  CallResult call(std::span<const Value> arguments, EvaluationBudget& budget) const override {
+    std::vector<Value> plain;
+    plain.reserve(arguments.size());
+    for (const Value& argument : arguments) plain.push_back(to_plain(argument, budget));
+    CallResult result = inner_->call(plain, budget);
+    if (!result) result.error().has_place_for_null = true;
+    return result;
+  }
+  Arguments arguments() const override { return inner_->arguments(); }
+
+ private:
+  FunctionPointer inner_;
+};
+
+// Takes a function or a namespace of them.
+Value as_added(const Value& value) {
+  if (value.is_function())
+    return Value::function(std::make_shared<const AddedFunction>(value.as_function()));
+  std::vector<Object::Member> members;
+  for (const auto& [name, member] : value.as_object()->members())
+    members.push_back({name, as_added(member)});
+  return Value::object(Object::sorted(std::move(members)));
+}
 
 class TextFunction final : public Function {
  public:
-  using Call = CallResult (*)(std::span<const std::string> arguments);
+  using Call = CallResult (*)(Texts, EvaluationBudget&);
 
   TextFunction(std::optional<size_t> count, Call call) : count_(count), call_(call) {}
 
-  CallResult call(std::span<const Value> arguments) const override {
+  CallResult call(std::span<const Value> arguments, EvaluationBudget& budget) const override {
     if (count_ && arguments.size() != *count_) {
       return std::unexpected(wrong_count(*count_, arguments.size()));
     }
     std::vector<std::string> texts;
     texts.reserve(arguments.size());
+    uint64_t copied_bytes = 0;
     for (size_t i = 0; i < arguments.size(); ++i) {
+      copied_bytes += unshared_size(arguments[i]).bytes;
+      if (!budget.require_bytes(copied_bytes)) return std::unexpected(spent(budget));
       auto text = to_text(arguments[i]);
       if (!text) return std::unexpected(CallError::in_argument(i, std::move(text).error()));
       texts.push_back(*std::move(text));
     }
-    return call_(texts);
+    return call_(texts, budget);
   }
 
  private:
@@ -55,8 +91,14 @@ class TextFunction final : public Function {
 
 }  // namespace
 
-Value function(NativeFunction::Call call) {
-  return Value::function(std::make_shared<const NativeFunction>(call));
+Value function(NativeFunction::Call call, Function::Arguments how) {
+  return Value::function(std::make_shared<const NativeFunction>(call, how));
+}
+
+Value to_plain(const Value& value, EvaluationBudget& budget) {
+  const SecretText* secret = value.secret();
+  if (secret == nullptr || secret->is_secret()) return value;
+  return copy_text(budget, secret->text()).value();
 }
 
 Value text_function(size_t count, TextFunction::Call call) {
@@ -72,6 +114,8 @@ Value make_namespace(std::initializer_list<std::pair<std::string_view, Value>> m
   for (const auto& [name, value] : members) list.push_back({std::string(name), value});
   return Value::object(Object::sorted(std::move(list)));
 }
+
+CallError spent(const EvaluationBudget& budget) { return CallError::failed(budget.refusal()); }
 
 CallError wrong_count(size_t expected, size_t actual) {
   return CallError::failed(fmt::format("expected {} args, got {}", expected, actual));
@@ -121,12 +165,13 @@ using Library = std::map<std::string_view, Value>;
 // The names that Grafana Alloy doesn't have.
 const Library& added_names() {
   static const Library added = [] {
-    Library names = {{"regex", stdlib::regex_namespace()}};
+    Library names = {{"regex", stdlib::as_added(stdlib::regex_namespace())}};
     static const std::array groups = {stdlib::collection_functions(),
-                                      stdlib::conversion_functions()};
+                                      stdlib::conversion_functions(), stdlib::error_functions(),
+                                      stdlib::list_functions(), stdlib::text_functions()};
     for (const Value& group : groups)
       for (const auto& [name, function] : group.as_object()->members())
-        names.emplace(name, function);
+        names.emplace(name, stdlib::as_added(function));
     return names;
   }();
   return added;
@@ -134,11 +179,15 @@ const Library& added_names() {
 
 Library make_library() {
   Library library = {
-      {"array", stdlib::array_namespace()},         {"coalesce", stdlib::coalesce_function()},
-      {"constants", stdlib::constants_namespace()}, {"convert", stdlib::convert_namespace()},
-      {"encoding", stdlib::encoding_namespace()},   {"file", stdlib::file_namespace()},
-      {"json_path", stdlib::json_path_function()},  {"regex", stdlib::regex_namespace()},
-      {"string", stdlib::string_namespace()},       {"sys", stdlib::sys_namespace()},
+      {"array", stdlib::array_namespace()},
+      {"coalesce", stdlib::coalesce_function()},
+      {"constants", stdlib::constants_namespace()},
+      {"convert", stdlib::convert_namespace()},
+      {"encoding", stdlib::encoding_namespace()},
+      {"file", stdlib::file_namespace()},
+      {"json_path", stdlib::json_path_function()},
+      {"string", stdlib::string_namespace()},
+      {"sys", stdlib::sys_namespace()},
   };
   library.insert(added_names().begin(), added_names().end());
   for (const OldName& old : old_names) {
@@ -160,6 +209,10 @@ bool is_deprecated_standard(std::string_view name) {
 }
 
 bool is_added_standard(std::string_view name) { return added_names().contains(name); }
+
+bool is_standard_of_machine(std::string_view name) {
+  return name == "constants" || name == "env" || name == "sys";
+}
 
 bool warns_of_shadowing(std::string_view name) {
   return find_standard(name) != nullptr && !is_deprecated_standard(name) &&

@@ -1,11 +1,14 @@
 // string.*: texts.
 #include <algorithm>
+#include <cstring>
 #include <locale.h>
+#include <set>
 #include <string_view>
 #include <vector>
 #include <wctype.h>
 
 #include "base/text.h"
+#include "text/digest.h"
 #include "values/convert.h"
 #include "values/stdlib/contains_secret.h"
 #include "values/stdlib/format.h"
@@ -32,18 +35,24 @@ char32_t lower(char32_t point) {
   return static_cast<char32_t>(towlower_l(static_cast<wint_t>(point), unicode_locale()));
 }
 
-CallResult map_text(std::string_view text, char32_t (*map)(char32_t)) {
-  std::string out;
-  while (!text.empty()) append_utf8(out, map(next_code_point(text)));
-  return Value::string(std::move(out));
+// A letter and its other case differ by a byte at most, but a stray byte becomes three.
+CallResult map_text(std::string_view text, char32_t (*map)(char32_t), EvaluationBudget& budget) {
+  budget.take_steps(text.size() / 16);
+  const auto other_bytes =
+      static_cast<size_t>(std::ranges::count_if(text, [](char c) { return (c & 0x80) != 0; }));
+  return ChargedValue::make(budget, value_overhead_bytes + text.size() + 2 * other_bytes, [&] {
+    std::string out;
+    while (!text.empty()) append_utf8(out, map(next_code_point(text)));
+    return Value::string(std::move(out));
+  });
 }
 
-CallResult to_upper(std::span<const std::string> arguments) {
-  return map_text(arguments[0], &upper);
+CallResult to_upper(Texts arguments, EvaluationBudget& budget) {
+  return map_text(arguments[0], &upper, budget);
 }
 
-CallResult to_lower(std::span<const std::string> arguments) {
-  return map_text(arguments[0], &lower);
+CallResult to_lower(Texts arguments, EvaluationBudget& budget) {
+  return map_text(arguments[0], &lower, budget);
 }
 
 // White_Space of Unicode.
@@ -68,110 +77,133 @@ std::string_view trim_if(std::string_view text, IsInSet is_in_set) {
   return begin < end ? text.substr(begin, end - begin) : std::string_view();
 }
 
-CallResult trim_space(std::span<const std::string> arguments) {
-  return Value::string(trim_if(arguments[0], &is_space));
+CallResult trim_space(Texts arguments, EvaluationBudget& budget) {
+  if (!budget.take_steps(arguments[0].size() / 32)) return std::unexpected(spent(budget));
+  return copy_text(budget, trim_if(arguments[0], &is_space));
 }
 
-CallResult trim_set(std::span<const std::string> arguments) {
-  std::u32string set;
-  for (std::string_view rest = arguments[1]; !rest.empty();) set += next_code_point(rest);
-  return Value::string(trim_if(
-      arguments[0], [&](char32_t point) { return set.find(point) != std::u32string::npos; }));
+CallResult trim_set(Texts arguments, EvaluationBudget& budget) {
+  if (!budget.take_steps((arguments[0].size() + arguments[1].size()) / 16))
+    return std::unexpected(spent(budget));
+  std::set<char32_t> set;
+  for (std::string_view rest = arguments[1]; !rest.empty();) set.insert(next_code_point(rest));
+  return copy_text(budget,
+                   trim_if(arguments[0], [&](char32_t point) { return set.contains(point); }));
 }
 
-CallResult trim_prefix(std::span<const std::string> arguments) {
+CallResult trim_prefix(Texts arguments, EvaluationBudget& budget) {
   std::string_view text = arguments[0];
   if (text.starts_with(arguments[1])) text.remove_prefix(arguments[1].size());
-  return Value::string(text);
+  return copy_text(budget, text);
 }
 
-CallResult trim_suffix(std::span<const std::string> arguments) {
+CallResult trim_suffix(Texts arguments, EvaluationBudget& budget) {
   std::string_view text = arguments[0];
   if (text.ends_with(arguments[1])) text.remove_suffix(arguments[1].size());
-  return Value::string(text);
+  return copy_text(budget, text);
 }
 
-// The single characters of a text, which is what an empty separator means.
-std::vector<std::string_view> characters(std::string_view text) {
-  std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    std::string_view rest = text;
-    next_code_point(rest);
-    parts.push_back(text.substr(0, text.size() - rest.size()));
-    text = rest;
+// Calls `take` for each part until it returns false. An empty separator means single characters.
+template <class Take>
+void for_each_part(std::string_view text, std::string_view separator, Take take) {
+  if (separator.empty()) {
+    for (std::string_view rest = text; !rest.empty(); text = rest) {
+      next_code_point(rest);
+      if (!take(text.substr(0, text.size() - rest.size()))) return;
+    }
+    return;
   }
-  return parts;
+  for (size_t at; (at = find_text(text, separator)) != std::string_view::npos;) {
+    if (!take(text.substr(0, at))) return;
+    text.remove_prefix(at + separator.size());
+  }
+  take(text);
 }
 
-std::vector<std::string_view> split_text(std::string_view text, std::string_view separator) {
-  if (separator.empty()) return characters(text);
-  std::vector<std::string_view> parts;
-  size_t start = 0;
-  for (size_t at; (at = text.find(separator, start)) != std::string_view::npos;) {
-    parts.push_back(text.substr(start, at - start));
-    start = at + separator.size();
-  }
-  parts.push_back(text.substr(start));
-  return parts;
-}
-
-CallResult split_function(std::span<const std::string> arguments) {
-  std::vector<Value> elements;
-  for (std::string_view part : split_text(arguments[0], arguments[1])) {
-    elements.push_back(Value::string(part));
-  }
-  return Value::array(std::move(elements));
+CallResult split_function(Texts arguments, EvaluationBudget& budget) {
+  ListBuilder parts(budget);
+  for_each_part(arguments[0], arguments[1], [&](std::string_view part) {
+    return budget.take_steps(1) && parts.add_text(part);
+  });
+  return parts.finish();
 }
 
 // Replacing an empty text puts the replacement around every character.
-CallResult replace(std::span<const std::string> arguments) {
-  std::string_view replacement = arguments[2];
-  std::vector<std::string_view> parts = split_text(arguments[0], arguments[1]);
-  bool is_around = arguments[1].empty();
-  std::string out;
-  if (is_around) out += replacement;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0 && !is_around) out += replacement;
-    out += parts[i];
-    if (is_around) out += replacement;
-  }
-  return Value::string(std::move(out));
+CallResult replace(Texts arguments, EvaluationBudget& budget) {
+  const std::string_view replacement = arguments[2];
+  const bool is_around = arguments[1].empty();
+  TextBuilder out(budget);
+  bool is_first = !is_around;
+  for_each_part(arguments[0], arguments[1], [&](std::string_view part) {
+    return (std::exchange(is_first, false) || out.append(replacement)) && out.append(part);
+  });
+  if (is_around) out.append(replacement);
+  return out.finish();
 }
 
-CallResult join(std::span<const Value> arguments) {
+// A wrong element is reported before a wrong separator.
+CallResult join(Arguments arguments, EvaluationBudget& budget) {
   if (arguments.size() != 2) return std::unexpected(wrong_count(2, arguments.size()));
   auto array = to_array(arguments[0]);
   if (!array) return std::unexpected(CallError::in_argument(0, std::move(array).error()));
-  std::vector<std::string> parts;
-  for (size_t i = 0; i < (*array)->size(); ++i) {
+  auto separator = to_text(arguments[1]);
+  TextBuilder out(budget);
+  for (size_t i = 0; i < (*array)->size() && budget.take_steps(1); ++i) {
     auto part = to_text((*array)->at(i));
     if (!part) {
       return std::unexpected(CallError::in_argument(0, std::move(part).error().inside(i)));
     }
-    parts.push_back(*std::move(part));
+    if (i > 0 && separator) out.append(*separator);
+    out.append(*part);
   }
-  auto separator = to_text(arguments[1]);
   if (!separator) return std::unexpected(CallError::in_argument(1, std::move(separator).error()));
-  std::string out;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0) out += *separator;
-    out += parts[i];
-  }
-  return Value::string(std::move(out));
+  return out.finish();
 }
 
 // A text with a secret in it is a secret: it may go wherever secrets may, and be shown nowhere.
-CallResult format_function(std::span<const Value> arguments) {
+CallResult format_function(Arguments arguments, EvaluationBudget& budget) {
   if (arguments.empty()) return std::unexpected(too_few(1, 0));
   auto text = to_text(arguments[0]);
   if (!text) return std::unexpected(CallError::in_argument(0, std::move(text).error()));
-  std::string formatted = format(*text, arguments.subspan(1));
-  bool is_secret = std::ranges::any_of(arguments.subspan(1), &contains_secret);
-  return is_secret ? encapsulate(Secret{std::move(formatted)})
-                   : Value::string(std::move(formatted));
+  std::string formatted = format(*text, arguments.subspan(1), budget);
+  for (const Value& argument : arguments) take_comparison(budget, argument, argument);
+  return ChargedValue::make(budget, value_overhead_bytes, [&] {
+    const bool is_secret = std::ranges::any_of(arguments.subspan(1), &contains_secret);
+    return is_secret ? encapsulate(Secret{std::move(formatted)})
+                     : Value::string(std::move(formatted));
+  });
+}
+
+CallResult has_prefix(const std::string& text, const std::string& prefix, EvaluationBudget&) {
+  return ChargedValue::boolean(text.starts_with(prefix));
+}
+
+CallResult has_suffix(const std::string& text, const std::string& suffix, EvaluationBudget&) {
+  return ChargedValue::boolean(text.ends_with(suffix));
+}
+
+// A weak password can be found from its hash, so the hash of a secret is one, too.
+CallResult hash_text(const Value& value, EvaluationBudget& budget) {
+  if (const SecretText* secret = value.secret())
+    return copy_text(budget, sha256_hex(secret->text()), TextKind::secret);
+  const auto text = to_text(value);
+  if (!text) return std::unexpected(CallError::in_argument(0, text.error()));
+  return copy_text(budget, sha256_hex(*text));
 }
 
 }  // namespace
+
+size_t find_text(std::string_view text, std::string_view part) {
+  const void* const found = ::memmem(text.data(), text.size(), part.data(), part.size());
+  return found == nullptr ? std::string_view::npos
+                          : static_cast<size_t>(static_cast<const char*>(found) - text.data());
+}
+
+Value text_functions() {
+  return make_namespace({{"ends_with", typed_function<has_suffix, to_text, to_text>()},
+                         {"sha256", typed_function<hash_text, as_it_is>()},
+                         {"starts_with", typed_function<has_prefix, to_text, to_text>()}});
+}
 
 Value string_namespace() {
   return make_namespace({

@@ -7,9 +7,9 @@ namespace alloy::stdlib {
 namespace {
 
 // The environment variable; unset ones are empty.
-CallResult env(std::span<const std::string> arguments) {
+CallResult env(Texts arguments, EvaluationBudget& budget) {
   const char* value = std::getenv(arguments[0].c_str());
-  return Value::string(value == nullptr ? "" : value);
+  return copy_text(budget, value == nullptr ? "" : value);
 }
 
 }  // namespace

@@ -27,7 +27,9 @@ Result<Value> value_of_key(const YamlMember& member) {
   if (member.complex_key == nullptr) return resolve_yaml_scalar(member.key_tag, member.key);
   TRY(const Value key, value_of_node(*member.complex_key));
   if (key.is_null() || key.is_capsule()) return key;
-  return fail("yaml: invalid map key: " + format("%#v", std::span(&key, 1)), ErrorKind::invalid);
+  EvaluationBudget for_message({.bytes = 1 << 20});
+  return fail("yaml: invalid map key: " + format("%#v", std::span(&key, 1), for_message),
+              ErrorKind::invalid);
 }
 
 Result<Value> value_of_map(const YamlNode& map) {

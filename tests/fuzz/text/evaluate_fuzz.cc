@@ -17,7 +17,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Variables scope;
   scope.set("secret", encapsulate(Secret{"s3cr3t-t3xt"}));
   scope.set("list", Value::array({Value::integer(1), Value::string("x"), Value()}));
-  const auto value = evaluate(*(*file)->expression(), {.scope = scope, .file = "fuzz"});
+  EvaluationBudget budget;
+  const auto value = evaluate(*(*file)->expression(), {scope, "fuzz", budget});
   if (!value) {
     ASSERT(!value.error().to_string().empty());
     return 0;

@@ -13,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       Value::array({Value::unsigned_integer(~uint64_t{0}), Value()}),
       Value::object(alloy::Object::sorted({{"k", Value::boolean(true)}}))};
   if (size > 200) return 0;
-  alloy::stdlib::format({reinterpret_cast<const char*>(data), size}, arguments);
+  alloy::EvaluationBudget budget;
+  alloy::stdlib::format({reinterpret_cast<const char*>(data), size}, arguments, budget);
   return 0;
 }

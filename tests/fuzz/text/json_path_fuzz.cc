@@ -18,6 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     ASSERT(!path.error().message().empty());
     return 0;
   }
-  find_all(*path, document);
+  alloy::EvaluationBudget budget({.steps = 1'000'000});
+  find_all(*path, document, budget);
   return 0;
 }

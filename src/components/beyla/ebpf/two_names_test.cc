@@ -15,8 +15,8 @@ namespace {
 std::string told(std::string_view body) {
   const auto file = schema_test::parsed(body);
   REQUIRE(file != nullptr);
-  auto decoded =
-      decode<Arguments>(schema_test::block_of(file).body, {.scope = Variables(), .file = ""});
+  EvaluationBudget budget;
+  auto decoded = decode<Arguments>(schema_test::block_of(file).body, {Variables(), "", budget});
   if (!decoded) return decoded.error().message();
   const auto arguments = with_beylas_names(*std::move(decoded));
   return arguments ? make_beyla_config(*arguments, {.metrics_port = 9000})

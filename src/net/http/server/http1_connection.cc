@@ -1,8 +1,13 @@
 #include "net/http/server/http1_connection.h"
 
+#include <poll.h>
+
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
+
+#include "net/http/server/peer_watch.h"
+#include "net/socket/socket_stream.h"
 
 namespace alloy::net {
 namespace asio = boost::asio;
@@ -21,7 +26,7 @@ bool allows_body(int status) { return status >= 200 && status != 204 && status !
 }  // namespace
 
 // Reads through to the connection as long as its request is the current one.
-class Http1Connection::Body final : public BodyReader {
+class Http1Connection::Body final : public BodyReader, public PeerWatch {
  public:
   explicit Body(std::shared_ptr<Http1Connection> connection)
       : connection_(std::move(connection)), number_(connection_->request_number_) {}
@@ -42,6 +47,10 @@ class Http1Connection::Body final : public BodyReader {
     return connection_->head_.content_length.value_or(0);
   }
   const Headers& trailers() const override { return connection_->chunks_.trailers(); }
+  bool has_peer_left() const override {
+    pollfd peer{connection_->transport_->stream()->socket().native_handle(), POLLRDHUP, 0};
+    return peer.fd < 0 || ::poll(&peer, 1, 0) > 0;
+  }
 
  private:
   static std::unexpected<Error> closed() { return fail("http: invalid Read on closed Body"); }

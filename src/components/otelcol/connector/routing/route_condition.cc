@@ -6,6 +6,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
+#include "text/evaluation_budget.h"
 #include "text/patterns/search_expression.h"
 
 namespace alloy::otelcol::connector_routing {
@@ -32,6 +33,7 @@ Result<ottl::Group> compile_for(otlp::Signal signal, std::optional<ottl::Level> 
 
 // Batches that wait on their way here keep only what somebody has asked for of their sender.
 otlp::ClientKeys client_keys_in(const std::string& condition) {
+  const ThreadBudget exempt(nullptr);
   otlp::ClientKeys keys;
   const auto header = SearchExpression::create(R"re((?:request|\.metadata)\["([^"]+)"\])re");
   header->for_each_match(

@@ -6,6 +6,7 @@
 
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "ottl/json_text.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -35,6 +36,11 @@ std::string_view take_word(std::string_view& text) {
   return word;
 }
 
+SearchExpression path_expression() {
+  const ThreadBudget exempt(nullptr);
+  return *SearchExpression::create(path_pattern);
+}
+
 }  // namespace
 
 ContainerParser::ContainerParser(Settings& settings, const OperatorContext& around)
@@ -42,7 +48,7 @@ ContainerParser::ContainerParser(Settings& settings, const OperatorContext& arou
       clock_(around.clock),
       format_(settings.text("format")),
       reads_path_(settings.flag("add_metadata_from_filepath", true)),
-      path_(*SearchExpression::create(path_pattern)),
+      path_(path_expression()),
       recombiner_(cri_recombining(settings), around.clock,
                   [this](Entry& entry, Batch& batch) { pass(entry, batch); }) {
   settings.object("cache");  // Paths are read fast enough without one.

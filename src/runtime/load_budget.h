@@ -1,0 +1,35 @@
+// The budgets for evaluating blocks. All blocks of a load, also those of its modules, share one
+// limit of memory. Each has some room of its own besides, so that their number alone is no problem.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "base/mutex.h"
+#include "base/task.h"
+#include "text/evaluation_budget.h"
+
+namespace alloy::runtime {
+
+// From any thread.
+class LoadBudget {
+ public:
+  void begin_load();
+  void end_load();
+
+  struct Share {
+    std::shared_ptr<EvaluationBudget> budget;
+    uint64_t bytes_of_others = 0;
+  };
+  // `input_bytes` is the size of the block's text and of what it gets from outside the language.
+  Share share_for_block(uint64_t input_bytes, StopToken stop) const;
+  // Leaves less for further blocks, because this one keeps its values.
+  void keep(const Share& share);
+
+ private:
+  mutable Mutex mutex_;
+  std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Nothing between loads.
+};
+
+}  // namespace alloy::runtime

@@ -1,0 +1,67 @@
+#include "services/pages/client_evaluations.h"
+
+#include <boost/asio/strand.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include "net/http/server/peer_watch.h"
+#include "services/pages/api_answers.h"
+
+namespace alloy::pages {
+namespace {
+
+struct EvaluatingRoute {
+  ClientEvaluations evaluations;
+  ClientEvaluations::Rules rules;
+  ClientEvaluations::Work work;
+  AnyExecutor turns;
+
+  net::ServerResponse run(ClientEvaluations::Text text, const StopToken& stop) const {
+    EvaluationBudget budget(rules.limits, stop);
+    budget.limit_time(evaluations.clock, rules.time_max);
+    if (!budget.look()) return error_answer(400, budget.refusal());
+    const ThreadBudget charged(&budget);
+    Result<net::ServerResponse> result = work(text, budget);
+    if (!result) return error_answer(400, result.error().message());
+    if (budget.is_spent() && !rules.reports_refusal) return error_answer(400, budget.refusal());
+    return *std::move(result);
+  }
+};
+
+Task<> stop_when_client_leaves(const net::ServerRequest* request, StopSource stop) {
+  while (co_await sleep_for(100ms, stop.get_token()) == Wake::elapsed)
+    if (net::has_client_left(*request)) stop.request_stop();
+}
+
+Task<net::ServerResponse> evaluate_request(std::shared_ptr<const EvaluatingRoute> route,
+                                           net::ServerRequest request) {
+  Result<std::string> body = std::string();
+  if (route->rules.body_bytes_max > 0)
+    body = co_await request.body->read_all(route->rules.body_bytes_max);
+  if (!body) co_return error_answer(400, body.error().message());
+  StopSource stop;
+  const std::stop_callback on_end(route->evaluations.program_stop, [&] { stop.request_stop(); });
+  TaskGroup watching(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
+  watching.spawn(stop_when_client_leaves(&request, stop));
+  net::ServerResponse response = co_await run_blocking(route->turns, [&] {
+    // The group must be waited for, so the failure of an allocation can't be left to the server.
+    try {
+      return route->run({request.path, request.query, *body}, stop.get_token());
+    } catch (const std::bad_alloc&) {
+      return error_answer(503, "short of memory, try again later");
+    }
+  });
+  stop.request_stop();
+  co_await watching.join();
+  co_return response;
+}
+
+}  // namespace
+
+net::Handler ClientEvaluations::handler(Rules rules, Work work) const {
+  const auto route = std::make_shared<const EvaluatingRoute>(*this, rules, std::move(work),
+                                                             boost::asio::make_strand(blocking));
+  return
+      [route](net::ServerRequest request) { return evaluate_request(route, std::move(request)); };
+}
+
+}  // namespace alloy::pages

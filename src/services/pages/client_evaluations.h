@@ -1,0 +1,42 @@
+// Makes the handlers of routes that evaluate a text from a client. Each request gets one budget,
+// which also ends when the client leaves or the program stops.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/executor.h"
+#include "net/http/http_message.h"
+#include "text/evaluation_budget.h"
+
+namespace alloy::pages {
+
+// For a few blocks or a selector.
+inline constexpr EvaluationLimits snippet_limits = {.steps = 1'000'000, .bytes = 16 << 20};
+
+struct ClientEvaluations {
+  AnyExecutor blocking;
+  Clock& clock;
+  StopToken program_stop;
+
+  struct Rules {
+    EvaluationLimits limits;
+    Duration time_max{};
+    size_t body_bytes_max = 0;
+    // Otherwise a result is replaced by the refusal if the budget is spent.
+    bool reports_refusal = false;
+  };
+  struct Text {
+    std::string_view path;  // The request owns all three.
+    std::string_view query;
+    std::string_view body;
+  };
+  // It may block. Its budget is also that of the thread.
+  using Work = std::function<Result<net::ServerResponse>(Text text, EvaluationBudget& budget)>;
+
+  // The requests to one handler take turns, so that its limits also hold for many clients together.
+  net::Handler handler(Rules rules, Work work) const;
+};
+
+}  // namespace alloy::pages

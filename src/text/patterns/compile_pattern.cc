@@ -1,0 +1,101 @@
+#include "text/patterns/compile_pattern.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <re2/re2.h>
+
+namespace alloy {
+namespace {
+
+constexpr uint64_t steps_per_compilation = 100;
+constexpr uint64_t steps_per_instruction = 2;
+constexpr uint64_t bytes_per_instruction = 16;
+constexpr size_t recent_patterns_max = 8;
+
+struct ParsingCost {
+  uint64_t bytes = 0;
+  uint64_t steps = steps_per_compilation;
+};
+
+// RE2 limits the size of a program, but not that of the tree from which it is made.
+ParsingCost parsing_cost(std::string_view source) {
+  constexpr uint64_t node_bytes = 128;
+  constexpr uint64_t unicode_class_bytes = 40 << 10;
+  constexpr uint64_t repeat_max = 1000;
+  constexpr uint64_t folded_range_steps = 500;
+  const bool may_fold_case = source.contains("(?") && source.contains('i');
+  ParsingCost cost{.bytes = source.size() * node_bytes};
+  for (size_t i = 0; i + 1 < source.size(); ++i) {
+    const char next = source[i + 1];
+    if (source[i] == '\\' && (next == 'p' || next == 'P')) {
+      cost.bytes += unicode_class_bytes;
+    } else if (source[i] == '{' || source[i] == ',') {
+      uint64_t count = 0;
+      std::from_chars(source.data() + i + 1, source.data() + source.size(), count);
+      cost.bytes += std::min(count, repeat_max) * node_bytes;
+    } else if (source[i] == '-' && may_fold_case && (next == '\\' || (next & 0x80) != 0)) {
+      cost.steps += folded_range_steps;
+    }
+  }
+  cost.steps += cost.bytes / 64;
+  return cost;
+}
+
+// In the worst case, a search visits each instruction for each byte.
+uint64_t search_visits(const re2::RE2& pattern, size_t text_bytes) {
+  return (text_bytes + 1) * static_cast<uint64_t>(std::max(pattern.ProgramSize(), 0));
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
+                                                        int64_t bytes_max) {
+  re2::RE2::Options options;
+  options.set_log_errors(false);
+  options.set_max_mem(bytes_max);
+  EvaluationBudget* const budget = ThreadBudget::current();
+  if (budget == nullptr) return std::make_shared<const re2::RE2>(source, options);
+
+  const auto refuse = [&] { return fail(budget->refusal(), ErrorKind::invalid); };
+  const ParsingCost cost = parsing_cost(source);
+  if (!budget->require_bytes(cost.bytes) || !budget->take_steps(cost.steps)) return refuse();
+  // While it compiles, RE2 takes several times the size of the program.
+  const auto room = std::max(static_cast<int64_t>(budget->bytes_left() / 8), pattern_bytes_usual);
+  options.set_max_mem(std::min(bytes_max, room));
+  auto pattern = std::make_shared<const re2::RE2>(source, options);
+  const bool is_too_large = pattern->error_code() == re2::RE2::ErrorPatternTooLarge;
+  if (is_too_large && room < bytes_max) budget->require_bytes(UINT64_MAX);
+  const auto instructions = static_cast<uint64_t>(
+      is_too_large ? options.max_mem() / 12 : std::max(pattern->ProgramSize(), 0));
+  if (!budget->take_steps(instructions * steps_per_instruction) ||
+      !budget->take_bytes(instructions * bytes_per_instruction))
+    return refuse();
+  return pattern;
+}
+
+std::shared_ptr<const re2::RE2> find_or_compile_pattern(const std::string& source,
+                                                        EvaluationBudget& budget) {
+  auto& recent = budget.recent_patterns;
+  for (const auto& known : recent)
+    if (known->pattern() == source) return known;
+  const ThreadBudget charged(&budget);
+  auto pattern = compile_pattern(source);
+  if (!pattern) return nullptr;
+  if (recent.size() == recent_patterns_max) recent.erase(recent.begin());
+  return recent.emplace_back(*std::move(pattern));
+}
+
+bool take_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes) {
+  constexpr uint64_t usual_visits_per_step = 256;
+  return allows_search(budget, pattern, text_bytes) &&
+         budget.take_steps(search_visits(pattern, text_bytes) / usual_visits_per_step);
+}
+
+bool allows_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes) {
+  constexpr uint64_t visits_per_step = 64;
+  const uint64_t steps = search_visits(pattern, text_bytes) / visits_per_step;
+  return budget.require_steps(steps) && budget.pass_time(steps + 1);
+}
+
+}  // namespace alloy

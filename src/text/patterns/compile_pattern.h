@@ -1,0 +1,37 @@
+// Compiles regular expressions, and charges the budget of the thread for compiling and matching. A
+// pattern of ten bytes can become a program of megabytes.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/error.h"
+#include "text/evaluation_budget.h"
+
+namespace alloy {
+
+// This is the default of RE2.
+inline constexpr int64_t pattern_bytes_usual = int64_t{8} << 20;
+
+// Only fails if the budget is spent. The result says with ok() whether the pattern is valid.
+Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
+                                                        int64_t bytes_max = pattern_bytes_usual);
+
+// The same for a function of the language, which takes a recent pattern of the budget if it can.
+// Returns null if the budget is spent.
+std::shared_ptr<const re2::RE2> find_or_compile_pattern(const std::string& source,
+                                                        EvaluationBudget& budget);
+
+// Charges for a search in a text. A search can't be interrupted, so its worst case has to fit.
+bool take_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes);
+
+// Only tells whether the worst case fits, and whether there is time left.
+bool allows_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes);
+// Asks the budget of the thread, if there is one. A search that is refused finds nothing.
+inline bool may_search(const re2::RE2& pattern, size_t text_bytes) {
+  EvaluationBudget* const budget = ThreadBudget::current();
+  return budget == nullptr || allows_search(*budget, pattern, text_bytes);
+}
+
+}  // namespace alloy

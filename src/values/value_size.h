@@ -1,0 +1,33 @@
+// The size of a value as if it shared nothing, because that is how comparing, copying and showing
+// it go. A value knows it from when it is made, so asking costs nothing.
+#pragma once
+
+#include <cstdint>
+
+#include "text/evaluation_budget.h"
+#include "values/value.h"
+
+namespace alloy {
+
+// A text, a list and an object each take about this much besides their content.
+inline constexpr uint64_t value_overhead_bytes = 64;
+
+// Lists of other layers, such as targets, only count the places of their elements.
+ValueSize unshared_size(const Value& value);
+
+// A list that knows the size of its elements.
+class MeasuredArray : public Array {
+ public:
+  virtual ValueSize unshared_size() const = 0;
+};
+
+// Spends the budget if the value is too large or too deep for it.
+bool require_size(EvaluationBudget& budget, const Value& value);
+
+// Charges for going through the outermost level of a value once.
+bool take_reading(EvaluationBudget& budget, const Value& value);
+
+// Charges for comparing two values.
+bool take_comparison(EvaluationBudget& budget, const Value& left, const Value& right);
+
+}  // namespace alloy

@@ -1,0 +1,319 @@
+"""Gives costly texts to every route and command that takes one, and to every function of the language.
+
+The lists of functions, routes and commands come from the program, so a new one fails until it has a case here."""
+import json
+import pathlib
+import re
+import socket
+import subprocess
+import unittest
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from lsp_test import Editor
+from peers import ALLOY, BUSY, Alloy, Story, eventually
+
+TOP = pathlib.Path(__file__).parents[2]
+LIMIT = r"the evaluation (takes|makes) more than \d+ (steps|seconds|MiB)"
+MIB = 1 << 20
+
+
+def given(body, **names):
+    """Binds the names, the first one outermost."""
+    for name, value in reversed(names.items()):
+        body = f"[for {name} in [{value}] : {body}][0]"
+    return body
+
+
+def repeated(count, first, step, body):
+    return f"[for a in [{first}] : " + f"[for a in [{step}] : " * count + body + "]" * (count + 1)
+
+
+# Each name takes up to a quarter of the smallest budget, and is only made for the calls that use it.
+LARGE = {
+    "text": 'string.format("%999999d%999999d", 1, 1)',
+    "numbers": "range(100000)",
+    "objects": '[for i in range(3000) : {k = "k"}]',
+    "wide": "{for i in range(10000) : i => i}",
+    "shared": "[for l in [range(100)] : [for i in range(1000) : l]][0]",
+}
+CALLS = {
+    "all": "all([for n in numbers : true])",
+    "any": "any([for n in numbers : false])",
+    "array.combine_maps": 'array.combine_maps(objects, objects, ["k"])',
+    "array.concat": "array.concat(" + "numbers, " * 500 + ")",
+    "array.group_by": 'array.group_by([for i in range(3) : {k = text}], "k", true)',
+    "can": "can(string.join(numbers, text))",
+    "coalesce": "coalesce(" + "text, " * 500 + ")",
+    "contains": 'contains(text, string.format("%999999d", 2))',
+    "convert.nonsensitive": "convert.nonsensitive(text)",
+    "distinct": "distinct([for n in numbers : coalesce])",
+    "encoding.from_URLbase64": "encoding.from_URLbase64(encoding.to_URLbase64(text))",
+    "encoding.from_base64": "flatten([encoding.from_base64(encoding.to_base64(text))])",
+    "encoding.from_json": 'encoding.from_json("[" + string.join(numbers, ",[],[],[],") + "]")',
+    "encoding.from_yaml": 'encoding.from_yaml("a0: &a0 [x]\\n' + "".join(
+        f"a{i + 1}: &a{i + 1} [*a{i}, *a{i}, *a{i}]\\n" for i in range(10)) + '")',
+    "encoding.to_URLbase64": "encoding.to_URLbase64(text)",
+    "encoding.to_base64": "encoding.to_base64(text)",
+    "encoding.to_json": repeated(40, '"\\""', "encoding.to_json({a = a})", "a"),
+    "encoding.url_decode": "encoding.url_decode(text)",
+    "encoding.url_encode": "encoding.url_encode(text)",
+    "ends_with": "ends_with(text, text)",
+    "file.path_join": "file.path_join(" + "text, " * 500 + ")",
+    "flatten": "flatten(shared)",
+    "json_path": 'json_path("[" + string.join(range(20000), ",") + "]", "$[?($[?($[*] == @)] == @)]")',
+    "keys": "keys(wide)",
+    "length": "length(text)",
+    "lookup": "lookup(wide, text, text)",
+    "max": "max(" + "text, " * 500 + ")",
+    "merge": "merge(" + "wide, " * 1000 + ")",
+    "merge_deep": "merge_deep(" + "{a = wide}, " * 500 + ")",
+    "min": "min(numbers)",
+    "range": "range(1000000)",
+    "regex.find": 'regex.find(text, "( ?){1000} {1000}x")',
+    "regex.find_all": 'regex.find_all(text, "")',
+    "regex.match": 'regex.match("", string.join(range(20000), `\\pL`))',
+    "regex.replace": 'regex.replace(string.format("%9999d", 1), "", text)',
+    "sha256": "sha256(text)",
+    "slice": "slice(numbers, 0, 100000)",
+    "sort": "sort([text, text, text])",
+    "starts_with": "starts_with(text, text)",
+    "string.format": 'string.format("%999999d", numbers)',
+    "string.join": 'string.join(range(200000), string.format("%9999d", 1))',
+    "string.replace": 'string.replace(text, "", text)',
+    "string.split": 'string.split(text, "")',
+    "string.to_lower": "string.to_lower(text)",
+    "string.to_upper": "string.to_upper(text)",
+    "string.trim": 'string.trim(text, string.format("%0999999d", 1) + " ")',
+    "string.trim_prefix": 'string.trim_prefix(text, "x")',
+    "string.trim_space": "string.trim_space(text)",
+    "string.trim_suffix": 'string.trim_suffix(text, "x")',
+    "sys.env": None,  # No client may call it.
+    "to_bool": "can(to_bool(text))",
+    "to_number": "can(to_number(text))",
+    "to_secret": "to_secret(text)",
+    "to_string": "to_string(text)",
+    "try": "try(string.join(numbers, text), 1)",
+    "values": "values(wide)",
+    "zip": "zip(" + "numbers, " * 500 + ")",
+}
+# No budget is enough for these.
+TOO_LARGE = [
+    'string.join(range(1000000), string.format("%9999d", 1))',
+    repeated(40, '"xxxxxxxxxxxxxxxx"', "a + a", 'string.split(a, "")'),
+    repeated(20, "1", "{p = a, q = a, r = a, s = a}", "a == a"),
+    '[for a in range(99999) : regex.match("", `\\pL{300}` + to_string(a))]',
+]
+ENDLESS = "[for a in range(9999) : [for b in range(9999) : 1 if false]]"
+
+
+def with_large_arguments(call, body="{}"):
+    return given(body.replace("{}", call), **{n: v for n, v in LARGE.items() if re.search(rf"\b{n}\b", call)})
+
+
+def configuration(expression):
+    return 'local.file "a" {\nfilename = %s\n}\n' % expression
+
+
+def file_of_tests(expression):
+    return 'config = %s\ntest "t" {\ninput.logs {\nat = "a"\nlines = []\n}\n}\n' % expression
+
+
+def plan_of(text):
+    return json.dumps({"files": [{"name": "next.alloy", "text": text}]})
+
+
+def rules(text, value="a"):
+    return json.dumps({"rules": text, "labels": {"a": value}})
+
+
+def stages(text, line="a"):
+    return json.dumps({"stages": text, "labels": {}, "lines": [line]})
+
+
+# Each makes the body of a request from an expression.
+EVALUATING_ROUTES = {
+    "/api/v1/configuration/check": configuration,
+    "/-/reload/plan": lambda x: plan_of(configuration(x)),
+    "/api/v1/relabel/try": lambda x: rules('rule {\ntarget_label = "b"\nreplacement = %s\n}' % x),
+    "/api/v1/logs/try": lambda x: stages("stage.output {\nsource = %s\n}" % x),
+}
+SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try"]
+# These take neither an expression nor a pattern from the client.
+OTHER_ROUTES = r"""
+    /-/(ready|healthy|reload|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
+  | /api/v0/component/ | /api/v1/ckit/transport/
+  | /api/v0/web/((remotecfg/)?(components/?|modules/)|peers|debug/|graph/?)
+  | /api/v1/(overview|events|components/?|graph|cluster|discovery(/steps)?|configuration(/reload)?|targets(/fetch)?)
+  | /(graph/?|targets|discovery|logs|live|configuration|clustering|cost|remotecfg|manual/?|(remotecfg/)?component/|debug/)?
+  | /assets/.*
+"""
+LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],
+                    "validate": ["--strict"], "lock": []}
+# The first two have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
+OTHER_COMMANDS = {"lsp", "test", "plan", "completion", "convert", "fmt", "gql", "help", "otel", "tools"}
+
+
+def peak_bytes(pid):
+    return int(re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) << 10
+
+
+class Routes(Story):
+
+    def setUp(self):
+        super().setUp()
+        self.alloy = self.enter(Alloy(self.folder, 'logging { level = "debug" }', ["--stability.level=experimental"]))
+        self.resting_bytes = peak_bytes(self.alloy.child.pid)
+
+    def ask(self, path, body=None):
+        try:
+            with urllib.request.urlopen(self.alloy.url(path), body and body.encode(), 120 * BUSY) as response:
+                return response.read().decode()
+        except urllib.error.HTTPError as error:
+            self.assertEqual(error.code, 400)
+            return error.read().decode()
+
+    def evaluate(self, path, expression):
+        return self.ask(path, EVALUATING_ROUTES[path](expression))
+
+    def assert_unharmed(self):
+        for path in EVALUATING_ROUTES:
+            self.assertNotIn('"error"', self.evaluate(path, 'string.to_upper("a")'), path)
+        self.assertLess(peak_bytes(self.alloy.child.pid) - self.resting_bytes, 700 * MIB)
+        self.assertEqual(self.alloy.stop(), 0)
+
+    def send(self, path, body):
+        connection = socket.create_connection(("127.0.0.1", self.alloy.port), 120 * BUSY)
+        self.addCleanup(connection.close)
+        connection.sendall(f"POST {path} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        return connection
+
+    def test_every_route_has_a_case(self):
+        paths = eventually(lambda: re.search(r'msg="serving routes".* paths="([^"]*)"', self.alloy.log()))[1].split()
+        self.assertLessEqual({*EVALUATING_ROUTES, *SELECTOR_ROUTES}, set(paths))
+        self.assertEqual([path for path in paths if path not in (*EVALUATING_ROUTES, *SELECTOR_ROUTES)
+                          and not re.fullmatch(OTHER_ROUTES, path, re.X)], [])
+
+    def test_every_function_has_a_case(self):
+        functions = re.findall(r"^\| `([\w.]+)\(", (TOP / "docs/reference/functions.md").read_text(), re.M)
+        self.assertEqual(sorted(functions), sorted(CALLS))
+
+    def test_every_function_is_answered_at_its_largest(self):
+        for name, call in CALLS.items():
+            for path in EVALUATING_ROUTES if call else ():
+                with self.subTest(name, path=path):
+                    answer = self.evaluate(path, with_large_arguments(call, 'to_string({} == null)'))
+                    if '"error"' in answer:
+                        self.assertRegex(answer, LIMIT)
+        self.assert_unharmed()
+
+    def test_every_function_pays_for_its_work(self):
+        # The 900 rounds themselves cost a hundredth of the budget, and the results aren't kept.
+        for name, call in CALLS.items():
+            if call:
+                with self.subTest(name):
+                    rounds = with_large_arguments(call, "[for round in range(900) : {} == null]")
+                    self.assertRegex(self.evaluate("/api/v1/relabel/try", rounds), LIMIT)
+        self.assert_unharmed()
+
+    def test_too_much_is_refused_with_the_limit(self):
+        for path in EVALUATING_ROUTES:
+            for expression in (*TOO_LARGE, ENDLESS):
+                with self.subTest(expression[:60], path=path):
+                    self.assertRegex(self.evaluate(path, expression), LIMIT)
+        self.assert_unharmed()
+
+    def test_the_patterns_of_a_request_share_its_budget(self):
+        regexes = "".join("stage.regex { expression = `\\pL{1000}\\pL{1000}%d` }\n" % i for i in range(90))
+        drops = "".join('rule {\naction = "drop"\nregex = `\\pL{400}%d`\n}\n' % i for i in range(300))
+        generated = 'dynamic "rule" {\nfor_each = range(150)\ncontent { regex = `\\pL{400}` + to_string(rule.key) }\n}'
+        relabel = 'loki.relabel "r" {\nforward_to = []\n%s}' % drops
+        slow = "(?P<a>(a?){1000}a{1000})b"
+        matchers = urllib.parse.quote("{" + ",".join(f'a=~"\\\\pL{{400}}{i}"' for i in range(90)) + "}")
+        for path, body in [("/api/v1/logs/try", stages(regexes)),
+                           ("/api/v1/logs/try", stages("stage.regex { expression = `%s` }" % slow, "a" * 500_000)),
+                           ("/api/v1/relabel/try", rules(drops)),
+                           ("/api/v1/relabel/try", rules(generated)),
+                           ("/api/v1/configuration/check", relabel),
+                           ("/-/reload/plan", plan_of(relabel)),
+                           *((f"{path}?by=a&match={matchers}", None) for path in SELECTOR_ROUTES)]:
+            with self.subTest((body or "")[:60], path=path[:30]):
+                self.assertRegex(self.ask(path, body), LIMIT)
+        many = urllib.parse.quote("{" + ",".join(['a="b"'] * 101) + "}")
+        self.assertIn("100 matchers at most", self.ask("/api/v1/cost?match=" + many))
+        self.assert_unharmed()
+
+    def test_no_route_tells_anything_about_the_machine(self):
+        for path in EVALUATING_ROUTES:
+            for name in ("constants.hostname", '(constants).hostname', 'sys.env("PATH")', 'env("PATH")'):
+                scrape = 'prometheus.scrape "s" {\ntargets = []\nforward_to = []\nscrape_interval = "<" + %s\n}' % name
+                body = {"check": scrape, "plan": plan_of(scrape)}.get(path.split("/")[-1])
+                answer = self.ask(path, body or EVALUATING_ROUTES[path](name))
+                with self.subTest(name, path=path):
+                    self.assertNotIn("invalid duration", answer)
+                    self.assertEqual('"error"' in answer, body is None, answer)
+
+    def test_ordinary_texts_fit(self):
+        self.assertNotIn('"error"', self.evaluate("/api/v1/configuration/check", '"a" + ' * 100_000 + '"a"'))
+        generated = 'dynamic "stage.cri" {\nfor_each = [1]\ncontent { }\n}'
+        self.assertEqual(json.loads(self.ask("/api/v1/logs/try", stages(generated)))["stages"], ["cri"])
+        self.assertIn('[for a in [sys.env(\\"A\\")] : a]', self.evaluate("/-/reload/plan", '[for a in [sys.env("A")] : a]'))
+
+    def test_work_stops_when_the_client_leaves(self):
+        for path, body in EVALUATING_ROUTES.items():
+            connections = [self.send(path, body(ENDLESS)) for _ in range(30)]
+            for connection in connections:
+                connection.shutdown(socket.SHUT_WR)
+            self.assertIn("the evaluation was stopped", "".join(c.makefile().read() for c in connections), path)
+        self.assert_unharmed()
+
+    def test_work_stops_when_the_program_ends(self):
+        path = "/-/reload/plan"
+        connections = [self.send(path, EVALUATING_ROUTES[path](ENDLESS)) for _ in range(30)]
+        self.assertNotIn('"error"', self.evaluate("/api/v1/relabel/try", '"a"'))
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertIn("the evaluation was stopped", "".join(c.makefile().read() for c in connections))
+
+
+class Commands(Story):
+
+    def command(self, *arguments):
+        done = subprocess.run([ALLOY, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=300 * BUSY)
+        return done.returncode, done.stdout + done.stderr
+
+    def test_every_command_has_a_case(self):
+        listed = re.search(r"Available Commands:\n((?:  .*\n)+)", self.command("--help")[1])[1]
+        self.assertEqual(set(re.findall(r"^  (\S+)", listed, re.M)), {*LOADING_COMMANDS, *OTHER_COMMANDS})
+
+    def test_commands_refuse_too_much_with_the_limit(self):
+        for expression in TOO_LARGE[:3]:
+            (self.folder / "a.alloy").write_text("locals {\na = %s\n}\n" % expression)
+            (self.folder / "b.test.alloy").write_text(file_of_tests(expression))
+            for arguments in (*([name, *flags, "a.alloy"] for name, flags in LOADING_COMMANDS.items()),
+                              ["test", "b.test.alloy"]):
+                with self.subTest(expression[:60], command=arguments[0]):
+                    status, output = self.command(*arguments)
+                    self.assertEqual(status, 2 if arguments[0] == "test" else 1)
+                    self.assertRegex(output, LIMIT)
+
+    def test_the_language_server_refuses_too_much_and_goes_on(self):
+        with Editor() as editor:
+            resting_bytes = peak_bytes(editor.server.pid)
+            for i, expression in enumerate((*TOO_LARGE, ENDLESS)):
+                for name, text in (("a.alloy", configuration(expression)), ("a.test.alloy", file_of_tests(expression)),
+                                   ("b.alloy", 'import.file "m" {\nfilename = %s\n}' % expression)):
+                    with self.subTest(expression[:60], name=name):
+                        self.assertRegex(json.dumps(editor.diagnostics(self.folder / f"{i}{name}" / name, text)), LIMIT)
+            self.assertEqual(editor.diagnostics(self.folder / "c.alloy", "logging { }"), [])
+            self.assertLess(peak_bytes(editor.server.pid) - resting_bytes, 300 * MIB)
+
+    def test_a_load_stops_when_the_program_ends(self):
+        alloy = Alloy(self.folder, "locals {\n" + "".join(f"a{i} = {ENDLESS}\n" for i in range(500)) + "}")
+        self.enter(alloy.start_only())
+        eventually(lambda: socket.create_connection(("127.0.0.1", alloy.port)).close() is None)
+        self.assertEqual(alloy.stop(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
