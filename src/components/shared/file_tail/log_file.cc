@@ -5,6 +5,8 @@
 #include <cstring>
 #include <unistd.h>
 
+#include "components/shared/file_tail/zero_runs.h"
+
 namespace alloy::file_tail {
 namespace {
 
@@ -79,7 +81,11 @@ void LogFile::let_go() {
 }
 
 void LogFile::learn_beginning() {
-  if (head_.empty()) set_head(Head::of_file(file_.get(), size_));
+  if (!head_.empty()) return;
+  char bytes[Head::size_max];
+  const ssize_t size = ::pread(file_.get(), bytes, sizeof bytes, 0);
+  const std::string_view text(bytes, static_cast<size_t>(std::max<ssize_t>(size, 0)));
+  set_head(Head::of(text.substr(0, size_before_zeros(text, encoding_.newline().size()))));
 }
 
 void LogFile::skip_to(int64_t end) {
@@ -141,8 +147,7 @@ void LogFile::look() {
 Result<> LogFile::skip_lines() {
   constexpr int64_t step = int64_t{64} << 10;
   const auto go_on_at = [this](int64_t position) {
-    position_ = scanned_ = position;
-    mark_.set_offset(position_);
+    skip_to(position);
     set_head(Head::of_file(file_.get(), position_));
     set_print(Print::of_file(file_.get(), position_));
   };
@@ -152,7 +157,7 @@ Result<> LogFile::skip_lines() {
   }
   std::string text(step, '\0');
   const auto unit = static_cast<int64_t>(encoding_.newline().size());
-  for (int64_t end = size_ / unit * unit; end > position_;) {
+  for (int64_t end = size_without_last_hole(file_.get(), size_) / unit * unit; end > position_;) {
     const int64_t begin = std::max(position_, end - step);
     TRY(const size_t size,
         source().read(begin, std::span(text).first(static_cast<size_t>(end - begin))));
@@ -167,6 +172,7 @@ Result<> LogFile::skip_lines() {
 
 LogFile::Check LogFile::check() {
   const int64_t size_before = size_;
+  const int64_t text_size_before = text_size();
   const int64_t modified_before = modified_ns_;
   const bool is_plain = compression_ == Compression::none;
   const bool is_uncertain = is_plain && (is_fresh_ || is_doubtful_);
@@ -191,7 +197,7 @@ LogFile::Check LogFile::check() {
       if (!is_untouched()) mark_.set_modified_ns(modified_ns_);
     } else if (!other_since_) {
       other_since_ = environment_.clock.steady();
-      unread_before_ = std::max<int64_t>(size_before - position_, 0);
+      unread_before_ = std::max<int64_t>(text_size_before - position_, 0);
     }
   }
   return is_same ? Check::same : Check::other;
@@ -287,7 +293,7 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   const auto range = piece_bytes_ > 0 ? find_piece(buffers) : find_lines(buffers);
   if (!range) return fail_with(range.error());
   failed_since_.reset();
-  if (!*range) return Progress::at_end;
+  if (!*range) return zeros_at_ ? pass_zeros(buffers, labels, counters) : Progress::at_end;
   const std::string_view text(buffers.bytes.data(),
                               static_cast<size_t>((*range)->end - (*range)->begin));
   // It may have had other content since it was looked at, which is to be looked for first.
@@ -316,7 +322,7 @@ Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
     const auto unit = static_cast<int64_t>(encoding_.newline().size());
     if (scanned_ > position_) {
       const std::span<char> probe(buffers.bytes.data(), chunk_bytes);
-      TRY(const size_t size, source().read(scanned_, probe));
+      TRY(const size_t size, read_text(scanned_, probe));
       const size_t found = encoding_.find_newline({probe.data(), size});
       if (found == std::string_view::npos) {
         scanned_ += static_cast<int64_t>(size) / unit * unit;
@@ -328,10 +334,10 @@ Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
       wanted = std::max(chunk_bytes, static_cast<size_t>(scanned_ - position_));
     }
     if (buffers.bytes.size() < wanted) buffers.bytes.resize(wanted);
-    TRY(const size_t size, source().read(position_, std::span(buffers.bytes).first(wanted)));
+    TRY(const size_t size, read_text(position_, std::span(buffers.bytes).first(wanted)));
     size_t end = encoding_.end_of_last_line({buffers.bytes.data(), size});
     if (end == 0 && scanned_ - position_ >= line_bytes_max)
-      end = static_cast<size_t>(scanned_ - position_);
+      end = std::min(size, static_cast<size_t>(scanned_ - position_));
     if (end > 0) return Range{position_, position_ + static_cast<int64_t>(end)};
     scanned_ = position_ + static_cast<int64_t>(size) / unit * unit;
     if (size < wanted) return std::nullopt;
@@ -344,7 +350,7 @@ LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
   buffers.bytes.resize(std::max(buffers.bytes.size(), chunk_bytes));
   if (scanned_ - position_ > static_cast<int64_t>(chunk_bytes))
     buffers.bytes.resize(static_cast<size_t>(scanned_ - position_) + chunk_bytes);
-  const auto size = source().read(position_, buffers.bytes);
+  const auto size = read_text(position_, buffers.bytes);
   if (!size) return fail_with(size.error());
   const std::string_view text(buffers.bytes.data(), *size);
   if (text.empty() || encoding_.find_newline(text) != std::string_view::npos)

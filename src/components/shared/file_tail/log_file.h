@@ -50,6 +50,7 @@ struct ReadCounters {
   std::atomic<uint64_t> lines = 0;
   std::atomic<uint64_t> lost_bytes = 0;  // Gone before they were handed on, or refused for good.
   std::atomic<uint64_t> uncopied = 0;    // Truncations without a copy of what the file had.
+  std::atomic<uint64_t> zero_bytes = 0;  // Runs of zeros that were skipped.
 };
 
 // Returns the time for a line that is read now. It is later than that of the previous line, which
@@ -130,6 +131,10 @@ class LogFile {
   int descriptor() const { return file_.get(); }
   // The size when last looked at, and when it was found to have grown.
   int64_t size() const { return size_; }
+  // The size without the zeros at the end, once reading has reached them.
+  int64_t text_size() const { return zeros_at_ && !gap_ ? std::min(*zeros_at_, size_) : size_; }
+  // Tells whether reading has stopped at zeros, which a writer may replace without a notification.
+  bool awaits_text() const { return zeros_at_.has_value(); }
   int64_t modified_ns() const { return modified_ns_; }
   uint64_t links() const { return links_; }
   SteadyTime grown_at() const { return grown_at_; }
@@ -155,11 +160,27 @@ class LogFile {
     DeliveryPointer delivery;
   };
 
+  // Zeros with text behind them have been seen at this time, when the file had this size.
+  struct Gap {
+    int64_t begin = 0;
+    SteadyTime seen_at;
+    int64_t size = 0;
+    bool is_skipped = false;
+  };
+  // The file had only zeros up to its end at this time.
+  struct ZeroSearch {
+    SteadyTime at;
+    int64_t changed_ns = 0;
+  };
+
   ByteSource& source();
   void watch_changes();
   Result<int64_t> skip_byte_order_mark(const ReadSettings& settings);
   Result<std::optional<Range>> find_lines(ReadBuffers& buffers);
   Result<std::optional<Range>> find_piece(ReadBuffers& buffers);
+  Result<size_t> read_text(int64_t position, std::span<char> into);
+  Result<std::optional<int64_t>> find_text_behind_zeros(ReadBuffers& buffers);
+  Progress pass_zeros(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
   Progress hand_on(Range range, std::string_view text, DeliveryPointer delivery,
                    ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
   Progress hand_on_again(Range range, DeliveryPointer delivery, ReadBuffers& buffers,
@@ -200,6 +221,9 @@ class LogFile {
   SteadyTime changed_at_;
   int64_t last_timestamp_ns_ = 0;
   std::optional<Refused> refused_;
+  std::optional<int64_t> zeros_at_;  // The last read has met a run of zeros here.
+  std::optional<Gap> gap_;
+  std::optional<ZeroSearch> searched_zeros_;
   bool has_ended_ = false;
   bool is_let_go_ = false;
   bool is_handed_over_ = false;

@@ -24,6 +24,11 @@ void OpenFiles::set_open(ReadMark mark, bool is_open) {
   if (const auto found = find(mark); found != readers_.end()) found->second.is_open = is_open;
 }
 
+bool OpenFiles::has(ReadMark mark) {
+  const std::lock_guard lock(mutex_);
+  return find(mark) != readers_.end();
+}
+
 void OpenFiles::remove(ReadMark mark) {
   const std::lock_guard lock(mutex_);
   if (const auto found = find(mark); found != readers_.end()) readers_.erase(found);

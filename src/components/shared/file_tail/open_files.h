@@ -24,6 +24,8 @@ class OpenFiles {
   void add(ReadMark mark, std::weak_ptr<Tail> tail);
   void set_open(ReadMark mark, bool is_open);
   void remove(ReadMark mark);
+  // Tells whether a target still works on the file of the mark.
+  bool has(ReadMark mark);
   // Another one than `tail` that reads the file, with the same labels.
   std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
   // Held from the question whether anybody reads a file until its reader is added: two targets that

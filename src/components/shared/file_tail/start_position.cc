@@ -23,11 +23,13 @@ int64_t published_position(const PositionsFile& positions, const PositionKey& ke
   return parse_position(*text).value_or(std::numeric_limits<int64_t>::min());
 }
 
-std::optional<StartPosition> find_start_position(Turn& turn, int64_t file_size) {
+std::optional<StartPosition> find_start_position(Turn& turn, const FileInfo& file) {
   const TailSettings& settings = *turn.settings;
   const PositionsFile& positions = turn.environment.positions;
   int64_t offset = 0;
-  bool is_from_end = settings.tail_from_end;
+  const bool is_young = file.is_birth_known && file.born_ns > turn.marks().new_since_ns();
+  const bool is_new = is_young && positions.all_of(turn.key.path).empty();
+  bool is_from_end = settings.tail_from_end && !is_new;
   if (const auto text = positions.get(turn.key)) {
     const auto position = parse_position(*text);
     if (!position && settings.on_position_error == OnPositionError::skip) {
@@ -41,8 +43,9 @@ std::optional<StartPosition> find_start_position(Turn& turn, int64_t file_size) 
     if (const auto text = positions.get({turn.key.path, "{}"}))
       offset = parse_position(*text).value_or(0);
   if (turn.is_compressed()) return StartPosition{.offset = offset};
-  offset = std::min(offset, file_size);
-  return StartPosition{.offset = offset, .skips_lines = offset == 0 && is_from_end};
+  offset = std::min(offset, file.size);
+  return StartPosition{
+      .offset = offset, .skips_lines = offset == 0 && is_from_end, .is_new = is_new};
 }
 
 }  // namespace alloy::file_tail

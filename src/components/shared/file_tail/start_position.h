@@ -14,8 +14,10 @@ int64_t published_position(const PositionsFile& positions, const PositionKey& ke
 struct StartPosition {
   int64_t offset = 0;
   bool skips_lines = false;  // It begins behind the last line.
+  bool is_new =
+      false;  // The log has appeared lately, so all of it is wanted, with its rotated files.
 };
 // Returns nothing if the file must be left alone, because its position can't be understood.
-std::optional<StartPosition> find_start_position(Turn& turn, int64_t file_size);
+std::optional<StartPosition> find_start_position(Turn& turn, const FileInfo& file);
 
 }  // namespace alloy::file_tail

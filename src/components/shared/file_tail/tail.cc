@@ -159,7 +159,7 @@ bool Tail::is_current(const LogFile& file) const {
 bool Tail::is_over(LogFile& file) const {
   if (is_current(file) || !file.is_open() || file.has_ended() || !file.is_settled()) return false;
   if (turn_.is_compressed()) return false;
-  if (file.position() < file.size()) return false;
+  if (file.position() < file.text_size()) return false;
   const SteadyTime now = turn_.now();
   // The file that replaces the last one is compared with it.
   const bool is_last = &file == &files_.last();
@@ -167,8 +167,10 @@ bool Tail::is_over(LogFile& file) const {
   const Duration quiet = now - file.grown_at();
   const auto is_written = has_writer(file.descriptor());
   if (is_written == false) {
+    const int64_t modified_before = file.modified_ns();
     file.look();  // The last lines may have come just before.
-    return file.position() >= file.size();
+    return file.position() >= file.text_size() &&
+           (!file.awaits_text() || file.modified_ns() == modified_before);
   }
   if (files_.size() > rotated_many) return quiet >= rotated_timeout_short;
   if (is_written == true) return false;
@@ -226,7 +228,7 @@ void Tail::show_problem() {
 
 Tail::Next Tail::next(bool has_more) {
   if (is_retired() && files_.empty()) {
-    files_.forget_everything();
+    files_.leave();
     return {.is_over = true};
   }
   if (std::exchange(turn_.has_news, false) || has_more) return {.at_once = true};
@@ -241,7 +243,7 @@ Duration Tail::next_pause() {
   bool is_polled = false;
   for (size_t i = 0; i < files_.size(); ++i) {
     has_open |= files_[i].is_open();
-    is_polled |= files_[i].is_open() && !files_[i].is_watched();
+    is_polled |= files_[i].is_open() && (!files_[i].is_watched() || files_[i].awaits_text());
   }
   // If the file returns, a notification follows.
   if (is_lingering() && turn_.is_missing && !has_open) return lingers_until() - now;
@@ -256,7 +258,7 @@ Duration Tail::next_pause() {
   if (last != nullptr && last->is_doubtful()) at_most(doubtful_interval);
   poll_pause_ = has_progress_ ? settings.poll_min
                               : grown_pause(poll_pause_, settings.poll_min, settings.poll_max);
-  const bool has_partial_line = last != nullptr && last->position() < last->size();
+  const bool has_partial_line = last != nullptr && last->position() < last->text_size();
   if (has_partial_line && settings.partial_line_timeout > Duration::zero())
     at_most(settings.partial_line_timeout);
   if (is_lingering()) poll_pause_ = linger_interval;

@@ -9,6 +9,7 @@
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/open_files.h"
 #include "components/shared/positions.h"
+#include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
 
@@ -26,6 +27,10 @@ struct TailSettings {
   // It is shown if there is no file under a path that looks like a pattern; empty means never.
   std::string_view pattern_hint = {};  // A literal.
   OnPositionError on_position_error = OnPositionError::restart_from_beginning;
+  // Files that match are not read for having a rotated name.
+  std::vector<Glob> excluded = {};
+  // Tells whether an archive is, or will be, read as a target of its own. It may be empty.
+  std::function<bool(const std::string& path)> is_compressed_target = {};
 };
 
 // State that all targets of a component share. It outlives them.
@@ -44,6 +49,8 @@ struct TailEnvironment {
   // The folder for unpacking compressed files, and whether that has to stop.
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };
+  // For compressed targets, this belongs to the plain targets that may have read their content.
+  const TailEnvironment* plain = nullptr;
 };
 
 }  // namespace alloy::file_tail

@@ -78,7 +78,7 @@ bool TargetState::revive() {
   // A new file may have the same number, and may have been begun by now.
   const bool is_own_file =
       is_lingering() && there && there->inode == vanished_ && there->born_ns <= vanished_begun_ns_;
-  if (is_own_file) is_retired_ = true;
+  if (is_own_file) is_retired_ = begins_anew_ = true;
   lingers_until_ = SteadyTime::max();
   return !is_retired_;
 }
@@ -165,6 +165,8 @@ void TargetState::forget(Position position) {
   if (position == Position::goes) {
     if (current_ledger_) current_ledger_->abandon();
     environment_.positions.remove(key_);
+  } else if (current_) {
+    environment_.positions.put(key_, std::to_string(current_->offset()));
   }
   current_.reset();
 }

@@ -39,6 +39,8 @@ class TargetState {
 
   PositionKey key() const;
   bool is_retired() const { return is_retired_; }
+  // Tells whether its file was moved away and back. Grafana Alloy reads such a file again.
+  bool begins_anew() const { return begins_anew_; }
   bool is_lingering() const { return lingers_until() != SteadyTime::max(); }
   SteadyTime lingers_until() const { return lingers_until_; }
   bool is_running() const { return is_running_; }
@@ -93,6 +95,7 @@ class TargetState {
  private:
   const TailEnvironment& environment_;
   std::atomic<bool> is_retired_ = false;
+  std::atomic<bool> begins_anew_ = false;
   std::atomic<SteadyTime> lingers_until_ = SteadyTime::max();
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> has_begun_ = false;

@@ -22,8 +22,18 @@ LabelSet public_labels(const Target& target) {
   return LabelSet::from_sorted(labels);
 }
 
+// local.file_match passes the label on, so targets without patterns have it too.
+std::vector<Glob> exclusions_of(const TargetList& targets) {
+  std::set<std::string, std::less<>> texts;
+  for (const Target& target : targets)
+    if (const auto text = target.get(exclude_label); !text.empty()) texts.emplace(text);
+  std::vector<Glob> patterns;
+  for (const std::string& text : texts)
+    if (auto pattern = Glob::parse(text)) patterns.push_back(*std::move(pattern));
+  return patterns;
+}
+
 bool is_older_than(const std::string& path, Duration age) {
-  if (age == Duration::zero()) return false;
   const auto info = inspect(path);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return info && Duration(info->modified_ns) < now - age;
@@ -61,7 +71,8 @@ TailEnvironment TailedTargets::make_environment() {
               },
           .find_target = [this](const PositionKey& key) { return find_target(key); },
           .data_folder = options_.data_folder,
-          .is_stopped = [this] { return is_stopped_.load(); }};
+          .is_stopped = [this] { return is_stopped_.load(); },
+          .plain = options_.plain != nullptr ? &options_.plain->environment_ : nullptr};
 }
 
 // One without a file under its path still knows what its copies have.
@@ -136,8 +147,10 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (found && is_same_search && any_is_back(paths_besides(*found)))
     found = find_wanted(search, hanging);
   if (!found) return false;  // Files that are already being read continue.
-  const Labels wanted = *std::move(found);
-  const auto settings = std::make_shared<const TailSettings>(search.settings);
+  Labels wanted = *std::move(found);
+  if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
+  const auto settings = std::make_shared<TailSettings>(search.settings);
+  std::ranges::move(exclusions_of(search.targets), std::back_inserter(settings->excluded));
   {
     const std::lock_guard lock(mutex_);
     settings_ = settings;
@@ -145,7 +158,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   }
   relabel(wanted);
   retire_others(wanted);
-  std::vector<std::shared_ptr<Tail>> fresh = begin_new(search, wanted);
+  std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
@@ -162,6 +175,21 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     }
   }
   return is_complete_ && !awaits_mount_;
+}
+
+// Files that have been quiet for too long aren't begun, and are closed once they have been read.
+void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
+                                    const HangingMounts& hanging) const {
+  if (age_max == Duration::zero()) return;
+  std::erase_if(wanted, [&](const auto& entry) {
+    const PositionKey& key = entry.first;
+    if (hanging.concern(key.path) || !is_older_than(key.path, age_max)) return false;
+    const auto file = inspect(key.path);
+    const std::lock_guard lock(mutex_);
+    const auto tail = tails_.find(key);
+    return tail == tails_.end() ||
+           (file && tail->second->durable() == Tail::Durable{file->inode, file->size});
+  });
 }
 
 // A target that only has other labels than before keeps its position.
@@ -204,14 +232,12 @@ void TailedTargets::retire_others(const Labels& wanted) {
   }
 }
 
-std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const FileSearch& search,
-                                                            const Labels& wanted) {
+std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
   std::vector<std::shared_ptr<Tail>> fresh;
-  const Duration age_max = search.has_patterns ? search.ignore_older_than : Duration::zero();
   const std::lock_guard lock(mutex_);
   is_complete_ = true;
   for (const auto& [key, labels] : wanted) {
-    if (tails_.contains(key) || is_older_than(key.path, age_max)) continue;
+    if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
     if (leaving != retired_.end()) {
       const std::shared_ptr<Tail>& tail = leaving->second;
@@ -262,7 +288,23 @@ void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {
   if (found == end) return;
   losses_.bytes += tail->counters().lost_bytes;
   losses_.uncopied += tail->counters().uncopied;
+  losses_.zero_bytes += tail->counters().zero_bytes;
+  departed_[found->first] = options_.clock.steady();
   retired_.erase(found);
+}
+
+// A position goes when its file does. The marks stay a while longer, because a new file under the
+// path is read with its rotated files.
+void TailedTargets::forget_departed() {
+  const SteadyTime now = options_.clock.steady();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(departed_, [&](const auto& entry) {
+    const auto& [key, since] = entry;
+    if (tails_.contains(key) || retired_.contains(key)) return true;
+    if (now - since < discovery_time_max || options_.positions->get(key)) return false;
+    for (const ReadMark mark : options_.marks->find(key)) options_.marks->free(mark);
+    return true;
+  });
 }
 
 Task<> TailedTargets::run(StopToken stop) {
@@ -324,7 +366,9 @@ void TailedTargets::save_positions() {
   if (mounts_.hanging().empty())
     mounts_.touch_files([positions = options_.positions] { positions->forget_missing_files(); });
   for (const auto& tail : tails) tail->publish_begin();
+  forget_departed();
   ReadMarks& marks = *options_.marks;
+  marks.note_running();
   if (const auto kept = marks.keep_file(); !kept)
     options_.logger.error("error keeping the read marks", {{"error", kept.error()}});
   const auto saved = options_.positions->save([&](uint64_t text) { marks.set_publishing(text); });
@@ -366,6 +410,7 @@ TailedTargets::Losses TailedTargets::losses() const {
   const auto count = [&](const Tail& tail) {
     losses.bytes += tail.counters().lost_bytes;
     losses.uncopied += tail.counters().uncopied;
+    losses.zero_bytes += tail.counters().zero_bytes;
   };
   for (const auto& [key, tail] : retired_) count(*tail);
   for (const auto& [key, tail] : tails_) count(*tail);

@@ -20,7 +20,7 @@ namespace alloy::file_tail {
 struct FileSearch {
   TargetList targets;         // Each names a file by the label __path__.
   bool has_patterns = false;  // Tells whether these are patterns, optionally with __path_exclude__.
-  Duration ignore_older_than = Duration::zero();  // Not begun; 0: all are.
+  Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
   TailSettings settings;
 };
 
@@ -34,6 +34,8 @@ struct TailState {
   uint64_t lines = 0;
 };
 
+class TailedTargets;
+
 // The environment of a component's targets. It outlives them.
 struct TargetsOptions {
   Executor& executor;
@@ -46,6 +48,8 @@ struct TargetsOptions {
   std::shared_ptr<ReadMarks> marks;
   std::shared_ptr<PositionsFile> positions;
   MountWatch::System mounts = MountWatch::real_system();
+  // Compressed targets leave out what these have read before it was compressed.
+  const TailedTargets* plain = nullptr;
 };
 
 class TailedTargets {
@@ -66,7 +70,8 @@ class TailedTargets {
   // Counts data that could not be read in time, including that of removed targets.
   struct Losses {
     uint64_t bytes = 0;
-    uint64_t uncopied = 0;  // Truncations without a copy of what the file had.
+    uint64_t uncopied = 0;    // Truncations without a copy of what the file had.
+    uint64_t zero_bytes = 0;  // These are no loss: they were never written.
   };
   Losses losses() const;
   // Says which folders can't be searched and which files can't be read.
@@ -80,9 +85,11 @@ class TailedTargets {
   std::optional<Labels> find_wanted(const FileSearch& search, const HangingMounts& hanging);
   std::vector<std::string> paths_besides(const Labels& wanted) const;
   void relabel(const Labels& wanted);
+  void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
+  void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
   void retire_others(const Labels& wanted);
-  std::vector<std::shared_ptr<Tail>> begin_new(const FileSearch& search, const Labels& wanted);
+  std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
   void forget(const std::shared_ptr<Tail>& tail);
@@ -109,6 +116,8 @@ class TailedTargets {
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_;
+  // Targets that have ended, and when. Their marks stay as long as their files exist.
+  std::map<PositionKey, SteadyTime> departed_;
   std::set<std::string> search_problems_;  // Those of the last search.
   Losses losses_;                          // The losses of removed targets.
 };

@@ -106,6 +106,8 @@ class TargetsRun {
     return find({pattern});
   }
   void save_positions() { targets_.save_positions(); }
+  void set_age_max(Duration age) { search_.ignore_older_than = age; }
+  size_t count() const { return targets_.states().size(); }
   // All lines once this one is among them.
   std::string read_until(const std::string& last) {
     collector_->wait_for(last);
@@ -253,6 +255,28 @@ TEST_CASE("a copy is not read again while there is nothing under the path of its
   folder.write("zero\n");
   run->find({folder.log, rotated, copy});
   CHECK(run->read_until("zero") == before + "two zero");
+}
+
+TEST_CASE("a quiet file is closed, and read on when it grows") {
+  const TestFolder folder;
+  const std::string pattern = folder.path + "/*.log";
+  folder.write("one\n");
+  TargetsRun run(folder);
+  run.set_age_max(1h);
+  run.search(pattern);
+  CHECK(run.read_until("one") == "one");
+  std::filesystem::last_write_time(folder.log, std::filesystem::file_time_type::clock::now() - 2h);
+  const auto is_open = [&] {
+    return std::ranges::any_of(
+        std::filesystem::directory_iterator("/proc/self/fd"), [&](const auto& entry) {
+          std::error_code ignored;
+          return std::filesystem::read_symlink(entry.path(), ignored) == folder.log;
+        });
+  };
+  while (run.count() > 0 || is_open()) run.search(pattern);
+  folder.write("two\n");
+  while (!run.search(pattern)) std::this_thread::yield();
+  CHECK(run.read_until("two") == "one two");
 }
 
 }  // namespace alloy::file_tail

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+
 namespace alloy::file_tail {
 namespace {
 
@@ -113,12 +115,19 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     return std::ranges::any_of(
         taken, [&](const FoundFile& other) { return other.info.inode == unread.file.info.inode; });
   });
+  RotationEvidence evidence(history.last(), window.before_ns, folder);
+  // A file that begins with what was read needs no other evidence.
+  std::erase_if(rotated, [&](const Unread& unread) {
+    return folder.is_excluded(unread.file) || (unread.offset == 0 && !evidence.admits(unread.file));
+  });
   if (history.is_compressed) return rotated;
   std::vector<Bytes> found;
   for (const FoundFile& file : taken) found.push_back(file.bytes());
   for (const Unread& each : rotated) found.push_back(each.file.bytes());
   if (at_path != nullptr) found.push_back(at_path->bytes());
-  std::vector<Unread> unread = folder.unpack_unread(history, window, found);
+  std::vector<Unread> unread = folder.unpack_unread(
+      history, window, found,
+      [&](const FoundFile& archive) { return evidence.admits_archive(archive); });
   std::ranges::move(rotated, std::back_inserter(unread));
   return unread;
 }

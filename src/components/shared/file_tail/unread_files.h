@@ -26,7 +26,8 @@ bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folde
 // `at_path` may be null; a copy of it may still be in progress.
 std::vector<Unread> find_unread(const ReadHistory& history, const Window& window,
                                 const FoundFile* at_path, Folder& folder);
-// The same with the compressed ones, and without those that are `taken` already.
+// The same with the compressed ones. It leaves out those that are `taken` already, are excluded or
+// belong to another log.
 std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& window,
                                     const FoundFile* at_path, std::span<const FoundFile> taken,
                                     Folder& folder);

@@ -85,7 +85,7 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
-  // A file that is no target any more loses its position.
+  // A file that is no target any more may be rotated away unread.
   if (given_ != nullptr && postpones_loss(options().host)) co_return Result<>();
   if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);

@@ -53,6 +53,11 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
         MetricType::counter)
         .push_back({std::string(uncopied), {}, static_cast<double>(losses.uncopied)});
   }
+  if (losses.zero_bytes > 0) {
+    constexpr std::string_view zeros = "loki_source_file_skipped_zero_bytes_total";
+    add(zeros, "Number of bytes in runs of zeros that were skipped.", MetricType::counter)
+        .push_back({std::string(zeros), {}, static_cast<double>(losses.zero_bytes)});
+  }
   declare(lines, flow::in(flow::logs));
   declare(active, flow::inputs(flow::logs));
   // Nobody can tell how many lines these were, so the flow counters get bytes.

@@ -107,6 +107,10 @@ Result<FileSearch::Sorting> FileSearch::read_sorting(
   return sorting;
 }
 
+bool FileSearch::includes(const std::string& path) const {
+  return std::ranges::any_of(included_, [&](const Glob& glob) { return glob.matches(path); });
+}
+
 bool FileSearch::is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const {
   if (std::ranges::any_of(excluded_, [&](const Glob& glob) { return glob.matches(path); }))
     return false;

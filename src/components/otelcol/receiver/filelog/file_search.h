@@ -23,6 +23,9 @@ class FileSearch {
   Result<std::vector<std::string>> find(const std::vector<std::string>& followed,
                                         const file_tail::HangingMounts& hanging,
                                         const UnreadableHandler& on_unreadable = {}) const;
+  const std::vector<Glob>& excluded() const { return excluded_; }
+  // Tells whether a pattern of `include` matches the path.
+  bool includes(const std::string& path) const;
 
  private:
   struct Sorting {

@@ -48,6 +48,11 @@ using file_tail::TailedTargets;
 constexpr Duration positions_interval = 10s;
 constexpr Duration event_pause = 50ms;
 
+bool is_compressed(const Arguments& arguments, std::string_view path) {
+  return arguments.compression == "gzip" ||
+         (arguments.compression == "auto" && path.ends_with(".gz"));
+}
+
 // The files of one kind, plain or compressed, that are being read.
 struct Following {
   std::vector<std::string> paths;
@@ -76,7 +81,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     CO_TRY(file_tail::TextEncoding::find(encoding));
     CO_TRY(records_->update(arguments));
     if (!events_) CO_TRY(co_await start(arguments.storage));
-    // A file that isn't included any more loses its position.
+    // A file that isn't included any more may be rotated away unread.
     if (given_ != nullptr && postpones_loss(options().host)) co_return Result<>();
     forwarder_->set_output(arguments.output);
     arguments.encoding = std::move(encoding);
@@ -134,16 +139,17 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
            }));
     // Since an earlier run, new files may have been written that nobody has read.
     is_first_look_ &= kept.positions->text_hash() == 0;
-    following.targets = std::make_unique<TailedTargets>(
-        file_tail::TargetsOptions{.executor = options().executor,
-                                  .clock = clock(),
-                                  .logger = logger(),
-                                  .store = options().services.get<SeriesStore>(),
-                                  .fanout = fanout_,
-                                  .events = events_.get(),
-                                  .data_folder = folder,
-                                  .marks = std::move(kept.marks),
-                                  .positions = std::move(kept.positions)});
+    following.targets = std::make_unique<TailedTargets>(file_tail::TargetsOptions{
+        .executor = options().executor,
+        .clock = clock(),
+        .logger = logger(),
+        .store = options().services.get<SeriesStore>(),
+        .fanout = fanout_,
+        .events = events_.get(),
+        .data_folder = folder,
+        .marks = std::move(kept.marks),
+        .positions = std::move(kept.positions),
+        .plain = &following == &compressed_ ? plain_.targets.get() : nullptr});
     co_return Result<>();
   }
 
@@ -184,9 +190,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     std::vector<std::string> plain;
     std::vector<std::string> compressed;
     for (std::string& path : *found) {
-      const std::string& kind = given.arguments.compression;
-      const bool is_compressed = kind == "gzip" || (kind == "auto" && path.ends_with(".gz"));
-      (is_compressed ? compressed : plain).push_back(std::move(path));
+      (is_compressed(given.arguments, path) ? compressed : plain).push_back(std::move(path));
     }
     plain_.is_complete &= !is_new;
     compressed_.is_complete &= !is_new;
@@ -224,7 +228,11 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                      .poll_min = arguments.poll_interval,
                      .poll_max = arguments.poll_interval,
                      .partial_line_timeout = arguments.force_flush_period,
-                     .tail_from_end = is_first_look_ && arguments.start_at == "end"}};
+                     .tail_from_end = is_first_look_ && arguments.start_at == "end",
+                     .excluded = given.search.excluded(),
+                     .is_compressed_target = [kept = last_](const std::string& path) {
+                       return is_compressed(kept->arguments, path) && kept->search.includes(path);
+                     }}};
     following.paths = std::move(paths);
     following.is_complete = following.targets->reconcile(following.search);
   }
@@ -272,8 +280,11 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     double open_files = 0;
     double reading = 0;
     uint64_t lost_bytes = 0;
+    uint64_t zero_bytes = 0;
     for (const Following* following : {&plain_, &compressed_}) {
-      lost_bytes += following->targets->losses().bytes;
+      const auto losses = following->targets->losses();
+      lost_bytes += losses.bytes;
+      zero_bytes += losses.zero_bytes;
       for (const file_tail::TailState& state : following->targets->states()) {
         open_files += state.is_running;
         reading += state.is_running && state.position < state.size;
@@ -288,6 +299,13 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     };
     add("otelcol_fileconsumer_open_files", "Number of open files.", open_files);
     add("otelcol_fileconsumer_reading_files", "Number of open files that are being read.", reading);
+    if (zero_bytes > 0) {
+      const std::string zeros = "otelcol_fileconsumer_skipped_zero_bytes_total";
+      families[zeros] = {.name = zeros,
+                         .help = "Number of bytes in runs of zeros that were skipped.",
+                         .type = MetricType::counter,
+                         .samples = {{zeros, {}, static_cast<double>(zero_bytes)}}};
+    }
     if (lost_bytes == 0) return;
     const std::string lost = "otelcol_fileconsumer_lost_bytes_total";
     families[lost] = {.name = lost,

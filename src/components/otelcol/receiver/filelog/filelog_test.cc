@@ -97,6 +97,49 @@ TEST_CASE("only the first lines of a file are its header") {
   CHECK(levels == 3);
 }
 
+TEST_CASE("otelcol.receiver.filelog doesn't read a file again when it has been compressed") {
+  for (const int count : {3, 300}) {
+    for (const char* archive : {"a-1.log.gz", "a.log.1.gz", "other.gz"}) {
+      CAPTURE(count);
+      CAPTURE(std::string(archive));
+      const otelcol::TestDirectory folder;
+      for (int i = 0; i < count; ++i) folder.write("a.log", fmt::format("line-{}\n", i));
+      otelcol::TestReceiver receiver(otelcol_receiver_filelog,
+                                     fmt::format(R"(
+          include     = ["{}/*.log", "{}/*.gz"]
+          start_at    = "beginning"
+          compression = "auto"
+          output {{ logs = [test] }})",
+                                                 folder.path, folder.path));
+      std::string logs;
+      const auto wait_for = [&](const std::function<bool()>& is_done) {
+        REQUIRE(receiver.harness.wait_until([&] {
+          receiver.harness.clock().advance(200ms);
+          for (const std::string& batch : receiver.consumer->take()) logs += batch;
+          return is_done();
+        }));
+      };
+      wait_for([&] { return logs.contains("line-0"); });
+      // The second member of the archive shows when the archive has been read.
+      const std::string more = count > 3 ? "echo last | gzip >> x" : "true";
+      REQUIRE(
+          std::system(
+              fmt::format("cd {} && echo late >> a.log && gzip -c a.log > x && {} && mv x {} && "
+                          "rm a.log && echo new > a.log",
+                          folder.path, more, archive)
+                  .c_str()) == 0);
+      wait_for(
+          [&] { return logs.contains("\"new\"") && (count == 3 || logs.contains("\"last\"")); });
+      const SteadyTime then = receiver.harness.clock().steady() + 1min;
+      wait_for([&] { return receiver.harness.clock().steady() > then; });
+      for (const char* line : {"\"line-0\"", "\"late\"", "\"new\""}) {
+        CHECK(logs.contains(line));
+        CHECK(logs.find(line) == logs.rfind(line));
+      }
+    }
+  }
+}
+
 TEST_CASE("otelcol.receiver.filelog deletes files once all of them has been taken") {
   const otelcol::TestDirectory folder;
   folder.write("a.log", "plain\n");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fcntl.h>
+#include <filesystem>
 #include <unistd.h>
 
 namespace alloy::file_tail {
@@ -37,6 +38,18 @@ bool has_rotated(const Listing& listing, std::string_view name) {
     return is_rotated_name(name, split_ending(entry.name).first) &&
            !entry.name.ends_with(".backup");
   });
+}
+
+// Returns the path that a link leads to, even if no file is there, as in the middle of a rotation.
+std::string behind_links(std::string path) {
+  constexpr int links_max = 8;
+  for (int i = 0; i < links_max; ++i) {
+    std::error_code error;
+    const std::filesystem::path target = std::filesystem::read_symlink(path, error);
+    if (error) break;
+    path = target.is_absolute() ? target.string() : folder_of(path) + target.string();
+  }
+  return path;
 }
 
 // Returns the latest time at which the content may have changed, because some programs store only
@@ -75,7 +88,7 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
   std::vector<Archive> found;
   for (const std::string& path : around.paths) {
     const std::string folder = folder_of(path);
-    const std::string name = path.substr(folder.size());
+    const std::string_view name = name_in(path);
     const auto pick = [&](const Listing& listing) {
       Listing archives;
       for (const DirectoryEntry& entry : candidates(listing, name)) {
@@ -89,6 +102,10 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
       return latest_change(file.info) > written_after_ns;
     };
     for (FoundFile& file : open_all(around.directories, folder, pick, is_wanted)) {
+      const auto is_it = [&](const Archive& other) {
+        return other.file.info.inode == file.info.inode;
+      };
+      if (std::ranges::any_of(found, is_it)) continue;
       file.info.modified_ns = latest_change(file.info);
       const Compression compression = split_ending(file.path).second;
       found.push_back({std::move(file), compression});
@@ -100,12 +117,14 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
 }
 
 RotationContext find_context(Directories& directories, const std::string& path) {
-  constexpr int folders_max = 100;
-  const std::string folder = folder_of(path);
-  const std::string name = path.substr(folder.size());
   RotationContext around{directories, {path}};
+  if (std::string target = behind_links(path); target != path)
+    around.paths.push_back(std::move(target));
+  const std::string folder = folder_of(around.paths.back());
+  const std::string name(name_in(around.paths.back()));
   const auto beside = directories.list(folder);
   if (has_rotated(*beside, name)) return around;
+  constexpr int folders_max = 100;
   int count = 0;
   for (const DirectoryEntry& entry : *beside) {
     if (!entry.is_folder || ++count > folders_max) continue;
@@ -116,6 +135,10 @@ RotationContext find_context(Directories& directories, const std::string& path) 
     break;
   }
   return around;
+}
+
+std::string_view name_before_compression(std::string_view path) {
+  return split_ending(name_in(path)).first;
 }
 
 bool is_archive(int descriptor) {
@@ -183,6 +206,8 @@ bool ArchiveReader::is_made_of(int descriptor) {
   // The original still exists, so the archive contains a copy if it was made after the last change.
   return written >= info->modified_ns;
 }
+
+std::string ArchiveReader::beginning() { return read(0, Head::size_max); }
 
 bool ArchiveReader::has_more_than(int64_t position) { return !read(position, 1).empty(); }
 

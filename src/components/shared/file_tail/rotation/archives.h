@@ -21,8 +21,12 @@ struct Archive {
 // first. A file that is still being written, beside its original, doesn't count.
 std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns);
 
-// Searches the folder of the path or, if it has no rotated files, a folder inside it that does.
+// Searches the folder of the path, and the one that a link leads to. If that has no rotated files,
+// it also searches a folder inside it that does.
 RotationContext find_context(Directories& directories, const std::string& path);
+
+// Returns the name of the file without an ending such as .gz.
+std::string_view name_before_compression(std::string_view path);
 
 // Tells whether a file begins like one in a common compression format.
 bool is_archive(int descriptor);
@@ -32,6 +36,8 @@ class ArchiveReader {
  public:
   explicit ArchiveReader(Archive archive);
 
+  // Returns the bytes that a Head describes.
+  std::string beginning();
   // Tells whether it contains everything that was read from another file.
   bool has_content_of(const Identity& content);
   // Tells whether it contains exactly the open file, judged by its beginning, size and time.

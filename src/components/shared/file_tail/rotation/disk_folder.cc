@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -60,8 +61,10 @@ void DiskFolder::find_paths() {
   paths_ = find_context(turn_.environment.directories, turn_.key.path).paths;
 }
 
-std::string_view DiskFolder::own_name() const {
-  return std::string_view(turn_.key.path).substr(turn_.key.path.rfind('/') + 1);
+std::vector<std::string> DiskFolder::own_names() const {
+  std::vector<std::string> names;
+  for (const std::string& path : paths_) names.emplace_back(name_in(path));
+  return names;
 }
 
 std::optional<FoundFile> DiskFolder::find_renamed(const Identity& identity) {
@@ -70,7 +73,16 @@ std::optional<FoundFile> DiskFolder::find_renamed(const Identity& identity) {
 
 std::optional<FoundFile> DiskFolder::find_copy(
     const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) {
-  return file_tail::find_copy(around(), wanted, is_alike);
+  // The logs of two instances of a program begin with the same lines, but only a copy is written
+  // all at once.
+  const auto may_be_copy = [&](const FoundFile& file) {
+    if (wanted.size_min >= int64_t{Head::size_max} || is_clearly_rotated(name_in(file.path), *this))
+      return true;
+    return !is_excluded(file) && !is_being_written(file) &&
+           file.info.modified_ns <= file.info.born_ns + second_ns;
+  };
+  return file_tail::find_copy(
+      around(), wanted, [&](const FoundFile& file) { return is_alike(file) && may_be_copy(file); });
 }
 
 std::vector<FoundFile> DiskFolder::find_between(int64_t after_ns, int64_t before_ns) {
@@ -80,6 +92,31 @@ std::vector<FoundFile> DiskFolder::find_between(int64_t after_ns, int64_t before
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
   return turn_.environment.is_target(found.path) ||
          turn_.environment.open_files.find_other(found, turn_.tail) != nullptr;
+}
+
+bool DiskFolder::is_excluded(const FoundFile& found) {
+  // A pattern that matches the log itself belongs to another target.
+  return std::ranges::any_of(turn_.settings->excluded, [&](const Glob& pattern) {
+    return pattern.matches(found.path) && !pattern.matches(turn_.key.path);
+  });
+}
+
+bool DiskFolder::is_being_written(const FoundFile& found) {
+  return has_writer(found.file.get()) == true;
+}
+
+void DiskFolder::report_neighbour(const FoundFile& found) {
+  if (std::exchange(reported_neighbour_, found.path) == found.path) return;
+  turn_.logger().info("a file with a rotated name seems to be another log, and is left alone",
+                      {{"path", turn_.key.path}, {"other", found.path}});
+}
+
+std::optional<std::string> DiskFolder::find_archive_of(const KnownFile& file) {
+  for (Archive& archive : find_archives(around(), first_change(file) - 1)) {
+    std::string path = archive.file.path;
+    if (ArchiveReader(std::move(archive)).has_content_of(file.identity)) return path;
+  }
+  return std::nullopt;
 }
 
 bool DiskFolder::has_archives(int64_t written_after_ns) {
@@ -102,8 +139,9 @@ std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file) {
   return std::nullopt;
 }
 
-std::vector<Unread> DiskFolder::unpack_unread(const ReadHistory& history, const Window& window,
-                                              std::span<const Bytes> taken) {
+std::vector<Unread> DiskFolder::unpack_unread(
+    const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
+    const std::function<bool(const FoundFile&)>& was_rotated) {
   const TailEnvironment& environment = turn_.environment;
   std::vector<Unread> unread;
   for (Archive& archive : find_archives(around(), window.written_ns)) {
@@ -111,11 +149,14 @@ std::vector<Unread> DiskFolder::unpack_unread(const ReadHistory& history, const 
     // Their times may be rounded up to the next second.
     if (info.modified_ns - second_ns > window.before_ns) break;
     if (info.is_birth_known && info.born_ns < window.after_ns) continue;
+    const auto& is_target = turn_.settings->is_compressed_target;
+    if (is_excluded(archive.file) || (is_target && is_target(archive.file.path))) continue;
     const std::string path = archive.file.path;
     ArchiveReader reader(std::move(archive));
     const int64_t known = part_of_archive_read(history, reader).value_or(0);
     const auto is_made_of = [&](Bytes file) { return reader.is_made_of(file.descriptor()); };
     if (!reader.has_more_than(known) || std::ranges::any_of(taken, is_made_of)) continue;
+    if (known == 0 && !was_rotated({.path = path, .info = info})) continue;
     auto unpacked = reader.unpack(known, environment.data_folder, environment.is_stopped);
     if (unpacked) {
       unread.push_back({*std::move(unpacked), known});

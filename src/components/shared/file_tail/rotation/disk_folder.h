@@ -25,16 +25,21 @@ class DiskFolder final : public Folder {
   void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
   void drop_listing() { neighbours_.reset(); }
 
-  std::string_view own_name() const override;
+  std::vector<std::string> own_names() const override;
   std::optional<FoundFile> find_renamed(const Identity& identity) override;
   std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) override;
   std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) override;
   bool is_read_elsewhere(const FoundFile& found) override;
+  bool is_excluded(const FoundFile& found) override;
+  bool is_being_written(const FoundFile& found) override;
+  void report_neighbour(const FoundFile& found) override;
   bool has_archives(int64_t written_after_ns) override;
+  std::optional<std::string> find_archive_of(const KnownFile& file) override;
   std::optional<FoundFile> unpack_rest(const KnownFile& file) override;
-  std::vector<Unread> unpack_unread(const ReadHistory& history, const Window& window,
-                                    std::span<const Bytes> taken) override;
+  std::vector<Unread> unpack_unread(
+      const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
+      const std::function<bool(const FoundFile&)>& was_rotated) override;
   std::optional<int64_t> changed_ns() override;
   int64_t now_ns() override { return file_time_now(); }
   bool is_cut_short() const override { return turn_.is_hindered; }
@@ -45,6 +50,7 @@ class DiskFolder final : public Folder {
   Turn& turn_;
   std::vector<std::string> paths_;  // As in RotationContext.
   std::unique_ptr<Neighbours> neighbours_;
+  std::string reported_neighbour_;
 };
 
 }  // namespace alloy::file_tail

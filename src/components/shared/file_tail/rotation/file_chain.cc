@@ -211,14 +211,14 @@ void FileChain::remember(ReadMark finished) {
   finished_.erase(finished_.begin());
 }
 
-void FileChain::mark_as_read(const FoundFile& copy) {
+void FileChain::mark_finished(const FoundFile& copy, int64_t offset) {
   const FileInfo& info = copy.info;
   const bool is_marked =
       std::ranges::any_of(turn_.marks().find_inode(info.inode, turn_.key.labels),
                           [&](ReadMark other) { return is_same_file(copy, other); });
   if (is_marked) return;
   auto read = turn_.marks().add(
-      turn_.key, info.inode, Head::of_file(copy.bytes(), info.size), info.size,
+      turn_.key, info.inode, Head::of_file(copy.bytes(), info.size), offset,
       {.begun_ns = info.born_ns, .born_ns = info.is_birth_known ? info.born_ns : 0});
   if (!read) return;
   read->set_print(Print::of_file(copy.bytes(), info.size));
@@ -234,11 +234,20 @@ void FileChain::count_lost(const LogFile& file, int64_t bytes, std::string_view 
                              {"bytes", bytes}});
 }
 
-void FileChain::forget_everything() {
-  using Position = TargetState::Position;
-  turn_.state.forget(turn_.is_compressed() ? Position::stays : Position::goes);
-  if (!turn_.is_compressed())
-    for (const ReadMark mark : finished_) turn_.marks().free(mark);
+void FileChain::leave() {
+  const bool begins_anew = turn_.state.begins_anew() && !turn_.is_compressed();
+  const bool keeps_position = turn_.is_compressed() || (!begins_anew && !turn_.is_missing);
+  // The target goes on as after a restart, also if the file is rotated until then.
+  if (auto last = turn_.state.current(); last && keeps_position && !turn_.is_compressed())
+    last->set_unfinished();
+  turn_.state.forget(keeps_position ? TargetState::Position::stays : TargetState::Position::goes);
+  const int64_t position = published_position(turn_.environment.positions, turn_.key);
+  for (ReadMark mark : finished_) {
+    if (begins_anew)
+      turn_.marks().free(mark);
+    else
+      mark.set_publishing(position);
+  }
   finished_.clear();
 }
 

@@ -57,18 +57,21 @@ class FileChain {
   // The same for a file that can't be found.
   void drop(LogFile& file, std::string_view why);
   // Marks a copy as read, since a target of its own may be found for it.
-  void mark_as_read(const FoundFile& copy);
+  void mark_as_read(const FoundFile& copy) { mark_finished(copy, copy.info.size); }
+  // Remembers the content of a file that this target leaves out. A target of its own still reads
+  // it.
+  void mark_as_left_out(const FoundFile& file) { mark_finished(file, 0); }
   // Says and counts that bytes of a file were never read.
   void count_lost(const LogFile& file, int64_t bytes, std::string_view why);
-  // The target is gone, and with it its position; except that of a compressed file, which is read
-  // only once.
-  void forget_everything();
+  // The target is gone. Its marks stay, in case it comes back.
+  void leave();
   // Lets other threads see how far the last file has been read.
   void show();
 
  private:
   void append(ReadMark mark);
   void remember(ReadMark finished);
+  void mark_finished(const FoundFile& copy, int64_t offset);
 
   Turn& turn_;
   std::deque<std::unique_ptr<LogFile>> files_;

@@ -28,8 +28,8 @@ class Folder {
  public:
   virtual ~Folder() = default;
 
-  // The name of the file under the path.
-  virtual std::string_view own_name() const = 0;
+  // The name of the file under the path, and the name that it leads to if it is a link.
+  virtual std::vector<std::string> own_names() const = 0;
   // These three are as in rotated_files.h.
   virtual std::optional<FoundFile> find_renamed(const Identity& identity) = 0;
   virtual std::optional<FoundFile> find_copy(
@@ -37,14 +37,23 @@ class Folder {
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
   // Tells whether the file is a target of its own, or another target reads it.
   virtual bool is_read_elsewhere(const FoundFile& found) = 0;
+  // Tells whether the configuration excludes the file.
+  virtual bool is_excluded(const FoundFile& found) = 0;
+  // Tells whether a process is known to have the file open for writing.
+  virtual bool is_being_written(const FoundFile& found) = 0;
+  // Tells the user that a file with a rotated name is taken for another log.
+  virtual void report_neighbour(const FoundFile& found) = 0;
 
   virtual bool has_archives(int64_t written_after_ns) = 0;
+  // Returns the path of the archive that the file has become.
+  virtual std::optional<std::string> find_archive_of(const KnownFile& file) = 0;
   // Returns the rest of a file that has been compressed since.
   virtual std::optional<FoundFile> unpack_rest(const KnownFile& file) = 0;
   // Returns the files that were rotated and compressed before anybody saw them. `taken` are those
-  // that another search has found.
-  virtual std::vector<Unread> unpack_unread(const ReadHistory& history, const Window& window,
-                                            std::span<const Bytes> taken) = 0;
+  // that another search has found. `was_rotated` decides about archives of unknown content.
+  virtual std::vector<Unread> unpack_unread(
+      const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
+      const std::function<bool(const FoundFile&)>& was_rotated) = 0;
 
   // The time of its last change, if it can be looked at, and the time that files would get now.
   virtual std::optional<int64_t> changed_ns() = 0;

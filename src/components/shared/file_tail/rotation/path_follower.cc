@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/start_position.h"
 
 namespace alloy::file_tail {
@@ -116,18 +117,45 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
 }
 
 void PathFollower::begin_first(FoundFile found) {
-  const auto taking = turn_.environment.open_files.lock_taking();
+  auto taking = turn_.environment.open_files.lock_taking();
   if (is_taken_over(found)) return;
-  const auto start = find_start_position(turn_, found.info.size);
+  const auto start = find_start_position(turn_, found.info);
   is_skipped_ = !start;
   if (is_skipped_) return;
+  if (!turn_.is_compressed()) folder_.find_paths();
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
   if (begun < folder_.now_ns()) ++begun;  // Nothing can be made with that time any more.
-  if (!files_.add(std::move(found), start->offset, begun) || !start->skips_lines) return;
-  if (const auto skipped = files_.last().skip_lines(); !skipped)
-    turn_.report_once("failed to find the last line", skipped.error().message());
+  if (!files_.add(std::move(found), start->offset, begun)) return;
+  if (start->skips_lines) {
+    if (const auto skipped = files_.last().skip_lines(); !skipped)
+      turn_.report_once("failed to find the last line", skipped.error().message());
+  }
+  taking.unlock();
+  if (turn_.is_compressed()) return;
+  if (start->is_new) {
+    const int64_t since = turn_.marks().new_since_ns() + 1;
+    add_unseen({since, since, files_.last().modified_ns(), since});
+  }
+  note_left_out(begun);
+}
+
+// The files that were rotated before the first look aren't wanted. One may be compressed later,
+// into a file with new times, so their content has to be known.
+void PathFollower::note_left_out(int64_t before_ns) {
+  constexpr size_t noted_max = 4;  // Older ones are compressed already, or never will be.
+  if (files_.empty() || turn_.is_hindered) return;
+  std::vector<FoundFile> rotated = folder_.find_between(0, before_ns - 1);
+  const ReadHistory history = files_.history();
+  std::erase_if(rotated, [&](const FoundFile& file) {
+    return file.info.size == 0 || history.knows(file) ||
+           !is_clearly_rotated(name_in(file.path), folder_);
+  });
+  if (rotated.empty()) return;
+  for (const FoundFile& file : std::span(rotated).last(std::min(rotated.size(), noted_max)))
+    files_.mark_as_left_out(file);
+  files_.make_last(files_.size() - 1);
 }
 
 // Begins a file that has come under the path after another one.
@@ -144,8 +172,12 @@ void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
 bool PathFollower::is_taken_over(FoundFile& found) {
   const Takeover takeover = take_over(found, turn_, files_, growth_);
   is_waiting_ = takeover.has_to_wait;
-  if (!takeover.read) return is_waiting_;
   const FileInfo info = found.info;
+  if (takeover.content_read > 0) {
+    files_.add(std::move(found), takeover.content_read, info.born_ns);
+    return true;
+  }
+  if (!takeover.read) return is_waiting_;
   const int64_t read = takeover.read->offset();
   files_.add(std::move(found), turn_.is_compressed() ? read : std::min(read, info.size),
              info.born_ns, takeover.read->identity());
@@ -171,11 +203,14 @@ bool PathFollower::go_back_to(FoundFile& found) {
 // Nothing has been read of the last file yet: it may have had other content before, which is now in
 // copies that were made since.
 void PathFollower::add_unseen() {
+  folder_.find_paths();
+  add_unseen(window_after(files_.last().known(), files_.last().modified_ns(), folder_));
+}
+
+void PathFollower::add_unseen(const Window& window) {
   auto at_path = reopen_last();
   if (!at_path) return;
-  folder_.find_paths();
   const ReadHistory history = files_.history();
-  const Window window = window_after(history.last(), files_.last().modified_ns(), folder_);
   std::vector<Unread> unread = find_all_unread(history, window, &*at_path, {}, folder_);
   if (unread.empty() || turn_.is_hindered) return;
   files_.insert_before_last(std::move(unread), *std::move(at_path));

@@ -44,6 +44,8 @@ class PathFollower {
   bool is_taken_over(FoundFile& found);
   bool go_back_to(FoundFile& found);
   void add_unseen();
+  void add_unseen(const Window& window);
+  void note_left_out(int64_t before_ns);
 
   void resume(std::optional<FoundFile> found);
   void resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies);

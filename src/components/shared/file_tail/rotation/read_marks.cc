@@ -46,6 +46,11 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text) {
       std::memset(static_cast<void*>(block), 0, static_cast<size_t>(block_bytes));
     first.sequence = magic;
   }
+  opened_ns_ = file_time_now();
+  // Earlier releases have left these fields of the header at 0.
+  if (first.begun_ns == 0) first.begun_ns = first.seen_ns = ReadMark::as_bits(opened_ns_);
+  first_run_ns_ = static_cast<int64_t>(first.begun_ns);
+  last_run_ns_ = static_cast<int64_t>(first.seen_ns);
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
   for (size_t i = 0; i < blocks_.size(); ++i) {
     for (size_t j = i == 0 ? 1 : 0; j < block_records; ++j) {
@@ -210,6 +215,25 @@ std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::string_view labels
     if (at->second->labels == wanted) found.push_back(ReadMark(at->second));
   std::ranges::sort(found, {}, &ReadMark::sequence);
   return found;
+}
+
+std::vector<ReadMark> ReadMarks::find_beginning(std::string_view beginning) {
+  std::vector<ReadMark> found;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [path, record] : by_path_) {
+    const Head head = ReadMark(record).head();
+    if (!head.empty() && Head::of(beginning.substr(0, static_cast<size_t>(head.size()))) == head)
+      found.push_back(ReadMark(record));
+  }
+  std::ranges::sort(found, {}, &ReadMark::sequence);
+  return found;
+}
+
+int64_t ReadMarks::new_since_ns() {
+  constexpr int64_t discovery_ns = std::chrono::nanoseconds(discovery_time_max).count();
+  const int64_t now = file_time_now();
+  const int64_t watched = now - opened_ns_ < discovery_ns ? last_run_ns_ : now;
+  return std::max(first_run_ns_, watched - discovery_ns);
 }
 
 bool ReadMarks::has_path(ReadMark mark, std::string_view path) const {

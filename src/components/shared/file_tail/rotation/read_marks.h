@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -16,6 +17,9 @@
 #include "components/shared/positions.h"
 
 namespace alloy::file_tail {
+
+// A new file is expected to become a target within this time.
+inline constexpr std::chrono::minutes discovery_time_max{10};
 
 class ReadMarks;
 
@@ -51,6 +55,8 @@ class ReadMark {
   // The time of the last change that was read completely. 0 means that it isn't known.
   int64_t modified_ns() const { return static_cast<int64_t>(load(record_->modified_ns)); }
   bool is_finished() const { return load(record_->finished) != 0; }
+  // Tells whether the file is only known by its content. Nothing of it has been delivered.
+  bool is_only_known() const { return is_finished() && offset() == 0; }
 
   friend bool operator==(const ReadMark&, const ReadMark&) = default;
 
@@ -67,6 +73,7 @@ class ReadMark {
     store_behind(record_->print_bits, print.bits());
   }
   void set_finished() { store(record_->finished, 1); }
+  void set_unfinished() { store(record_->finished, 0); }
   // The positions before and after positions.yml is written. The mark is valid with either value.
   // Another value means that a different program has changed the file.
   void set_publishing(int64_t position) { store(record_->publishing, as_bits(position)); }
@@ -157,6 +164,14 @@ class ReadMarks {
   // Returns the marks of a file with these labels under any path.
   std::vector<ReadMark> find_inode(Inode inode, std::string_view labels);
   bool has_path(ReadMark mark, std::string_view path) const;
+  // Returns the marks of all files that begin like this text, older ones first.
+  std::vector<ReadMark> find_beginning(std::string_view beginning);
+
+  // Files that were made after this time are new to the component: they appeared a short while ago,
+  // or while the program wasn't running. Older ones were there before anybody asked for them.
+  int64_t new_since_ns();
+  // Notes that the component is running now.
+  void note_running() { ReadMark::store(header().seen_ns, ReadMark::as_bits(file_time_now())); }
 
   // The hashes of the text before and after positions.yml is written. If the file has either, no
   // other program has changed it, and all marks are valid.
@@ -185,7 +200,10 @@ class ReadMarks {
   const std::string path_;
   Descriptor file_;
   bool is_unchanged_ = false;  // positions.yml, since it was written here.
-  std::mutex mutex_;           // Guards everything below.
+  int64_t opened_ns_ = 0;
+  int64_t first_run_ns_ = 0;
+  int64_t last_run_ns_ = 0;  // The run before this one ended at about this time.
+  std::mutex mutex_;         // Guards everything below.
   std::vector<Block> blocks_;
   std::vector<ReadMark::Record*> free_;
   uint64_t next_sequence_ = 1;

@@ -52,6 +52,25 @@ std::string_view without_draft_mark(std::string_view name) {
   return name.size() - end < digits_min ? std::string_view() : name.substr(0, end);
 }
 
+constexpr std::string_view decimal_digits = "0123456789";
+
+// Removes the digits at the beginning, and returns how many there were.
+size_t skip_digits(std::string_view& text) {
+  const size_t count = std::min(text.find_first_not_of(decimal_digits), text.size());
+  text.remove_prefix(count);
+  return count;
+}
+
+// Tells whether the text begins with a date, or with a time in seconds since 1970.
+bool begins_with_date(std::string_view text) {
+  const bool has_century = text.starts_with("19") || text.starts_with("20");
+  const size_t digits = skip_digits(text);
+  if (digits >= 10 || (has_century && digits >= 8)) return true;
+  if (!has_century || digits != 4 || text.empty()) return false;
+  text.remove_prefix(1);
+  return skip_digits(text) == 2;
+}
+
 template <class Range, class IsCandidate>
 Listing pick(const Range& entries, IsCandidate is_candidate) {
   Listing picked;
@@ -83,13 +102,21 @@ std::vector<FoundFile> find_rotated(const RotationContext& around, Wanted wanted
                           wanted),
                       std::back_inserter(found));
   }
-  std::ranges::sort(found, {}, [](const FoundFile& file) { return file.info.born_ns; });
+  std::ranges::sort(found, {}, [](const FoundFile& file) {
+    return std::pair(file.info.born_ns, file.info.inode.number);
+  });
+  // A file may be named after a link and after what the link leads to.
+  const auto twice =
+      std::ranges::unique(found, {}, [](const FoundFile& file) { return file.info.inode; });
+  found.erase(twice.begin(), twice.end());
   return found;
 }
 
 }  // namespace
 
 std::string folder_of(const std::string& path) { return split_path(path).directory; }
+
+std::string_view name_in(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 std::vector<FoundFile> open_all(Directories& directories, const std::string& folder,
                                 const std::function<Listing(const Listing&)>& candidates,
@@ -124,6 +151,35 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
   name.remove_prefix(stem.size());
   name.remove_suffix(extension.size());
   return name.size() > 1 && is_separator(name.front()) && is_rotation_mark(name.substr(1));
+}
+
+bool is_clearly_rotated_name(std::string_view original, std::string_view name) {
+  constexpr size_t counter_digits_max = 3;
+  if (!is_rotated_name(original, name)) return false;
+  if (name.ends_with(".backup") || !without_draft_mark(name).empty()) return true;
+  const bool is_behind = name.starts_with(original);
+  std::string_view mark = name.substr(is_behind ? original.size() : original.rfind('.'));
+  const char separator = mark.front();
+  mark.remove_prefix(1);
+  if (mark.starts_with("old") || mark.starts_with("prev") || begins_with_date(mark)) return true;
+  // Without an extension, worker-2 is as likely to be a log of its own as worker-2.log.
+  return is_behind && (separator == '.' || original.contains('.')) &&
+         skip_digits(mark) <= counter_digits_max && mark.empty();
+}
+
+bool have_same_scheme(std::string_view left, std::string_view right) {
+  while (true) {
+    const size_t left_digits = skip_digits(left);
+    const size_t right_digits = skip_digits(right);
+    // A counter goes on from 9 to 10.
+    if ((left_digits == 0) != (right_digits == 0) ||
+        std::max(left_digits, right_digits) > std::min(left_digits, right_digits) + 1)
+      return false;
+    if (left.empty() || right.empty()) return left == right;
+    if (left.front() != right.front()) return false;
+    left.remove_prefix(1);
+    right.remove_prefix(1);
+  }
 }
 
 std::vector<std::string> original_names(std::string_view rotated) {

@@ -18,7 +18,9 @@ namespace alloy::file_tail {
 // The places in which to search for rotated files of a path.
 struct RotationContext {
   Directories& directories;
-  std::vector<std::string> paths;  // The file's own, and its name in a folder that has some.
+  // The file's own, the one that it leads to if it is a link, and its name in a folder that has
+  // rotated files.
+  std::vector<std::string> paths;
 };
 
 struct FoundFile {
@@ -35,6 +37,11 @@ struct FoundFile {
 // app.log.old, app.log-2024013106.backup. Compressed files don't count, but those that wait for
 // compression under a special name do.
 bool is_rotated_name(std::string_view original, std::string_view name);
+// Tells whether only a rotation is likely to give this name: app.log.1 or app-2024-01-31.log, but
+// not app-2.log or app.log.8443, which may be the logs of other workers or ports.
+bool is_clearly_rotated_name(std::string_view original, std::string_view name);
+// Tells whether two names differ only as those of one rotation do: in their digits.
+bool have_same_scheme(std::string_view left, std::string_view right);
 // The names that a file may have been rotated away from.
 std::vector<std::string> original_names(std::string_view rotated);
 
@@ -99,5 +106,7 @@ bool has_content_of(const FoundFile& found, const Identity& identity);
 
 // The folder that a path leads to.
 std::string folder_of(const std::string& path);
+// The last part of a path.
+std::string_view name_in(std::string_view path);
 
 }  // namespace alloy::file_tail

@@ -14,8 +14,9 @@ bool is_rotated_away(const KnownFile& file, Folder& folder) {
   const auto there = folder.find_renamed(file.identity);
   if (!there) return false;
   const std::string name = there->path.substr(there->path.rfind('/') + 1);
-  std::vector<std::string> originals = original_names(folder.own_name());
-  originals.emplace_back(folder.own_name());
+  std::vector<std::string> originals = folder.own_names();
+  for (const std::string& own : folder.own_names())
+    std::ranges::move(original_names(own), std::back_inserter(originals));
   return std::ranges::any_of(
       originals, [&](const std::string& original) { return is_rotated_name(original, name); });
 }

@@ -31,6 +31,7 @@ class MemoryFolder final : public Folder {
       }
       if (words[0] == "rm" || words[0] == "mv") {
         if (File* replaced = other.empty() ? nullptr : named(other)) replaced->name.clear();
+        named(name)->info.changed_ns = now_;
         named(name)->name = other;
         changed_ = now_;
       }
@@ -64,7 +65,7 @@ class MemoryFolder final : public Folder {
     return FoundFile{.path = file->name, .info = file->info, .text = file->text};
   }
 
-  std::string_view own_name() const override { return "log"; }
+  std::vector<std::string> own_names() const override { return {"log"}; }
   std::optional<FoundFile> find_renamed(const Identity& identity) override {
     for (const File& file : files_) {
       if (!file.name.empty() && is_same_file(*at(file.name), identity)) return at(file.name);
@@ -90,9 +91,13 @@ class MemoryFolder final : public Folder {
   }
   bool is_read_elsewhere(const FoundFile& found) override { return found.path == "log.99"; }
   bool has_archives(int64_t) override { return false; }
+  bool is_excluded(const FoundFile& found) override { return found.path == "log.98"; }
+  bool is_being_written(const FoundFile&) override { return false; }
+  void report_neighbour(const FoundFile&) override {}
+  std::optional<std::string> find_archive_of(const KnownFile&) override { return std::nullopt; }
   std::optional<FoundFile> unpack_rest(const KnownFile&) override { return std::nullopt; }
-  std::vector<Unread> unpack_unread(const ReadHistory&, const Window&,
-                                    std::span<const Bytes>) override {
+  std::vector<Unread> unpack_unread(const ReadHistory&, const Window&, std::span<const Bytes>,
+                                    const std::function<bool(const FoundFile&)>&) override {
     return {};
   }
   std::optional<int64_t> changed_ns() override { return changed_; }
@@ -127,7 +132,7 @@ class MemoryFolder final : public Folder {
     }
     file->text += text;
     file->info.size = std::ssize(file->text);
-    file->info.modified_ns = now_;
+    file->info.modified_ns = file->info.changed_ns = now_;
   }
 
   std::list<File> files_;  // In the order of their birth.
@@ -170,6 +175,25 @@ constexpr Rotation rotations[] = {
      "mv log.1 log.2; mv log log.1; write log b", "new", "new, rest in log.1"},
     {"another target reads the file in between", "write log A",
      "mv log log.1; write log b; mv log log.99; write log c", "new", "new, rest in log.1"},
+    {"the file in between is excluded", "write log A",
+     "mv log log.1; write log b; mv log log.98; write log c", "new", "new, rest in log.1"},
+    {"a neighbour is named after a port", "write log A",
+     "write log-5433 x; mv log log.1; write log b; write log-5433 y", "new", "new, rest in log.1"},
+    {"a quiet neighbour is named like the rotated files", "write log A",
+     "write log.2 x; mv log log.1; write log b", "new", "new, rest in log.1"},
+    {"a busy neighbour is named like the rotated files", "write log A",
+     "write log-2 x; mv log log-1; write log b; write log-2 y", "new", "new, rest in log-1"},
+    {"a busy neighbour has a counter, and the rotated files have dates", "write log A",
+     "write log.2 x; mv log log-20240131; write log b; write log.2 y", "new",
+     "new, rest in log-20240131"},
+    {"a neighbour of a deleted file", "write log A", "write log-2 x; rm log; write log b", "new",
+     "new"},
+    {"a neighbour of a truncated file", "write log A",
+     "cp log log.1; write log-2 x; truncate log; write log b", "new, rest in log.1",
+     "new, rest in log.1"},
+    {"renaming twice, to names that workers have too", "write log A",
+     "mv log log-9; write log b; mv log log-10; write log c", "new, unread log-10",
+     "new, rest in log-9, unread log-10"},
     {"copying and truncating", "write log A",
      "write log b; cp log log.1; truncate log; write log c", "new, rest in log.1",
      "new, rest in log.1"},

@@ -1,7 +1,9 @@
 #include "components/shared/file_tail/rotation/takeover.h"
 
+#include <unistd.h>
 #include <utility>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
@@ -25,6 +27,37 @@ bool is_copy_of_target(const FoundFile& found, Turn& turn, GrowthWatch& growth) 
   return false;
 }
 
+// Finds out how much of a compressed target the plain targets have read, or waits for them.
+Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const TailEnvironment& plain = *turn.environment.plain;
+  if (growth.original && plain.open_files.has(*growth.original)) return {.has_to_wait = true};
+  growth.original.reset();
+  // An archive can't be compared before it is complete.
+  const auto is_written = has_writer(found.file.get());
+  const bool is_fresh = file_time_now() - found.info.changed_ns < second_ns;
+  if (is_written.value_or(is_fresh) && growth.is_growing(found.info, 2s, turn.now()))
+    return {.has_to_wait = true};
+
+  ArchiveReader archive({{found.path, Descriptor(::dup(found.file.get())), found.info},
+                         turn.settings->read.compression});
+  Takeover takeover;
+  for (const ReadMark mark : plain.read.marks->find_beginning(archive.beginning())) {
+    const Identity content = mark.identity();
+    if (mark.is_only_known() || !archive.has_content_of(content)) continue;
+    // Files may begin with the same few lines, so these only count if they are all there is.
+    const int64_t end = content.print.end();
+    const bool is_it = end >= int64_t{Head::size_max} || !archive.has_more_than(end);
+    if (!plain.open_files.has(mark)) {
+      if (is_it) takeover.content_read = std::max(takeover.content_read, mark.offset());
+      continue;
+    }
+    if (is_it) growth.original = mark;
+    if (is_it || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
+      return {.has_to_wait = true};
+  }
+  return takeover;
+}
+
 }  // namespace
 
 bool GrowthWatch::is_growing(const FileInfo& file, Duration timeout, SteadyTime now) {
@@ -46,9 +79,11 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   }
   std::vector<ReadMark> marks = turn.marks().find_inode(inode, turn.key.labels);
   std::erase_if(marks, [&](ReadMark mark) {
-    return mark.head().empty() || !is_same_file(found, mark) || own.has(mark);
+    return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
+           own.has(mark);
   });
-  if (marks.empty()) return {};
+  if (marks.empty())
+    return turn.environment.plain != nullptr ? take_over_content(found, turn, growth) : Takeover();
   // Unfinished ones are of targets that are gone since an earlier run. If they come back, they are
   // not to read it again; so that comes first, in case of a kill.
   for (ReadMark& mark : marks)

@@ -17,6 +17,9 @@ class GrowthWatch {
   bool is_growing(const FileInfo& file, Duration timeout, SteadyTime now);
   void reset() { watched_.reset(); }
 
+  // The plain file that has the content of the watched archive, and is still being read.
+  std::optional<ReadMark> original;
+
  private:
   struct Watched {
     Inode inode;
@@ -30,6 +33,7 @@ class GrowthWatch {
 struct Takeover {
   bool has_to_wait = false;  // Another target has to finish the file first, and has been asked to.
   std::optional<ReadMark> read = std::nullopt;  // It has been read up to this mark.
+  int64_t content_read = 0;  // So much of an archive was read before it was compressed.
 };
 
 // The caller holds OpenFiles::lock_taking() until it has added the file. Blocks.

@@ -1,0 +1,66 @@
+// The part of LogFile that keeps runs of zeros out of lines, and out of the identity of a file.
+#include "components/shared/file_tail/log_file.h"
+#include "components/shared/file_tail/zero_runs.h"
+
+namespace alloy::file_tail {
+namespace {
+
+// Zeros with text behind them are skipped if they aren't replaced within this time.
+constexpr Duration gap_timeout = 2s;
+// A search through zeros that take room on the disk is slow, so it is seldom repeated unless the
+// file changes.
+constexpr Duration zero_search_interval = 10s;
+
+}  // namespace
+
+// Reads as if the file ended at the first run of zeros.
+Result<size_t> LogFile::read_text(int64_t position, std::span<char> into) {
+  TRY(const size_t size, source().read(position, into));
+  const size_t text = size_before_zeros({into.data(), size}, encoding_.newline().size());
+  zeros_at_ = text < size ? std::optional(position + static_cast<int64_t>(text)) : std::nullopt;
+  return text;
+}
+
+// Returns where the text goes on, or nothing while the zeros may still be replaced.
+Result<std::optional<int64_t>> LogFile::find_text_behind_zeros(ReadBuffers& buffers) {
+  const bool is_plain = compression_ == Compression::none;
+  const SteadyTime now = environment_.clock.steady();
+  // One wait serves all gaps that the file had at its beginning, unless the first one was filled.
+  const bool is_known =
+      gap_ && (*zeros_at_ == gap_->begin || (gap_->is_skipped && *zeros_at_ < gap_->size));
+  if (is_known && now - gap_->seen_at < gap_timeout) return std::nullopt;
+  const bool is_unchanged = searched_zeros_ && searched_zeros_->changed_ns == changed_ns_;
+  if (!is_known && is_unchanged && now - searched_zeros_->at < zero_search_interval)
+    return std::nullopt;
+
+  TRY(const auto end,
+      find_end_of_zeros(source(), is_plain ? file_.get() : -1, *zeros_at_, buffers.bytes));
+  if (!end) {
+    gap_.reset();
+    searched_zeros_ = ZeroSearch{.at = now, .changed_ns = changed_ns_};
+    return std::nullopt;
+  }
+  if (*end - *zeros_at_ < int64_t{zero_run_min}) return std::nullopt;  // It was just written.
+  if (is_plain && !is_known) {
+    gap_ = Gap{.begin = *zeros_at_, .seen_at = now, .size = std::max(size_, *end)};
+    return std::nullopt;
+  }
+  if (gap_) gap_->is_skipped = true;
+  const auto unit = static_cast<int64_t>(encoding_.newline().size());
+  return *end - (*end - *zeros_at_) % unit;
+}
+
+LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels,
+                                      ReadCounters& counters) {
+  const int64_t begin = *zeros_at_;
+  const auto end = find_text_behind_zeros(buffers);
+  if (!end) return fail_with(end.error());
+  if (!*end) return Progress::at_end;
+  // The text before the zeros will get no newline any more.
+  if (position_ < begin) return read_rest(buffers, labels, counters);
+  counters.zero_bytes += static_cast<uint64_t>(**end - position_);
+  skip_to(**end);
+  return Progress::more;
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,92 @@
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "components/shared/file_tail/rotation/archives.h"
+
+namespace alloy::file_tail {
+namespace {
+
+// A rename changes the inode, but not the content.
+bool shows_rename(const FileInfo& info) { return info.changed_ns > info.modified_ns; }
+
+// Rotation programs give these names to single files, whatever they call the others.
+bool is_outside_of_scheme(std::string_view name) {
+  return name.ends_with(".backup") || name.ends_with(".tmp");
+}
+
+}  // namespace
+
+bool is_clearly_rotated(std::string_view name, const Folder& folder) {
+  return std::ranges::any_of(folder.own_names(), [&](const std::string& own) {
+    return is_clearly_rotated_name(own, name);
+  });
+}
+
+bool RotationEvidence::admits(const FoundFile& file) {
+  if (was_under_path(file)) return true;
+  folder_.report_neighbour(file);
+  return false;
+}
+
+bool RotationEvidence::was_under_path(const FoundFile& file) {
+  const std::string_view name = name_in(file.path);
+  const FileInfo& info = file.info;
+  const bool is_clear = is_clearly_rotated(name, folder_);
+  const std::optional<Place>& last = place();
+  const bool is_renamed = last && last->renamed;
+
+  // Two files are never under the path at once, and this one hasn't changed since the last one
+  // left. Late lines change the last one too, but only programs like logrotate allow them.
+  const bool shows_departure =
+      is_renamed && !last_.is_untouched() && (!is_clear || shows_rename(*last->renamed));
+  if (shows_departure && !shows_rename(info) &&
+      info.changed_ns + file_time_grain_ns < std::min(last->renamed->changed_ns, before_ns_))
+    return false;
+
+  const bool is_alive =
+      info.modified_ns - file_time_grain_ns > before_ns_ || folder_.is_being_written(file);
+  const bool has_scheme = last && have_same_scheme(name, last->name);
+  if (!is_clear) return !is_alive && (last ? has_scheme : shows_rename(info));
+  return !is_alive || !is_renamed || has_scheme || is_outside_of_scheme(name) ||
+         is_outside_of_scheme(last->name);
+}
+
+// The times of an archive are those of its compression, so only its name can be compared.
+bool RotationEvidence::admits_archive(const FoundFile& archive) {
+  const std::string_view name = name_before_compression(archive.path);
+  if (is_clearly_rotated(name, folder_)) return true;
+  // Without the last file, a small counter has to do: a live log is not compressed under its name.
+  const auto is_counted = [&](const std::string& own) {
+    return name.size() <= own.size() + std::string_view("-99").size();
+  };
+  if (place() ? have_same_scheme(name, place()->name)
+              : std::ranges::any_of(folder_.own_names(), is_counted))
+    return true;
+  folder_.report_neighbour(archive);
+  return false;
+}
+
+const std::optional<RotationEvidence::Place>& RotationEvidence::place() {
+  if (!std::exchange(has_searched_, true)) place_ = find_place();
+  return place_;
+}
+
+std::optional<RotationEvidence::Place> RotationEvidence::find_place() {
+  if (const auto file = folder_.find_renamed(last_.identity)) {
+    const std::string name(name_in(file->path));
+    const auto gives_name = [&](const std::string& own) { return is_rotated_name(own, name); };
+    if (std::ranges::any_of(folder_.own_names(), gives_name)) return Place{name, file->info};
+  }
+  if (last_.is_untouched()) return std::nullopt;
+  const auto copy = folder_.find_copy({.size_min = last_.position}, [&](const FoundFile& file) {
+    return last_.is_content_of(file);
+  });
+  if (copy) return Place{std::string(name_in(copy->path))};
+  const auto archive = folder_.find_archive_of(last_);
+  if (archive) return Place{std::string(name_before_compression(*archive))};
+  return std::nullopt;
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,45 @@
+// Decides whether a file that nobody has seen under a target's path has ever been there. Its name
+// and its time of birth are not enough: db-5433.log, made while db.log was read, is another log.
+// So it is compared with the last file, which its inode or its content identifies.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "components/shared/file_tail/rotation/folder.h"
+
+namespace alloy::file_tail {
+
+// Applies is_clearly_rotated_name() to the names of the target.
+bool is_clearly_rotated(std::string_view name, const Folder& folder);
+
+class RotationEvidence {
+ public:
+  // `last` and `folder` outlive it. The present content of the path began by `before_ns`.
+  RotationEvidence(const KnownFile& last, int64_t before_ns, Folder& folder)
+      : last_(last), before_ns_(before_ns), folder_(folder) {}
+
+  // Both report the files that they refuse.
+  bool admits(const FoundFile& file);
+  bool admits_archive(const FoundFile& archive);
+
+ private:
+  // This is where the rotation has put the last file.
+  struct Place {
+    std::string name;
+    std::optional<FileInfo> renamed = std::nullopt;  // It is not set for a copy or an archive.
+  };
+
+  bool was_under_path(const FoundFile& file);
+  const std::optional<Place>& place();
+  std::optional<Place> find_place();
+
+  const KnownFile& last_;
+  const int64_t before_ns_;
+  Folder& folder_;
+  bool has_searched_ = false;
+  std::optional<Place> place_;
+};
+
+}  // namespace alloy::file_tail

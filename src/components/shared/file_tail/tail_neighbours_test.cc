@@ -1,0 +1,178 @@
+// Which of the files beside a log are its past, and which of them are wanted.
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+#include <doctest/doctest.h>
+
+#include "components/shared/testing/tail_fixture.h"
+
+namespace alloy::file_tail {
+namespace {
+
+void append_to(const std::string& path, std::string_view text) {
+  std::ofstream(path, std::ios::app) << text;
+}
+
+// Does what the kubelet does: it compresses a rotated file at the next rotation, into a new file.
+void rotate_as_kubelet(const TestFolder& folder, const std::string& log, int number) {
+  folder.let_time_pass();
+  const std::string older = fmt::format("{}.20261227-00000{}", log, number - 1);
+  if (std::filesystem::exists(older))
+    REQUIRE(std::system(fmt::format("gzip < {0} > {0}.gz && rm {0}", older).c_str()) == 0);
+  std::filesystem::rename(log, fmt::format("{}.20261227-00000{}", log, number));
+  append_to(log, "");
+}
+
+void restart_with(Run& run, const TestFolder& folder, TailSettings settings) {
+  run.tail = std::make_shared<Tail>(run.environment, folder.key(),
+                                    run.store.intern(LabelBuilder().labels()),
+                                    std::make_shared<const TailSettings>(std::move(settings)));
+  run.tail->load();
+  run.tail->open();
+}
+
+}  // namespace
+
+TEST_CASE("a rotation sends no log of a neighbour") {
+  for (const char* name : {"a-5433.log", "a-2.log", "a.2.log", "a.log.8443", "a-10.0.0.1.log"}) {
+    for (const bool is_running : {true, false}) {
+      CAPTURE(name);
+      CAPTURE(is_running);
+      const TestFolder folder;
+      folder.write("start\n");
+      std::optional<Run> run(folder);
+      run->read();
+      if (!is_running) run.reset();
+      folder.let_time_pass();
+      std::ofstream neighbour(folder.path + "/" + name);
+      neighbour << "start\nforeign\n" << std::flush;
+      folder.let_time_pass();
+      SUBCASE("by renaming") { std::filesystem::rename(folder.log, folder.log + ".1"); }
+      SUBCASE("by renaming to a name like the neighbour's") {
+        std::filesystem::rename(folder.log, folder.path + "/a-1.log");
+      }
+      SUBCASE("by copying") { folder.rotate_by_copy(); }
+      SUBCASE("by truncating") { folder.write("", std::ios::trunc); }
+      SUBCASE("by deleting") { std::filesystem::remove(folder.log); }
+      folder.write("two\n");
+      if (!is_running) run.emplace(folder);
+      run->read();
+      neighbour << "foreign\n" << std::flush;
+      CHECK(run->read() == (is_running ? "start two " : "two "));
+    }
+  }
+}
+
+TEST_CASE("a rotation sends no excluded file, and no archive of a neighbour") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.read();
+  run.tail->set_settings(std::make_shared<const TailSettings>(
+      TailSettings{.excluded = {*Glob::parse(folder.path + "/*.log.[23]*"),
+                                *Glob::parse(folder.path + "/**")}}));
+  folder.let_time_pass();
+  std::filesystem::rename(folder.log, folder.log + ".4");
+  for (const char* name : {"a.log.3", "a.log.2", "a-5433.log"})
+    append_to(folder.path + "/" + name, "foreign\n");
+  append_to(folder.log + ".1", "two\n");
+  REQUIRE(std::system(fmt::format("cd {} && gzip a.log.3 a-5433.log", folder.path).c_str()) == 0);
+  folder.let_time_pass();
+  folder.write("three\n");
+  CHECK(run.read() == "one two three ");
+}
+
+TEST_CASE("a file that was rotated before the first look stays left out when it is compressed") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  rotate_as_kubelet(folder, folder.log, 1);
+  folder.write(many("b"));
+  folder.let_time_pass();
+  std::string expected = "[b] ";
+  SUBCASE("without a position") {}
+  SUBCASE("with a position of Grafana Alloy") {
+    std::ofstream(folder.path + "/positions.yml")
+        << write_positions({{folder.key(), std::to_string(many("b").size())}});
+    expected.clear();
+  }
+  std::optional<Run> run(folder);
+  CHECK(brief(run->read()) == expected);
+  folder.write(many("c"));
+  rotate_as_kubelet(folder, folder.log, 2);
+  folder.write(many("d"));
+  CHECK(brief(run->read()) == expected + "[c] [d] ");
+}
+
+TEST_CASE("a file that a log has left out is read by a target of its own") {
+  const TestFolder folder;
+  append_to(folder.log + ".1", "old\n");
+  folder.write("new\n");
+  folder.let_time_pass();
+  Run run(folder);
+  CHECK(run.read() == "new ");
+  CHECK(run.read_with(*run.make_tail(PositionKey{folder.log + ".1", "{}"})) == "new old ");
+}
+
+TEST_CASE("rotated files are found behind a link") {
+  const TestFolder folder;
+  const std::string log = folder.path + "/pods/c/0.log";
+  std::filesystem::create_directories(folder_of(log));
+  std::filesystem::create_symlink("pods/c/0.log", folder.log);
+  append_to(log, many("a"));
+  CHECK(brief(Run(folder).read()) == "[a] ");
+  append_to(log, many("b"));
+  rotate_as_kubelet(folder, log, 1);
+  append_to(log, many("c"));
+  rotate_as_kubelet(folder, log, 2);
+  append_to(log, many("d"));
+  CHECK(brief(Run(folder).read()) == "[b] [c] [d] ");
+  CHECK(Run(folder).read().empty());
+}
+
+TEST_CASE("a log that has appeared since the first run is read whole, with its rotated files") {
+  const TestFolder folder;
+  std::optional<Run> run(folder);
+  folder.let_time_pass();
+  for (const int number : {1, 2}) {
+    folder.write(many(std::to_string(number)));
+    rotate_as_kubelet(folder, folder.log, number);
+  }
+  folder.write(many("3"));
+  SUBCASE("after a restart") { run.emplace(folder); }
+  SUBCASE("though old files are begun at their end") {
+    restart_with(*run, folder, {.tail_from_end = true});
+  }
+  CHECK(brief(run->read()) == "[1] [2] [3] ");
+  run.reset();
+  CHECK(Run(folder).read().empty());
+}
+
+TEST_CASE("a target that has left goes on where it was when it comes back") {
+  const TestFolder folder;
+  folder.write("one\n");
+  std::optional<Run> run(folder);
+  run->read();
+  run->tail->retire();
+  ReadBuffers buffers;
+  REQUIRE(run->tail->work(buffers).is_over);
+  folder.write("two\n");
+  SUBCASE("in the same run") {
+    run->tail = run->make_tail(folder);
+    CHECK(run->read() == "one two ");
+  }
+  SUBCASE("after a rotation") {
+    std::filesystem::rename(folder.log, folder.log + ".1");
+    folder.write("three\n");
+    run->tail = run->make_tail(folder);
+    CHECK(run->read() == "one two three ");
+  }
+  SUBCASE("in the next run") {
+    REQUIRE(run->positions->save());
+    run.reset();
+    CHECK(Run(folder).read() == "two ");
+  }
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,105 @@
+// Files with places that aren't written, or not yet.
+#include <filesystem>
+#include <fstream>
+
+#include <doctest/doctest.h>
+
+#include "components/shared/testing/tail_fixture.h"
+
+namespace alloy::file_tail {
+namespace {
+
+void write_in_place(const TestFolder& folder, int64_t position, std::string_view text) {
+  std::fstream file(folder.log, std::ios::in | std::ios::out | std::ios::binary);
+  file.seekp(position) << text;
+}
+
+std::string read_after_wait(Run& run) {
+  run.read();
+  run.clock.advance(3s);
+  return run.read();
+}
+
+}  // namespace
+
+TEST_CASE("the holes of a sparse file are skipped and counted") {
+  constexpr int64_t size = int64_t{1} << 34;
+  const TestFolder folder;
+  folder.write("one\nhalf");
+  std::filesystem::resize_file(folder.log, size);
+  Run run(folder);
+  CHECK(read_after_wait(run) == "one ");
+  folder.write("two\n" + std::string(300'000, '\0') + "three\n");
+  CHECK(read_after_wait(run) == "one half two three ");
+  CHECK(run.tail->counters().zero_bytes == size - 8 + 300'000);
+  CHECK(Run(folder).read().empty());
+}
+
+TEST_CASE("zeros that a network file system shows before the text are waited for") {
+  const TestFolder folder;
+  folder.write(many("old"));
+  const int64_t size = std::ssize(many("old"));
+  Run run(folder);
+  run.read();
+  write_in_place(folder, size + 10, "four\n");
+  CHECK(brief(run.read()) == "[old] ");
+  write_in_place(folder, size, "two\nthree\n");
+  CHECK(brief(read_after_wait(run)) == "[old] two three four ");
+  CHECK(run.tail->counters().zero_bytes == 0);
+}
+
+TEST_CASE("a log that is allocated ahead gives each line once") {
+  const TestFolder folder;
+  folder.write("");
+  std::filesystem::resize_file(folder.log, 64 << 10);
+  {
+    Run run(folder);
+    CHECK(read_after_wait(run).empty());
+    write_in_place(folder, 0, "one\ntw");
+    CHECK(read_after_wait(run) == "one ");
+    write_in_place(folder, 6, "o\n");
+    CHECK(run.read() == "one two ");
+  }
+  write_in_place(folder, 8, "three\nlast");
+  Run run(folder);
+  CHECK(run.read() == "three ");
+  std::filesystem::rename(folder.log, folder.log + ".1");
+  folder.write("new\n");
+  CHECK(run.read() == "three last new ");
+  run.clock.advance(70s);
+  run.read();
+  const FoundFile rotated{folder.log + ".1", *open_file(folder.log + ".1"),
+                          *inspect(folder.log + ".1")};
+  CHECK(run.open_files.find_other(rotated, *run.make_tail(PositionKey{"/none", "{}"})) == nullptr);
+}
+
+TEST_CASE("a writer that keeps its offset after a truncation leaves a hole, which is no line") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  int64_t size = std::ssize(many("a"));
+  Run run(folder);
+  std::string expected = brief(run.read());
+  for (const char* name : {"b", "c"}) {
+    std::filesystem::remove(folder.log + ".1");
+    folder.rotate_by_copy();
+    write_in_place(folder, size, many(name));
+    size += std::ssize(many(name));
+    run.read();
+    expected += fmt::format("[{}] ", name);
+    CHECK(brief(read_after_wait(run)) == expected);
+  }
+}
+
+TEST_CASE("single zeros are text, also where those of two characters meet") {
+  using namespace std::string_literals;
+  const TestFolder folder;
+  folder.write(
+      "\xff\xfe"
+      "a\0\0\x01\n\0"s +
+      "\0\0\0\0\0\0"s + "b\0\n\0"s);
+  Run run(folder);
+  CHECK(read_after_wait(run) == "aĀ b ");
+  CHECK(run.tail->counters().zero_bytes == 6);
+}
+
+}  // namespace alloy::file_tail
