@@ -18,6 +18,7 @@ LIMITS = [
     ("clone of `import.git`", "runtime", "git_received_bytes_max"),
     ("line of a log file", "components/shared/file_tail", "line_bytes_max"),
     ("line of a pod's log", "components/loki/shared/pod_tail", "line_bytes_max"),
+    ("or `recombine` joins", "components/shared", "joined_bytes_max all_joined_bytes_max"),
     ("unanswered requests of one component", "components/shared/incoming", "in_progress_bytes_max"),
     ("metadata of a gRPC call", "net/grpc", "field_text_bytes_max"),
     ("| `faro.receiver`", "components/faro/receiver", "body_bytes_max"),

@@ -247,7 +247,9 @@ bool JsonParser::number(JsonValue& into) {
     value = std::strtod(std::string(start, next_).c_str(), nullptr);
     if (std::isinf(value)) return false;
   }
-  into = JsonValue::number(value);
+  const std::string_view written(start, next_);
+  const bool is_long = is_integer && written.size() > 15;
+  into = is_long ? JsonValue::long_integer(scratch_.keep(written)) : JsonValue::number(value);
   return true;
 }
 

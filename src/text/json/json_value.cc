@@ -9,6 +9,8 @@
 
 namespace alloy {
 
+double JsonValue::rounded() const { return parse_double(as_text()).value_or(0); }
+
 const JsonValue* JsonValue::find(std::string_view name) const {
   if (!is_object()) return nullptr;
   const auto members = as_object();
@@ -123,7 +125,10 @@ void append_indented(const JsonValue& value, std::string& out, const JsonWriteOp
       out += value.as_boolean() ? "true" : "false";
       return;
     case JsonKind::number:
-      append_number(value.as_number(), out, options.dialect);
+      if (value.is_long_integer())
+        out += value.as_text();
+      else
+        append_number(value.as_number(), out, options.dialect);
       return;
     case JsonKind::text:
       append_json_text(value.as_text(), out, options.escapes_html, options.dialect);

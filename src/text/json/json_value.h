@@ -28,6 +28,12 @@ class JsonValue {
     made.number_ = value;
     return made;
   }
+  // An integer with more digits than a double is sure to keep. It borrows them, as a text does.
+  static JsonValue long_integer(std::string_view digits) {
+    JsonValue made(JsonKind::number, digits.size());
+    made.text_ = digits.data();
+    return made;
+  }
   static JsonValue text(std::string_view value) {
     JsonValue made(JsonKind::text, value.size());
     made.text_ = value.data();
@@ -44,12 +50,14 @@ class JsonValue {
   bool is_null() const { return kind_ == JsonKind::null; }
   bool is_text() const { return kind_ == JsonKind::text; }
   bool is_number() const { return kind_ == JsonKind::number; }
+  // Tells whether it is a number whose exact digits as_text() returns.
+  bool is_long_integer() const { return is_number() && size_ > 0; }
   bool is_array() const { return kind_ == JsonKind::array; }
   bool is_object() const { return kind_ == JsonKind::object; }
 
   // Only for a value of the kind.
   bool as_boolean() const { return boolean_; }
-  double as_number() const { return number_; }
+  double as_number() const { return size_ == 0 ? number_ : rounded(); }
   std::string_view as_text() const { return {text_, size_}; }
   std::span<const JsonValue> as_array() const { return {elements_, size_}; }
   std::span<const JsonMember> as_object() const;
@@ -61,6 +69,7 @@ class JsonValue {
 
  private:
   JsonValue(JsonKind kind, size_t size) : kind_(kind), size_(static_cast<uint32_t>(size)) {}
+  double rounded() const;
 
   JsonKind kind_ = JsonKind::null;
   uint32_t size_ = 0;

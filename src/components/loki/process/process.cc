@@ -41,6 +41,7 @@ struct StageInfo {
   uint64_t lines_out = 0;
   uint64_t lines_dropped = 0;
   uint64_t lines_unmatched = 0;
+  std::string unmatched_example;
   std::string drop_reason;
 
   static constexpr auto schema() {
@@ -50,7 +51,9 @@ struct StageInfo {
         optional<&StageInfo::lines_out>("lines_out", "Lines that the stage passed on."),
         optional<&StageInfo::lines_dropped>("lines_dropped", "Lines that the stage dropped."),
         optional<&StageInfo::lines_unmatched>("lines_unmatched",
-                                              "Lines in which a parser found nothing."),
+                                              "Lines that the stage couldn't use."),
+        optional<&StageInfo::unmatched_example>(
+            "unmatched_example", "Beginning of the last input that it couldn't use."),
         optional<&StageInfo::drop_reason>("drop_reason", "Why the stage dropped lines."));
   }
 };
@@ -135,6 +138,7 @@ std::optional<Described> Process::debug_info() const {
                            .lines_out = counts.out,
                            .lines_dropped = counts.dropped,
                            .lines_unmatched = counts.unmatched,
+                           .unmatched_example = std::move(counts.example),
                            .drop_reason = std::move(counts.reason)});
   }
   if (info.stages.empty()) return std::nullopt;

@@ -13,6 +13,9 @@ namespace {
 
 // With fewer batches, it isn't worth searching for those that no source will send again.
 constexpr size_t refused_few = 256;
+// A source that is refused can't bring the next part of a line, so waiting for it doesn't count
+// until the source has had this long to go on.
+constexpr Duration refusal_echo = std::chrono::seconds(2);
 
 DeliveryPointer joined(const DeliveryPointer& batch, std::vector<DeliveryPointer> released) {
   released.push_back(batch);
@@ -133,6 +136,7 @@ void Processor::remember(std::unique_ptr<Refused> refused) {
     refused_flushes_.push_back(std::move(refused));
     return;
   }
+  flushes_from_ = clock_.steady() + refusal_echo;
   if (refused_.size() >= refused_many_) forget_abandoned();
   const Delivery* key = refused->of_batch.get();
   refused_[key] = std::move(refused);
@@ -153,6 +157,7 @@ Result<> Processor::flush() {
   std::vector<std::unique_ptr<Refused>> earlier;
   {
     const std::lock_guard lock(refused_mutex_);
+    if (clock_.steady() < flushes_from_) return fail("the receivers are full", ErrorKind::full);
     earlier = std::exchange(refused_flushes_, {});
   }
   Result<> result;

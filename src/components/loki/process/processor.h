@@ -76,6 +76,7 @@ class Processor final : public LogsRelay {
   std::map<const Delivery*, std::unique_ptr<Refused>> refused_;
   size_t refused_many_ = 0;  // When to look for abandoned ones.
   std::vector<std::unique_ptr<Refused>> refused_flushes_;
+  SteadyTime flushes_from_;
 };
 
 }  // namespace alloy::loki::process

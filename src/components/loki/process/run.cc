@@ -19,7 +19,7 @@ std::span<const Label> keep(std::span<const Label> labels, Scratch& memory) {
 }  // namespace
 
 HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery)
-    : text(line.text), memory_(512), timestamp_ns_(line.timestamp_ns) {
+    : text_(line.text), memory_(512), timestamp_ns_(line.timestamp_ns), delivery_(delivery) {
   keep(line.labels.get(), memory_, labels_);
   keep(line.metadata, memory_, metadata_);
   keep(line.parsed, memory_, parsed_);
@@ -27,12 +27,6 @@ HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery)
     if (value.is_text()) value = ExtractedValue::text(memory_.keep(value.raw_text()));
     extracted_.emplace_back(memory_.keep(name), value);
   });
-  hold(delivery);
-}
-
-void HeldLine::hold(const DeliveryPointer& delivery) {
-  if (delivery == nullptr) return;
-  if (deliveries_.empty() || deliveries_.back() != delivery) deliveries_.push_back(delivery);
 }
 
 void HeldLine::copy_to(Line& line, const NameTable& names, Run& run) const {
@@ -41,7 +35,7 @@ void HeldLine::copy_to(Line& line, const NameTable& names, Run& run) const {
   keep(labels_, scratch, labels);
   line.labels.assign(labels);
   line.timestamp_ns = timestamp_ns_;
-  line.text = scratch.keep(text);
+  line.text = scratch.keep(text_);
   line.metadata = keep(std::span<const Label>(metadata_), scratch);
   line.parsed = keep(std::span<const Label>(parsed_), scratch);
   line.extracted.clear(names);
@@ -54,18 +48,7 @@ void HeldLine::copy_to(Line& line, const NameTable& names, Run& run) const {
 
 void HeldLine::restore(Line& line, const NameTable& names, Run& run) {
   copy_to(line, names, run);
-  restore_deliveries(run);
-}
-
-void HeldLine::take_deliveries(HeldLine& other) {
-  std::vector<DeliveryPointer> own = std::exchange(deliveries_, std::move(other.deliveries_));
-  other.deliveries_.clear();
-  for (const DeliveryPointer& delivery : own) hold(delivery);
-}
-
-void HeldLine::restore_deliveries(Run& run) {
-  for (DeliveryPointer& delivery : deliveries_) run.released.push_back(std::move(delivery));
-  deliveries_.clear();
+  if (delivery_ != nullptr) run.released.push_back(std::move(delivery_));
 }
 
 }  // namespace alloy::loki::process

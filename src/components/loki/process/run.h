@@ -71,27 +71,20 @@ class HeldLine {
  public:
   HeldLine(const Line& line, const DeliveryPointer& delivery);
 
-  // Copies it into `line`, its texts into the memory of the run, and hands over its deliveries.
+  // Copies it into `line`, its texts into the memory of the run, and hands over its delivery.
   void restore(Line& line, const NameTable& names, Run& run);
-  // Only the latter.
-  void restore_deliveries(Run& run);
-  // Makes a delivery wait for this line, too.
-  void hold(const DeliveryPointer& delivery);
-  // Takes over the deliveries of another line.
-  void take_deliveries(HeldLine& other);
-
-  std::string text;  // May grow.
 
  private:
   void copy_to(Line& line, const NameTable& names, Run& run) const;
 
+  std::string text_;
   Scratch memory_;
   std::vector<Label> labels_;
   int64_t timestamp_ns_ = 0;
   std::vector<Label> metadata_;
   std::vector<Label> parsed_;
   std::vector<std::pair<std::string_view, ExtractedValue>> extracted_;
-  std::vector<DeliveryPointer> deliveries_;
+  DeliveryPointer delivery_;
 };
 
 }  // namespace alloy::loki::process

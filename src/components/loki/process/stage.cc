@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/unicode.h"
 #include "base/text.h"
 #include "text/jmespath/jmespath.h"
 
@@ -18,6 +19,7 @@ void Stage::append_counts(std::string_view path, size_t index,
                  .out = out_,
                  .dropped = dropped_,
                  .unmatched = unmatched_,
+                 .example = valid_utf8(example_),
                  .reason = reason_});
   append_inner_counts(own + "/", out);
 }

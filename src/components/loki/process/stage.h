@@ -41,7 +41,8 @@ struct StageCounts {
   uint64_t in = 0;
   uint64_t out = 0;
   uint64_t dropped = 0;
-  uint64_t unmatched = 0;  // Lines in which a parser found nothing.
+  uint64_t unmatched = 0;  // Lines that the stage couldn't use.
+  std::string example;     // The input of the last of them.
   std::string reason;      // The reason for dropping lines; empty if none was dropped.
 };
 
@@ -88,8 +89,16 @@ class Stage {
     ++dropped_;
     if (reason_.empty()) reason_ = reason;
   }
-  // The line passes, but the stage found nothing in it.
-  void note_unmatched() { ++unmatched_; }
+  // The stage couldn't use its input, which is the line unless another one is given.
+  void note_unmatched(const Line& line, std::optional<std::string_view> input = std::nullopt) {
+    constexpr size_t example_bytes_max = 200;
+    ++unmatched_;
+    example_ = input.value_or(line.text).substr(0, example_bytes_max);
+  }
+  void pass_unmatched(Line& line, Run& run, std::optional<std::string_view> input = std::nullopt) {
+    note_unmatched(line, input);
+    pass(line, run);
+  }
   Stage& next() { return *next_; }
 
  private:
@@ -99,6 +108,7 @@ class Stage {
   uint64_t out_ = 0;
   uint64_t dropped_ = 0;
   uint64_t unmatched_ = 0;
+  std::string example_;
   std::string reason_;
 };
 

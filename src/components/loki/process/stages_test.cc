@@ -178,4 +178,32 @@ TEST_CASE("stage.timestamp keeps lines of 1970 apart, too") {
   CHECK(times_of({R"({"t":0})", R"({"t":0})", "no time"}) == std::vector<int64_t>{0, 1, 2});
 }
 
+TEST_CASE("stage.json keeps the digits of integers") {
+  CHECK(
+      through(R"(
+    stage.json { expressions = {a = "", b = "", c = "", large = "a > `5`"} }
+    stage.labels { values = {a = "", b = "", c = "", large = ""} }
+    stage.output { source = "a" }
+  )",
+              {R"({"a":9007199254740993,"b":-18446744073709551617,"c":[1766808000123456789]})"}) ==
+      Lines{R"({a="9007199254740993", b="-18446744073709551617", c="[1766808000123456789]", )"
+            R"(job="t", large="true"} 9007199254740993)"});
+}
+
+TEST_CASE("input that a stage can't use is counted, with an example") {
+  const std::string extract = "stage.regex { expression = \"(?P<t>.*)\" }\n";
+  for (const std::string& stages :
+       Lines{"stage.cri { }", "stage.docker { }", "stage.split_json { }",
+             "stage.json { expressions = {a = \"\"} }", "stage.output { source = \"none\" }",
+             "stage.tenant { source = \"none\" }", "stage.labels { values = {none = \"\"} }",
+             extract + "stage.timestamp {\nsource = \"t\"\nformat = \"RFC3339\"\n}",
+             extract + "stage.timestamp {\nsource = \"t\"\nformat = \"2006-01-02 15:04 MST\"\n}"}) {
+    CAPTURE(stages);
+    ProcessFixture process;
+    REQUIRE(process.configure(stages));
+    REQUIRE(process.send({"2026-01-07 03:00 XYZT"}));
+    CHECK(process.harness.shown_debug_info().contains("2026-01-07 03:00 XYZT"));
+  }
+}
+
 }  // namespace alloy

@@ -24,6 +24,20 @@ TEST_CASE("strictly, texts of stages have to parse") {
   CHECK(first_error(PatternArguments{.pattern = "<a><b>"}).starts_with("pattern: "));
 }
 
+TEST_CASE("strictly, a time layout has to read its own output") {
+  for (const char* format : {"RFC3339", "ANSIC", "UnixDate", "RFC850", "UnixNs", "Jan _2 15:04:05",
+                             "20060102150405", "2006-01-02 15:04:05,000",
+                             "Jan 2, 2006 3:04:05 PM MST", "02/Jan/2006:15:04:05 -0700", "1/2/06"})
+    CHECK_MESSAGE(first_error(TimestampArguments{.format = format}) == "", std::string(format));
+  for (const char* format :
+       {"2021-12-23T18:40:25Z", "2024-03-15 10:30:00", "%Y-%m-%d", "yyyy-MM-dd"})
+    CHECK_MESSAGE(
+        first_error(TimestampArguments{.format = format}).starts_with("format: the layout"),
+        std::string(format));
+  CHECK(first_error(TimestampArguments{.fallback_formats = {"unix"}})
+            .starts_with("fallback_formats"));
+}
+
 TEST_CASE("strictly, what is missing is somebody else's concern") {
   CHECK(first_error(DropArguments{}) == "");
   CHECK(first_error(MatchArguments{}) == "");

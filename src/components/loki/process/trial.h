@@ -25,7 +25,7 @@ struct TrialStep {
   size_t stage = 0;
   std::string line;
   int64_t timestamp_ns = 0;
-  bool is_unmatched = false;  // The stage is a parser that found nothing in the line.
+  bool is_unmatched = false;  // The stage couldn't use the line.
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> extracted;
   std::map<std::string, std::string> metadata;

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/time/time_layout.h"
+#include "components/loki/process/stages/joining_stage.h"
 #include "text/go_strings.h"
 #include "text/json/json_parser.h"
 
@@ -55,12 +56,23 @@ std::optional<CriLine> parse_cri(std::string_view text) {
   return line;
 }
 
-class CriStage final : public Stage {
+// A runtime writes the parts of a line at once, unless the container is slow to write it or has
+// ended without a newline. Meanwhile, the line keeps its file open and its position from moving.
+constexpr JoinLimits part_limits = {.quiet_max = std::chrono::seconds(5),
+                                    .age_max = std::chrono::seconds(15)};
+
+JoinLimits limits_of(const CriArguments& arguments) {
+  JoinLimits limits = part_limits;
+  if (arguments.max_partial_line_size_truncate)
+    limits.bytes_max = std::max<size_t>(limits.bytes_max, arguments.max_partial_line_size);
+  return limits;
+}
+
+class CriStage final : public JoiningStage {
  public:
   CriStage(const CriArguments& arguments, StageContext& context)
-      : Stage("cri"),
+      : JoiningStage("cri", limits_of(arguments), context),
         arguments_(arguments),
-        names_(context.names),
         logger_(context.logger.with({{"stage", "cri"}})),
         flags_(context.names.add("flags")),
         stream_(context.names.add("stream")),
@@ -73,14 +85,10 @@ class CriStage final : public Stage {
             "loki_process_cri_lines_truncated_total",
             "A count of lines that were truncated due to the max_partial_line_size limit")) {}
 
-  void flush(SteadyTime now, Run& run) override {
-    if (now == SteadyTime::max()) release_all(run);
-  }
-
  private:
   void process(Line& line, Run& run) override {
     const auto parsed = parse_cri(line.text);
-    if (!parsed) return pass(line, run);
+    if (!parsed) return pass_unmatched(line, run);
     line.extracted.set(flags_, ExtractedValue::text(parsed->is_partial ? "P" : "F"));
     line.extracted.set(stream_, ExtractedValue::text(parsed->stream));
     line.extracted.set(content_, ExtractedValue::text(parsed->content));
@@ -90,55 +98,39 @@ class CriStage final : public Stage {
     if (const auto time = rfc3339().parse(parsed->time)) {
       line.timestamp_ns = time->unix_nanoseconds();
     }
-    if (parsed->is_partial) return hold(line, run);
-    const auto held = held_.empty() ? held_.end() : held_.find(line.labels.hash());
-    if (held == held_.end()) return pass(line, run);
-    // The line with its last part: everything but the text is the last part's.
-    std::string whole = std::move(held->second->text);
-    whole += line.text;
-    truncate(whole);
-    line.text = run.scratch.keep(whole);
-    held->second->restore_deliveries(run);
-    held_.erase(held);
-    pass(line, run);
-  }
-
-  void hold(Line& line, Run& run) {
+    if (!parsed->is_partial && joiner().size() == 0) return pass(line, run);
     const uint64_t key = line.labels.hash();
-    if (static_cast<int64_t>(held_.size()) >= arguments_.max_partial_lines) {
-      logger_.warn("partial lines upperbound exceeded, merging it to single line",
-                   {{"threshold", arguments_.max_partial_lines}});
-      flushed_.add(static_cast<double>(held_.size()));
-      release_all(run);
-    }
-    auto next = std::make_unique<HeldLine>(line, run.delivery);
-    auto& held = held_[key];
-    if (held != nullptr) {
-      next->text = held->text + next->text;
-      next->take_deliveries(*held);
-    }
-    truncate(next->text);
-    held = std::move(next);
+    if (!parsed->is_partial && joiner().find(key) == nullptr) return pass(line, run);
+    if (parsed->is_partial) make_room(run);
+    Joiner::Group& group = joiner().open(key);
+    // Everything but the text is the last part's.
+    group.head = std::make_unique<HeldLine>(line, nullptr);
+    const std::string_view text = truncated(line.text, group.bytes());
+    // A part that is cut off whole has nothing to wait for.
+    const bool is_cut_off = text.empty() && group.parts() > 0;
+    append(group, {.text = text, .delivery = is_cut_off ? nullptr : run.delivery}, run);
+    if (!parsed->is_partial) release(group, run);
+    if (group.parts() == 0) joiner().close(key);
   }
 
-  void release_all(Run& run) {
-    for (auto& [key, held] : held_) {
-      Run::BorrowedLine line(run);
-      held->restore(*line, names_, run);
-      pass(*line, run);
-    }
-    held_.clear();
+  void make_room(Run& run) {
+    if (static_cast<int64_t>(joiner().size()) < arguments_.max_partial_lines) return;
+    logger_.warn("partial lines upperbound exceeded, merging it to single line",
+                 {{"threshold", arguments_.max_partial_lines}});
+    flushed_.add(static_cast<double>(joiner().size()));
+    flush(SteadyTime::max(), run);
   }
 
-  void truncate(std::string& text) {
-    if (!arguments_.max_partial_line_size_truncate) return;
-    if (text.size() <= arguments_.max_partial_line_size) return;
-    text.resize(arguments_.max_partial_line_size);
+  // Returns what is kept of a part that follows so many bytes.
+  std::string_view truncated(std::string_view part, size_t before) {
+    if (!arguments_.max_partial_line_size_truncate ||
+        before + part.size() <= arguments_.max_partial_line_size)
+      return part;
     truncated_.add();
+    return part.substr(0, arguments_.max_partial_line_size - before);
   }
 
   const CriArguments arguments_;
-  const NameTable& names_;
   const Logger logger_;
   const NameId flags_;
   const NameId stream_;
@@ -146,14 +138,12 @@ class CriStage final : public Stage {
   const NameId time_;
   Counter& flushed_;
   Counter& truncated_;
-  // The key is the hash of the labels.
-  std::unordered_map<uint64_t, std::unique_ptr<HeldLine>> held_;
 };
 
-class DockerStage final : public Stage {
+class DockerStage final : public JoiningStage {
  public:
   explicit DockerStage(StageContext& context)
-      : Stage("docker"),
+      : JoiningStage("docker", part_limits, context),
         output_(context.names.add("output")),
         stream_(context.names.add("stream")),
         timestamp_(context.names.add("timestamp")) {
@@ -163,20 +153,33 @@ class DockerStage final : public Stage {
  private:
   void process(Line& line, Run& run) override {
     JsonValue values[3];
-    if (read(line.text, run.scratch, values) && values[0].is_text() &&
-        !values[0].as_text().empty() && is_text(values[1]) && is_text(values[2])) {
-      const std::string_view time = text_of(values[1]);
-      const std::string_view stream = text_of(values[2]);
-      line.text = values[0].as_text();
-      line.extracted.set(output_, ExtractedValue::text(line.text));
-      line.extracted.set(stream_, ExtractedValue::text(stream));
-      line.extracted.set(timestamp_, ExtractedValue::text(time));
-      line.labels.set("stream", stream);
-      if (const auto parsed = rfc3339().parse(time)) {
-        line.timestamp_ns = parsed->unix_nanoseconds();
-      }
-    }
-    pass(line, run);
+    if (!read(line.text, run.scratch, values) || !values[0].is_text() ||
+        values[0].as_text().empty() || !is_text(values[1]) || !is_text(values[2]))
+      return pass_unmatched(line, run);
+    const std::string_view time = text_of(values[1]);
+    const std::string_view stream = text_of(values[2]);
+    line.text = values[0].as_text();
+    line.extracted.set(stream_, ExtractedValue::text(stream));
+    line.extracted.set(timestamp_, ExtractedValue::text(time));
+    line.labels.set("stream", stream);
+    if (const auto parsed = rfc3339().parse(time)) line.timestamp_ns = parsed->unix_nanoseconds();
+    complete(line);
+
+    // Docker cuts lines into parts of this size. Only the last one has a newline.
+    constexpr size_t part_bytes = 16 << 10;
+    const bool is_partial = line.text.size() >= part_bytes && !line.text.ends_with('\n');
+    if (!is_partial && joiner().size() == 0) return pass(line, run);
+    const uint64_t key = line.labels.hash();
+    if (!is_partial && joiner().find(key) == nullptr) return pass(line, run);
+    Joiner::Group& group = joiner().open(key);
+    if (group.parts() == 0) group.head = std::make_unique<HeldLine>(line, nullptr);
+    append(group, {.text = line.text, .delivery = run.delivery}, run);
+    if (!is_partial) release(group, run);
+    if (group.parts() == 0) joiner().close(key);
+  }
+
+  void complete(Line& line) override {
+    line.extracted.set(output_, ExtractedValue::text(line.text));
   }
 
   bool read(std::string_view text, Scratch& scratch, std::span<JsonValue> values) const {
@@ -215,7 +218,7 @@ class SplitJsonStage final : public Stage {
   void process(Line& line, Run& run) override {
     const auto text = source_.text(line, run.scratch);
     const auto elements = text ? split_json_array(*text) : std::nullopt;
-    if (!elements) return pass(line, run);
+    if (!elements) return pass_unmatched(line, run, text);
     for (size_t i = 0; i < elements->size(); ++i) {
       if (i + 1 == elements->size()) {
         line.text = (*elements)[i];

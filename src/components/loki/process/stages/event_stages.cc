@@ -45,7 +45,9 @@ class EventLogMessageStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    if (!line.extracted[source_.id()].is_absent()) {
+    if (line.extracted[source_.id()].is_absent()) {
+      note_unmatched(line);
+    } else {
       const auto text = source_.text(line, run.scratch);
       if (!text) return note_drop("the source is no text");
       for (const std::string_view part : split_text(*text, line_end, -1)) take(part, line, run);
@@ -77,7 +79,9 @@ class WindowsEventStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    if (!line.extracted[source_.id()].is_absent()) {
+    if (line.extracted[source_.id()].is_absent()) {
+      note_unmatched(line);
+    } else {
       const auto text = source_.text(line, run.scratch);
       if (!text) return note_drop("the source is no text");
       // Sections are separated by an empty line; the first one describes the event.

@@ -42,6 +42,8 @@ class GeoipStage final : public Stage {
   void process(Line& line, Run& run) override {
     if (const auto address = line.extracted[source_].as_text(run.scratch)) {
       look_up(*address, line, run.scratch);
+    } else {
+      note_unmatched(line);
     }
     pass(line, run);
   }
@@ -51,11 +53,11 @@ class GeoipStage final : public Stage {
     const auto outcome = database_.find(address, scratch, record);
     if (!outcome) {
       logger_.error("unable to look up the ip", {{"err", outcome.error()}, {"ip", address}});
-      return;
+      return note_unmatched(line, address);
     }
     if (*outcome == GeoipDatabase::Outcome::no_address) {
       logger_.error("source is not an ip", {{"source", address}});
-      return;
+      return note_unmatched(line, address);
     }
     if (type_ == "asn") set_asn(line, record);
     if (type_ == "city") set_city(line, record);

@@ -22,7 +22,8 @@ ExtractedValue simplified(const JsonValue& value, Scratch& scratch) {
     case JsonKind::boolean:
       return ExtractedValue::boolean(value.as_boolean());
     case JsonKind::number:
-      return ExtractedValue::number(value.as_number());
+      return value.is_long_integer() ? ExtractedValue::text(value.as_text())
+                                     : ExtractedValue::number(value.as_number());
     case JsonKind::text:
       return ExtractedValue::text(value.as_text());
     default:
@@ -53,7 +54,7 @@ class JsonStage final : public Stage {
     const auto text = source_.text(line, run.scratch);
     const bool is_fine = !text || (is_selection_ ? select(*text, line, run.scratch)
                                                  : evaluate(*text, line, run.scratch));
-    if (!text || !is_fine) note_unmatched();
+    if (!text || !is_fine) note_unmatched(line, text);
     if (is_fine || !drops_malformed_)
       pass(line, run);
     else

@@ -32,10 +32,14 @@ class LabelsStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    bool has_found = false;
     for (const Assignment& assignment : assignments_) {
       const auto value = value_of(assignment, line, run);
-      if (value && is_utf8(*value)) line.labels.set(assignment.name, *value);
+      if (!value || !is_utf8(*value)) continue;
+      line.labels.set(assignment.name, *value);
+      has_found = true;
     }
+    if (!has_found) note_unmatched(line);
     pass(line, run);
   }
 
@@ -107,7 +111,8 @@ class TenantStage final : public Stage {
       tenant = line.extracted[*id_].as_text(run.scratch).value_or("");
     else if (!arguments_.label.empty())
       tenant = line.labels.value(arguments_.label);
-    if (!tenant.empty()) line.labels.set("__tenant_id__", tenant);
+    if (tenant.empty()) return pass_unmatched(line, run);
+    line.labels.set("__tenant_id__", tenant);
     pass(line, run);
   }
 

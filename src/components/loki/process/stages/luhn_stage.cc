@@ -46,7 +46,7 @@ class LuhnStage final : public Stage {
     std::string_view text = line.text;
     if (!source_.is_line()) {
       const ExtractedValue& value = line.extracted[source_.id()];
-      if (!value.is_text()) return pass(line, run);
+      if (!value.is_text()) return pass_unmatched(line, run);
       text = value.raw_text();
     }
     line.text = run.scratch.keep(redacted(text));

@@ -3,94 +3,45 @@
 #include <unordered_map>
 
 #include "components/loki/process/stages/container_stages.h"
+#include "components/loki/process/stages/joining_stage.h"
 #include "text/patterns/search_expression.h"
 
 namespace alloy::loki::process {
 namespace {
 
-class MultilineStage final : public Stage {
+// A block that keeps growing slowly is passed on after this time.
+constexpr Duration block_age_max = std::chrono::minutes(5);
+
+class MultilineStage final : public JoiningStage {
  public:
+  // The first line is kept even after max_lines, because its labels also apply to the lines up to
+  // the next first line.
   MultilineStage(const MultilineArguments& arguments, SearchExpression first, StageContext& context)
-      : Stage("multiline"),
+      : JoiningStage("multiline",
+                     {.quiet_max = arguments.max_wait_time,
+                      .age_max = std::max(arguments.max_wait_time, block_age_max),
+                      .keeps_heads = true},
+                     context),
         arguments_(arguments),
-        first_(std::move(first)),
-        names_(context.names) {}
-
-  std::optional<SteadyTime> deadline() const override {
-    std::optional<SteadyTime> earliest;
-    for (const auto& [key, block] : blocks_) {
-      const SteadyTime end = block.seen_at + arguments_.max_wait_time;
-      if (!earliest || end < *earliest) earliest = end;
-    }
-    return earliest;
-  }
-  std::optional<Duration> wait_min() const override { return arguments_.max_wait_time; }
-
-  void flush(SteadyTime now, Run& run) override {
-    const bool is_end = now == SteadyTime::max();
-    for (auto entry = blocks_.begin(); entry != blocks_.end();) {
-      Block& block = entry->second;
-      if (!is_end && block.seen_at + arguments_.max_wait_time > now) {
-        ++entry;
-        continue;
-      }
-      release(block, run);
-      entry = blocks_.erase(entry);
-    }
-  }
+        first_(std::move(first)) {}
 
  private:
-  // The lines of a block. The first one is kept even after max_lines, because its labels also apply
-  // to the lines up to the next first line.
-  struct Block {
-    std::unique_ptr<HeldLine> first;
-    std::string text;
-    uint64_t lines = 0;
-    SteadyTime seen_at;
-  };
-
   void process(Line& line, Run& run) override {
     const bool is_first = first_.matches(line.text);
     const uint64_t key = line.labels.hash();
-    auto found = blocks_.find(key);
-    if (found == blocks_.end()) {
-      // Lines before the first block pass as they are.
-      if (!is_first) return pass(line, run);
-      found = blocks_.try_emplace(key).first;
-    }
-    Block& block = found->second;
-    const SteadyTime now = run.steady();
-    const bool is_late = block.lines > 0 && now - block.seen_at >= arguments_.max_wait_time;
-    if (is_first || is_late) release(block, run);
-    if (is_first)
-      block.first = std::make_unique<HeldLine>(line, run.delivery);
-    else
-      block.first->hold(run.delivery);
-    if (!block.text.empty()) block.text += '\n';
+    Joiner::Group* block = is_first ? &joiner().open(key) : joiner().find(key);
+    // Lines before the first block pass as they are.
+    if (block == nullptr) return pass(line, run);
+    if (is_first || joiner().is_due(*block, run.steady())) release(*block, run);
+    if (is_first) block->head = std::make_unique<HeldLine>(line, nullptr);
     std::string_view text = line.text;
-    if (arguments_.trim_newlines) {
-      text = text.substr(0, text.find_last_not_of("\r\n") + 1);
-    }
-    block.text += text;
-    ++block.lines;
-    block.seen_at = now;
-    if (block.lines == arguments_.max_lines) release(block, run);
-  }
-
-  void release(Block& block, Run& run) {
-    if (block.lines == 0) return;
-    Run::BorrowedLine line(run);
-    block.first->restore(*line, names_, run);
-    line->text = run.scratch.keep(block.text);
-    block.text.clear();
-    block.lines = 0;
-    pass(*line, run);
+    if (arguments_.trim_newlines) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+    append(*block, {.text = text, .separator = "\n", .delivery = run.delivery}, run);
+    if (block->parts() == arguments_.max_lines) release(*block, run);
   }
 
   const MultilineArguments arguments_;
   const SearchExpression first_;
-  const NameTable& names_;
-  std::unordered_map<uint64_t, Block> blocks_;  // The key is the hash of the labels.
 };
 
 }  // namespace

@@ -38,7 +38,8 @@ class OutputStage final : public Stage {
  private:
   void process(Line& line, Run& run) override {
     const auto text = line.extracted[source_].as_text(run.scratch);
-    if (text) line.text = *text;
+    if (!text) return pass_unmatched(line, run);
+    line.text = *text;
     pass(line, run);
   }
 

@@ -40,7 +40,7 @@ class LogfmtStage final : public Stage {
       LogfmtReader::Pair pair;
       while (reader.next(pair)) has_found |= take(pair, line);
     }
-    if (!has_found) note_unmatched();
+    if (!has_found) note_unmatched(line, source_.text(line, run.scratch));
     pass(line, run);
   }
 
@@ -88,7 +88,7 @@ class RegexStage final : public Stage {
         }
       }
     } else {
-      note_unmatched();
+      note_unmatched(line, text);
     }
     pass(line, run);
   }
@@ -115,7 +115,7 @@ class PatternStage final : public Stage {
   void process(Line& line, Run& run) override {
     const auto text = source_.text(line, run.scratch);
     const size_t found = text ? pattern_.match(*text, captures_) : 0;
-    if (found == 0) note_unmatched();
+    if (found == 0) note_unmatched(line, text);
     for (size_t i = 0; i < found; ++i) {
       line.extracted.set(ids_[i], ExtractedValue::text(captures_[i]));
       if (sets_labels_ && is_utf8(captures_[i])) {

@@ -69,6 +69,7 @@ class TemplateStage final : public Stage {
     // One that fails leaves what was there.
     if (const auto made = template_.execute(data, text_, allowance_); !made) {
       logger_.debug("failed to execute template on extracted value", {{"err", made.error()}});
+      note_unmatched(line);
     } else if (text_.empty()) {
       line.extracted.erase(source_);
     } else {

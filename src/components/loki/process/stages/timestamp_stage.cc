@@ -5,6 +5,7 @@
 #include <cmath>
 #include <unordered_map>
 
+#include "base/text.h"
 #include "base/time/civil_time.h"
 #include "base/time/time_layout.h"
 #include "text/number_text.h"
@@ -73,7 +74,8 @@ class Format {
     has_year_ = format.contains("06");
   }
 
-  std::optional<int64_t> parse(std::string_view text) const {
+  // `is_guessed` is set if the text names a zone whose offset isn't known.
+  std::optional<int64_t> parse(std::string_view text, bool& is_guessed) const {
     if (!layout_) {
       if (name_ == "Unix") return unix_seconds(text);
       return scaled(text, name_ == "UnixMs" ? 1'000'000 : name_ == "UnixUs" ? 1000 : 1);
@@ -81,7 +83,22 @@ class Format {
     const auto time =
         zone_ != nullptr ? layout_->parse(text, *zone_, *zone_) : layout_->parse(text);
     if (!time) return std::nullopt;
+    is_guessed = time->zone == ParsedTime::Zone::offset && time->offset == 0 &&
+                 !time->zone_name.empty() && time->zone_name != "GMT";
     return has_year_ ? nanoseconds_of(*time) : with_year(*time);
+  }
+
+  // Returns why no time can be read with this format, if that is so.
+  std::optional<std::string> find_error() const {
+    if (!layout_) return std::nullopt;
+    // A sample date, taken for a layout, runs numbers together that can't be told apart again.
+    for (const int64_t seconds : {1'637'693'259, 1'614'906'487}) {
+      const std::string text = layout_->format({.seconds = seconds});
+      if (text == layout_->text()) return "the layout has no part of a time";
+      const auto time = layout_->parse(text);
+      if (!time) return fmt::format("the layout can't read its own output {}", quote(text));
+    }
+    return std::nullopt;
   }
 
  private:
@@ -140,7 +157,9 @@ class TimestampStage final : public Stage {
 
   void process(Line& line, Run& run) override {
     const auto text = line.extracted[source_].as_text(run.scratch);
-    const auto time = text ? parse(*text) : std::nullopt;
+    bool is_guessed = false;
+    const auto time = text ? parse(*text, is_guessed) : std::nullopt;
+    if (!time || is_guessed) note_unmatched(line, text);
     if (time)
       set(line, *time);
     else if (fudges_failures_)
@@ -148,9 +167,9 @@ class TimestampStage final : public Stage {
     pass(line, run);
   }
 
-  std::optional<int64_t> parse(std::string_view text) const {
+  std::optional<int64_t> parse(std::string_view text, bool& is_guessed) const {
     for (const Format& format : formats_) {
-      if (const auto time = format.parse(text)) return time;
+      if (const auto time = format.parse(text, is_guessed)) return time;
     }
     return std::nullopt;
   }
@@ -206,6 +225,20 @@ Result<> check_action(std::string_view action, std::string_view name,
 }
 
 }  // namespace
+
+std::vector<FieldError> TimestampArguments::check_strictly() const {
+  std::vector<FieldError> found;
+  const auto check = [&](std::string_view field, const std::string& text) {
+    const auto error =
+        text.empty() ? std::nullopt : Format(text, nullptr, real_clock()).find_error();
+    if (error)
+      found.push_back(
+          {field, *error + "; a layout shows how the time 2006-01-02T15:04:05Z07:00 is written"});
+  };
+  check("format", format);
+  for (const std::string& fallback : fallback_formats) check("fallback_formats", fallback);
+  return found;
+}
 
 Result<StagePointer> make_stage(const TimestampArguments& arguments, StageContext& context) {
   if (arguments.source.empty()) {

@@ -35,6 +35,7 @@ struct TimestampArguments {
             "action_on_duplicate_timestamp",
             "What to do if a stream repeats a time: fudge (the default) or keep."));
   }
+  std::vector<FieldError> check_strictly() const;
 };
 
 Result<StagePointer> make_stage(const TimestampArguments& arguments, StageContext& context);

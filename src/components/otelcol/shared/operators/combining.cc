@@ -188,9 +188,7 @@ class Recombine final : public Transformer {
   }
 
   std::optional<Duration> flush_interval() const override { return recombiner_->timeout() / 5; }
-  void flush(SteadyTime now, Batch& batch) override {
-    recombiner_->flush(now == SteadyTime::max() ? now : now - recombiner_->timeout(), batch);
-  }
+  void flush(SteadyTime now, Batch& batch) override { recombiner_->flush(now, batch); }
 
  private:
   void work(Entry& entry, Batch& batch) override {

@@ -13,9 +13,7 @@ class ContainerParser final : public Parser {
   ContainerParser(Settings& settings, const OperatorContext& around);
 
   std::optional<Duration> flush_interval() const override { return recombiner_.timeout() / 5; }
-  void flush(SteadyTime now, Batch& batch) override {
-    recombiner_.flush(now == SteadyTime::max() ? now : now - recombiner_.timeout(), batch);
-  }
+  void flush(SteadyTime now, Batch& batch) override { recombiner_.flush(now, batch); }
   bool is_cut_line(std::string_view line) const override;
 
  private:

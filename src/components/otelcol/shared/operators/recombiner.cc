@@ -2,17 +2,25 @@
 
 namespace alloy::otelcol::operators {
 
-Recombiner::Groups::iterator Recombiner::pass_on(Groups::iterator found, Batch& batch) {
-  const std::unique_ptr<Group> group = std::move(found->second);
-  const auto next = groups_.erase(found);
-  Entry entry = keep_entry(group->entry, batch.scratch);
+Recombiner::Recombiner(RecombineSettings settings, Clock& clock, Pass pass)
+    : settings_(std::move(settings)),
+      clock_(clock),
+      pass_(std::move(pass)),
+      joiner_({.quiet_max = settings_.timeout,
+               .age_max = settings_.timeout,
+               .bytes_max = settings_.bytes_max > 0 ? static_cast<size_t>(settings_.bytes_max)
+                                                    : joined_bytes_max}) {}
+
+void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {
+  JoinedText joined = joiner_.take(group);
+  Entry entry = keep_entry(group.head.entry, batch.scratch);
   // It can be set: it was read from there.
   (void)settings_.field.set(
-      entry, AnyValue::text(batch.scratch.keep(std::string_view(group->text))), batch.scratch);
-  for (DeliveryPointer& delivery : group->deliveries)
+      entry, AnyValue::text(batch.scratch.keep(std::string_view(joined.text))), batch.scratch);
+  for (DeliveryPointer& delivery : joined.deliveries)
     if (delivery != batch.delivery) batch.released.push_back(std::move(delivery));
+  group.head = {};
   pass_(entry, batch);
-  return next;
 }
 
 void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
@@ -22,36 +30,35 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
   std::string key = source == nullptr ? std::string() : source->to_text();
   const AnyValue* stream = settings_.stream ? settings_.stream->get(entry, batch.scratch) : nullptr;
   if (stream != nullptr && stream->is(AnyKind::text)) (key += '\0') += stream->as_text();
-  auto found = groups_.find(key);
-  if (is_match && settings_.matches_first && found != groups_.end()) {
-    pass_on(found, batch);
-    found = groups_.end();
-  }
-  if (found == groups_.end()) {
-    if (groups_.size() >= settings_.sources_max) flush(SteadyTime::max(), batch);
-    found = groups_.emplace(key, std::make_unique<Group>()).first;
-    found->second->begun_at = clock_.steady();
-  }
-  Group& group = *found->second;
-  if (group.count == 0 || settings_.keeps_newest) group.entry = keep_entry(entry, group.scratch);
-  ++group.count;
-  if (!group.text.empty()) group.text += settings_.between;
-  group.text += text->as_text();
-  group.has_match |= is_match;
-  if (batch.delivery && (group.deliveries.empty() || group.deliveries.back() != batch.delivery))
-    group.deliveries.push_back(batch.delivery);
   const bool is_complete = is_match && !settings_.matches_first;
-  const bool is_too_large =
-      settings_.bytes_max > 0 && static_cast<int64_t>(group.text.size()) > settings_.bytes_max;
+  Joiner::Group* group = joiner_.find(key);
+  if (group == nullptr) {
+    if (is_complete) return pass_(entry, batch);
+    if (joiner_.size() >= settings_.sources_max) flush(SteadyTime::max(), batch);
+    group = &joiner_.open(key);
+  } else if (is_match && settings_.matches_first) {
+    pass_on(*group, batch);
+  }
+  Head& head = group->head;
+  if (group->parts() == 0 || settings_.keeps_newest) {
+    head.scratch = std::make_unique<Scratch>(1024);
+    head.entry = keep_entry(entry, *head.scratch);
+  }
+  head.has_match |= is_match;
+  const bool has_room = joiner_.append(
+      *group, {.text = text->as_text(), .separator = settings_.between, .delivery = batch.delivery},
+      clock_.steady());
+  const size_t count = group->parts();
   const bool is_too_long =
-      (settings_.entries_max > 0 && group.count >= settings_.entries_max) ||
-      (!group.has_match && settings_.unmatched_max > 0 && group.count >= settings_.unmatched_max);
-  if (is_complete || is_too_large || is_too_long) pass_on(found, batch);
+      (settings_.entries_max > 0 && count >= settings_.entries_max) ||
+      (!head.has_match && settings_.unmatched_max > 0 && count >= settings_.unmatched_max);
+  if (!is_complete && has_room && !is_too_long) return;
+  pass_on(*group, batch);
+  joiner_.close(key);
 }
 
-void Recombiner::flush(SteadyTime begun_before, Batch& batch) {
-  for (auto group = groups_.begin(); group != groups_.end();)
-    group = group->second->begun_at <= begun_before ? pass_on(group, batch) : std::next(group);
+void Recombiner::flush(SteadyTime now, Batch& batch) {
+  joiner_.flush(now, [&](Joiner::Group& group) { pass_on(group, batch); });
 }
 
 }  // namespace alloy::otelcol::operators

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "components/otelcol/shared/operators/operator.h"
+#include "components/shared/line_joiner.h"
 
 namespace alloy::otelcol::operators {
 
@@ -22,39 +23,35 @@ struct RecombineSettings {
   size_t entries_max = 1000;    // 0: no limit.
   size_t unmatched_max = 100;  // The maximum number of records in a group without a match; 0: none.
   size_t sources_max = 1000;
-  int64_t bytes_max = 0;  // 0: no limit.
+  int64_t bytes_max = 0;  // 0: joined_bytes_max.
   Duration timeout = 5s;
 };
 
 class Recombiner {
  public:
   using Pass = std::function<void(Entry& entry, Batch& batch)>;
-  Recombiner(RecombineSettings settings, Clock& clock, Pass pass)
-      : settings_(std::move(settings)), clock_(clock), pass_(std::move(pass)) {}
+  Recombiner(RecombineSettings settings, Clock& clock, Pass pass);
 
   void add(Entry& entry, bool is_match, Batch& batch);
-  // Passes on the groups that were begun before `begun_before`.
-  void flush(SteadyTime begun_before, Batch& batch);
+  // Passes on the groups whose time is up.
+  void flush(SteadyTime now, Batch& batch);
   Duration timeout() const { return settings_.timeout; }
 
  private:
-  struct Group {
-    Scratch scratch{1024};
+  // The record that gives a group its other fields.
+  struct Head {
+    std::unique_ptr<Scratch> scratch;
     Entry entry;
-    std::string text;
-    size_t count = 0;
     bool has_match = false;
-    SteadyTime begun_at;
-    std::vector<DeliveryPointer> deliveries;
   };
-  using Groups = std::map<std::string, std::unique_ptr<Group>, std::less<>>;
+  using Joiner = LineJoiner<std::string, Head>;  // The key is the source.
 
-  Groups::iterator pass_on(Groups::iterator group, Batch& batch);
+  void pass_on(Joiner::Group& group, Batch& batch);
 
   const RecombineSettings settings_;
   Clock& clock_;
   const Pass pass_;
-  Groups groups_;  // The key is the source.
+  Joiner joiner_;
 };
 
 }  // namespace alloy::otelcol::operators

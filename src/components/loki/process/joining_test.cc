@@ -1,0 +1,118 @@
+// The stages that put lines together hold nothing without a limit.
+#include "components/loki/process/testing/process_fixture.h"
+#include "components/shared/line_joiner.h"
+
+namespace alloy {
+namespace {
+
+struct JoiningCase {
+  std::string stage;
+  std::string first;  // It begins a line that the next ones never end.
+  std::string next;
+};
+
+std::vector<JoiningCase> joining_cases() {
+  const std::string dots(16 << 10, '.');
+  const std::string cri = "2026-01-01T00:00:00Z stdout P " + dots;
+  const std::string docker = R"({"stream":"stdout","log":")" + dots + "\"}";
+  return {{"stage.cri { }", cri, cri},
+          {"stage.docker { }", docker, docker},
+          {"stage.multiline {\nfirstline = \"^x\"\nmax_lines = 0\n}", "x" + dots.substr(1), dots}};
+}
+
+}  // namespace
+
+TEST_CASE("a line without an end is passed on in pieces, and nothing of it is lost") {
+  for (const JoiningCase& each : joining_cases()) {
+    CAPTURE(each.stage);
+    ProcessFixture process;
+    REQUIRE(process.configure(each.stage));
+    process.harness.start();
+    REQUIRE(process.send({each.first}));
+    REQUIRE(process.send(std::vector<std::string_view>(599, each.next)));
+    std::vector<std::string> pieces = process.sink->take();
+    CHECK(pieces.size() == 2);
+    CHECK(process.harness.metric("loki_process_split_lines_total") == 2);
+    REQUIRE(process.harness.wait_until([&] {
+      process.harness.clock().advance(1s);
+      for (std::string& piece : process.sink->take()) pieces.push_back(std::move(piece));
+      return pieces.size() == 3;
+    }));
+    int64_t dots = 0;
+    for (const std::string& piece : pieces) {
+      CHECK(piece.size() < joined_bytes_max + (17 << 10));
+      dots += std::ranges::count(piece, '.') + std::ranges::count(piece, 'x');
+    }
+    CHECK(dots == 600 * (16 << 10));
+  }
+}
+
+TEST_CASE("a line that keeps growing slowly lets go of its file") {
+  for (const JoiningCase& each : joining_cases()) {
+    CAPTURE(each.stage);
+    std::atomic<bool> is_settled = false;
+    ProcessFixture process;
+    REQUIRE(process.configure(each.stage));
+    process.harness.start();
+    REQUIRE(process.send({each.first},
+                         Delivery::create([&](Delivery::Outcome) { is_settled = true; })));
+    CHECK_FALSE(is_settled);
+    for (int i = 0; i < 200 && !is_settled; ++i) {
+      process.harness.clock().advance(2s);
+      REQUIRE(process.send({each.next}));
+    }
+    CHECK(process.harness.wait_until([&] { return is_settled.load(); }));
+  }
+}
+
+TEST_CASE("stage.cri passes a container's last words on") {
+  ProcessFixture process;
+  REQUIRE(process.configure("stage.cri { }"));
+  process.harness.start();
+  REQUIRE(process.send({"2026-01-01T00:00:00Z stderr P fatal: no database"}));
+  std::vector<std::string> lines;
+  REQUIRE(process.harness.wait_until([&] {
+    process.harness.clock().advance(1s);
+    return !(lines = process.sink->take()).empty();
+  }));
+  CHECK(lines == std::vector<std::string>{R"({job="t", stream="stderr"} fatal: no database)"});
+}
+
+TEST_CASE("a part that stage.cri cuts off holds nothing") {
+  ProcessFixture process;
+  REQUIRE(process.configure(
+      "stage.cri {\nmax_partial_line_size = 3\nmax_partial_line_size_truncate = true\n}"));
+  bool is_settled = false;
+  REQUIRE(process.send({"t stdout P abcd"}));
+  REQUIRE(process.send({"t stdout P ef"},
+                       Delivery::create([&](Delivery::Outcome) { is_settled = true; })));
+  CHECK(is_settled);
+  REQUIRE(process.send({"t stdout F g"}));
+  CHECK(process.sink->take() == std::vector<std::string>{R"({job="t", stream="stdout"} abc)"});
+}
+
+TEST_CASE("stage.docker joins the parts of a long line for each stream") {
+  const std::string part(16 << 10, '.');
+  ProcessFixture process;
+  REQUIRE(process.configure("stage.docker { }\nstage.output { source = \"output\" }"));
+  REQUIRE(process.send({R"({"stream":"stderr","log":")" + part + "\"}",
+                        R"({"stream":"stdout","log":"other\n"})",
+                        R"({"stream":"stderr","log":"end\n"})"}));
+  CHECK(process.sink->take() ==
+        std::vector<std::string>{"{job=\"t\", stream=\"stdout\"} other\n",
+                                 "{job=\"t\", stream=\"stderr\"} " + part + "end\n"});
+}
+
+TEST_CASE("many open lines together take no more than their limit") {
+  LineJoiner<int, int> joiner({.quiet_max = 1s, .age_max = 1s});
+  const std::string part(1 << 20, '.');
+  size_t held = 0;
+  for (int stream = 0; stream < 100; ++stream) {
+    auto& group = joiner.open(stream);
+    if (!joiner.append(group, {.text = part}, {})) joiner.take(group);
+    held += group.bytes();
+  }
+  CHECK(held == all_joined_bytes_max);
+}
+
+}  // namespace alloy

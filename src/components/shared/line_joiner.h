@@ -1,0 +1,126 @@
+// Holds the parts of lines, or the lines of blocks, until they are complete. Everything that joins
+// lines uses it, so that none of them can hold text, or the files that it came from, without a
+// limit in bytes and in time.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "signals/delivery.h"
+
+namespace alloy {
+
+// These apply unless the configuration asks for longer lines.
+inline constexpr size_t joined_bytes_max = size_t{4} << 20;
+inline constexpr size_t all_joined_bytes_max = size_t{32} << 20;
+
+struct JoinLimits {
+  Duration quiet_max;  // It counts from the last part,
+  Duration age_max;    // and this one from the first.
+  size_t bytes_max = joined_bytes_max;
+  // A stream's head outlives its text until the stream is quiet.
+  bool keeps_heads = false;
+};
+
+// A text with the deliveries that wait for it.
+struct JoinedText {
+  std::string text;
+  std::vector<DeliveryPointer> deliveries;
+};
+
+// `Key` identifies a stream, and `Head` is whatever its line has besides the text. It is not safe
+// for several threads.
+template <class Key, class Head>
+class LineJoiner {
+ public:
+  class Group {
+   public:
+    Head head{};
+    size_t parts() const { return parts_; }
+    size_t bytes() const { return joined_.text.size(); }
+
+   private:
+    friend class LineJoiner;
+    JoinedText joined_;
+    size_t parts_ = 0;
+    SteadyTime begun_at_;
+    SteadyTime grown_at_;
+  };
+
+  explicit LineJoiner(JoinLimits limits) : limits_(limits) {}
+
+  const JoinLimits& limits() const { return limits_; }
+  size_t size() const { return groups_.size(); }
+  Group* find(const Key& key) {
+    const auto found = groups_.find(key);
+    return found == groups_.end() ? nullptr : &found->second;
+  }
+  Group& open(const Key& key) { return groups_[key]; }
+
+  struct Part {
+    std::string_view text;
+    std::string_view separator = {};  // It stands before the text, unless that is the first.
+    DeliveryPointer delivery = nullptr;
+  };
+  // Returns false if the group is full now. The caller then has to take it.
+  [[nodiscard]] bool append(Group& group, Part part, SteadyTime now) {
+    auto& [text, deliveries] = group.joined_;
+    const size_t before = text.size();
+    if (!text.empty()) text += part.separator;
+    text += part.text;
+    bytes_ += text.size() - before;
+    if (part.delivery != nullptr && (deliveries.empty() || deliveries.back() != part.delivery))
+      deliveries.push_back(std::move(part.delivery));
+    if (group.parts_++ == 0) group.begun_at_ = now;
+    group.grown_at_ = now;
+    return text.size() <= limits_.bytes_max &&
+           bytes_ <= std::max(all_joined_bytes_max, limits_.bytes_max);
+  }
+
+  // Empties the group. Its head stays.
+  JoinedText take(Group& group) {
+    bytes_ -= group.bytes();
+    group.parts_ = 0;
+    return std::exchange(group.joined_, {});
+  }
+  // Removes a group that has been emptied.
+  void close(const Key& key) { groups_.erase(key); }
+
+  bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
+  // Calls `release(group)`, which has to take it, for each group whose time is up.
+  template <class Release>
+  void flush(SteadyTime now, Release release) {
+    for (auto entry = groups_.begin(); entry != groups_.end();) {
+      Group& group = entry->second;
+      if (group.parts_ > 0 && is_due(group, now)) release(group);
+      const bool is_over = group.parts_ == 0 && (!limits_.keeps_heads || is_due(group, now));
+      entry = is_over ? groups_.erase(entry) : std::next(entry);
+    }
+  }
+  // Returns the time at which flush() has something to do.
+  std::optional<SteadyTime> deadline() const {
+    std::optional<SteadyTime> earliest;
+    for (const auto& [key, group] : groups_)
+      earliest = std::min(earliest.value_or(SteadyTime::max()), due_at(group));
+    return earliest;
+  }
+
+ private:
+  SteadyTime due_at(const Group& group) const {
+    const SteadyTime quiet = group.grown_at_ + limits_.quiet_max;
+    return group.parts_ == 0 ? quiet : std::min(quiet, group.begun_at_ + limits_.age_max);
+  }
+
+  const JoinLimits limits_;
+  std::map<Key, Group> groups_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace alloy
