@@ -97,8 +97,8 @@ struct ListenerArguments {
         optional<&T::rfc5424_allow_empty_msg>("rfc5424_allow_empty_msg",
                                               "Whether to accept messages without text."),
         optional<&T::max_message_length>("max_message_length",
-                                         "Maximum length of datagrams, and of messages that state "
-                                         "their length; 0 means the default."),
+                                         "Longer datagrams, and longer messages that state their "
+                                         "length, arrive in pieces; 0 means the default."),
         block<&T::tls>("tls_config", "TLS settings of the server."),
         optional<&T::format>("syslog_format", "Format of the messages: rfc5424, rfc3164 or raw."),
         block<&T::raw>("raw_format_options", "Settings for the format raw."),

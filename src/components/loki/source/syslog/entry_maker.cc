@@ -14,8 +14,7 @@ Metrics::Metrics(MetricRegistry& own)
                           "Total number of successful entries sent to the syslog target",
                           flow::in(flow::logs))),
       parsing_errors(own.counter("loki_source_syslog_parsing_errors_total",
-                                 "Total number of parsing errors while receiving syslog messages",
-                                 flow::lost(flow::logs, "malformed"))),
+                                 "Total number of parsing errors while receiving syslog messages")),
       empty_messages(own.counter("loki_source_syslog_empty_messages_total",
                                  "Total number of empty messages received from syslog")),
       registry_(own) {}
@@ -34,12 +33,7 @@ void Metrics::count_refused(std::string_view reason) {
       .add(1);
 }
 
-void EntryMaker::note_error(std::string_view error) const {
-  options_.logger.warn("error parsing syslog stream", {{"err", error}});
-  options_.metrics->parsing_errors.add(1);
-}
-
-EntryMaker::Verdict EntryMaker::read(std::string_view text) {
+EntryMaker::Verdict EntryMaker::read(std::string_view text, const Sender& sender) {
   const ListenerArguments& listener = options_.listener;
   if (listener.format == Format::raw) {
     wire::parse_syslog_line(text, message_);
@@ -62,10 +56,13 @@ EntryMaker::Verdict EntryMaker::read(std::string_view text) {
                                  message_);
   }
   if (!parsed) {
-    note_error(parsed.error().message());
-    // A message with a valid beginning that is invalid further on is refused, as in Grafana Alloy.
-    const bool has_head = is_5424 ? message_.version > 0 : message_.timestamp_ns.has_value();
-    return has_head ? Verdict::drop : Verdict::unparsed;
+    constexpr size_t shown_bytes_max = 100;
+    options_.logger.warn("error parsing syslog stream",
+                         {{"err", parsed.error()},
+                          {"sender", sender.ip},
+                          {"text", text.substr(0, shown_bytes_max)}});
+    options_.metrics->parsing_errors.add(1);
+    return Verdict::unparsed;
   }
   if (!message_.message.empty()) return Verdict::pass;
   options_.metrics->empty_messages.add(1);
@@ -101,19 +98,23 @@ void EntryMaker::set_labels(const Sender& sender) {
   }
 }
 
-std::string_view EntryMaker::line(std::string_view text, LogBatchBuilder& batch) const {
+std::string_view EntryMaker::line(Verdict verdict, LogBatchBuilder& batch) const {
   if (options_.listener.format == Format::rfc5424 && options_.listener.use_rfc5424_message &&
-      message_.priority)
+      verdict == Verdict::pass)
     return batch.keep(wire::format_rfc5424(message_));
-  return batch.keep(text);
+  return batch.keep(message_.message);
 }
 
 void EntryMaker::add(std::string_view text, const Sender& sender, LogBatchBuilder& batch) {
   // An empty line between messages isn't a message.
   if (text.empty() || text == "\n" || text == "\r") return;
-  const Verdict verdict = read(text);
+  const Verdict verdict = read(text, sender);
   if (verdict == Verdict::drop) return;
-  if (verdict == Verdict::unparsed) message_ = {.message = text};
+  if (verdict == Verdict::unparsed) {
+    // The priority is still good for the severity and the facility.
+    wire::parse_syslog_line(text, message_);
+    message_.message = text;
+  }
   set_labels(sender);
   if (verdict == Verdict::unparsed) set(unparsed_label, "true");
   // Even when the rules say drop, the labels that are left by then go on, as in Grafana Alloy.
@@ -123,7 +124,7 @@ void EntryMaker::add(std::string_view text, const Sender& sender, LogBatchBuilde
   entry.timestamp_ns = options_.listener.use_incoming_timestamp && message_.timestamp_ns
                            ? *message_.timestamp_ns
                            : options_.clock.wall().time_since_epoch().count();
-  entry.line = line(message_.message, batch);
+  entry.line = line(verdict, batch);
   batch.entries().push_back(entry);
   if (options_.live.is_watched()) show(entry);
 }

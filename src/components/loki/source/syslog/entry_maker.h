@@ -34,7 +34,7 @@ class Metrics {
   MetricRegistry& registry_;
 };
 
-// Marks lines that don't begin like a message of the format. They are passed on unchanged.
+// Marks lines that aren't a message of the format. They are passed on unchanged.
 inline constexpr std::string_view unparsed_label = "syslog_unparsed";
 
 class EntryMaker {
@@ -57,21 +57,18 @@ class EntryMaker {
   };
   // Reads one message and adds its entry, unless there is nothing to pass on.
   void add(std::string_view text, const Sender& sender, LogBatchBuilder& batch);
-  // Counts and logs what is wrong with a stream as a whole.
-  void note_error(std::string_view error) const;
-
   const ListenerArguments& listener() const { return options_.listener; }
   Metrics& metrics() const { return *options_.metrics; }
   const Logger& logger() const { return options_.logger; }
 
  private:
   enum class Verdict : unsigned char { pass, drop, unparsed };
-  Verdict read(std::string_view text);
+  Verdict read(std::string_view text, const Sender& sender);
   void set_labels(const Sender& sender);
   void set(std::string_view name, std::string_view value) {
     if (!value.empty()) labels_.set(name, value);
   }
-  std::string_view line(std::string_view text, LogBatchBuilder& batch) const;
+  std::string_view line(Verdict verdict, LogBatchBuilder& batch) const;
   void show(const LogEntry& entry) const;
 
   const Options options_;

@@ -12,19 +12,20 @@ namespace {
 class MessageSink final : public incoming::LineSink {
  public:
   MessageSink(EntryMaker::Options options, std::shared_ptr<Forwarder> forwarder)
-      : maker_(std::move(options)),
-        forwarder_(std::move(forwarder)),
-        stream_(splitting(static_cast<size_t>(maker_.listener().max_message_length))) {}
+      : maker_(std::move(options)), forwarder_(std::move(forwarder)), stream_(splitting()) {}
 
   void add(std::string_view bytes, const incoming::Ends& ends) override {
     if (maker_.listener().protocol != "udp") {
       stream_.add(bytes);
       return gather(stream_, ends);
     }
-    Splitter datagram(splitting(bytes.size()));
-    datagram.add(bytes);
-    datagram.finish();
-    gather(datagram, ends);
+    const size_t piece = splitting().length_max;
+    for (size_t at = 0; at < bytes.size(); at += piece) {
+      Splitter datagram(splitting());
+      datagram.add(bytes.substr(at, piece));
+      datagram.finish();
+      gather(datagram, ends);
+    }
   }
   void finish(const incoming::Ends& ends, const Result<>&) override {
     stream_.finish();
@@ -46,23 +47,20 @@ class MessageSink final : public incoming::LineSink {
   }
 
   size_t unfinished_bytes() const override { return stream_.unfinished_bytes(); }
-  bool is_broken() const override { return !stream_.error().empty(); }
 
  private:
-  Splitter::Options splitting(size_t length_max) const {
+  Splitter::Options splitting() const {
     const ListenerArguments& listener = maker_.listener();
     const bool by_nulls = listener.raw && listener.raw->use_null_terminator_delimiter;
     return {.is_raw = listener.format == Format::raw,
             .delimiter = by_nulls ? '\0' : '\n',
-            .length_max = length_max};
+            .length_max = static_cast<size_t>(listener.max_message_length)};
   }
 
   void gather(Splitter& splitter, const incoming::Ends& ends) {
     EntryMaker::Sender sender{.ip = ends.peer.ip};
     if (ends.peer.names) sender.hostname = fmt::format("{}", fmt::join(*ends.peer.names, ","));
     while (const auto message = splitter.next()) maker_.add(*message, sender, *batch_);
-    for (const std::string& skipped : splitter.take_skipped()) maker_.note_error(skipped);
-    if (!splitter.error().empty()) maker_.note_error(splitter.error());
   }
 
   EntryMaker maker_;
@@ -86,8 +84,6 @@ Result<std::unique_ptr<incoming::LineServer>> open_listener(EntryMaker::Options 
   size_t names_max = 10'000;
   if (listener.protocol == "udp") {
     server.protocol = incoming::LineServerOptions::Protocol::udp;
-    server.datagram_bytes_max =
-        std::min(static_cast<size_t>(listener.max_message_length), server.datagram_bytes_max);
     server.datagrams_at_once = static_cast<size_t>(listener.udp_queue_size);
     names_max = static_cast<size_t>(listener.udp_host_cache_size);
   } else {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include <fmt/format.h>
-
 #include "base/ascii.h"
 
 namespace alloy::loki::source_syslog {
@@ -34,97 +32,92 @@ void Splitter::add(std::string_view bytes) {
 }
 
 std::optional<std::string_view> Splitter::next() {
-  if (!error_.empty()) return std::nullopt;
-  switch (framing()) {
-    case Framing::counted:
-      return next_counted();
-    case Framing::lines:
-      return next_line();
-    case Framing::unknown:
-      break;
-  }
-  return std::nullopt;
+  const Framing framing = counted_left_ > 0 ? Framing::counted : take_framing();
+  if (framing == Framing::unknown) return std::nullopt;
+  return framing == Framing::counted ? next_counted() : next_line();
 }
 
-Splitter::Framing Splitter::framing() {
-  if (!options_.is_raw && framing_ != Framing::unknown) return framing_;
-  if (rest().empty()) return Framing::unknown;
+// Finds out how the next message is framed, and takes what stands before it.
+Splitter::Framing Splitter::take_framing() {
+  // Some senders put a line break between messages that have lengths.
+  const auto is_between = [&](char c) {
+    return c == options_.delimiter || (c == '\0' && !options_.is_raw) ||
+           (framing_ == Framing::counted && (c == '\n' || c == '\r'));
+  };
+  while (!rest().empty() && is_between(rest().front())) ++begin_;
+  const std::string_view text = rest();
+  if (text.empty()) return Framing::unknown;
   bool is_cut = false;
-  const bool is_counted = length_digits(rest(), is_cut) > 0;
-  if (is_cut && !is_finished_) return Framing::unknown;
-  framing_ = is_counted ? Framing::counted : Framing::lines;
-  return framing_;
+  const size_t digits = length_digits(text, is_cut);
+  if (digits == 0) return is_cut && !is_finished_ ? Framing::unknown : Framing::lines;
+  const std::string_view behind = text.substr(digits + 1);
+  if ((behind.empty() || behind == "<") && !is_finished_) return Framing::unknown;
+  size_t length = 0;
+  std::from_chars(text.data(), text.data() + digits, length);
+  if (length == 0 || length > stated_bytes_max || !is_plausible(behind, length))
+    return Framing::lines;
+  begin_ += digits + 1;
+  counted_left_ = length;
+  return framing_ = Framing::counted;
 }
 
-// Returns whether all bytes to skip have been skipped.
-bool Splitter::skip_rest() {
-  const size_t here = std::min(bytes_to_skip_, rest().size());
-  begin_ += here;
-  bytes_to_skip_ -= here;
-  return bytes_to_skip_ == 0;
+// Tells whether a number is a length, rather than the beginning of a line such as "200 GET /".
+bool Splitter::is_plausible(std::string_view behind_length, size_t length) const {
+  const bool has_priority =
+      behind_length.size() > 1 && behind_length[0] == '<' && ascii::is_digit(behind_length[1]);
+  if (has_priority || (framing_ == Framing::counted && !options_.is_raw)) return true;
+  // Without a priority, the message has to be one line, and the next one has to begin behind it.
+  if (framing_ == Framing::lines || behind_length.size() < length ||
+      behind_length.find(options_.delimiter) < length - 1)
+    return false;
+  const std::string_view next = behind_length.substr(length);
+  bool is_cut = false;
+  return next.empty() || next.front() == options_.delimiter || length_digits(next, is_cut) > 0 ||
+         is_cut;
 }
 
 std::optional<std::string_view> Splitter::next_counted() {
-  if (!skip_rest()) return std::nullopt;
-  // Some senders put a line break between messages.
-  while (!rest().empty() && (rest().front() == '\n' || rest().front() == '\r')) ++begin_;
-  bool is_cut = false;
-  const std::string_view text = rest();
-  const size_t digits = length_digits(text, is_cut);
-  if (digits == 0) {
-    if (!text.empty() && (!is_cut || is_finished_))
-      error_ = "expecting the length of a message in octets";
-    return std::nullopt;
+  const size_t wanted = std::min(counted_left_, std::max<size_t>(options_.length_max, 1));
+  const std::string_view text = rest().substr(0, wanted);
+  if (text.empty() || (text.size() < wanted && !is_finished_)) return std::nullopt;
+  begin_ += text.size();
+  counted_left_ -= text.size();
+  return text;
+}
+
+// Some senders end their messages with a null byte. One in the middle of a text doesn't count.
+size_t Splitter::find_end(std::string_view text, size_t from) const {
+  if (options_.is_raw) return text.find(options_.delimiter, from);
+  for (size_t i = from; i < text.size(); ++i) {
+    if (text[i] == options_.delimiter) return i;
+    if (text[i] == '\0' && (i + 1 == text.size() || text[i + 1] == '<')) return i;
   }
-  uint64_t length = 0;
-  std::from_chars(text.data(), text.data() + digits, length);
-  if (length > options_.length_max) {
-    std::string why = fmt::format("message too long to parse. was size {}, max length {}", length,
-                                  options_.length_max);
-    if (length > skipped_bytes_max) {
-      error_ = std::move(why);
-      return std::nullopt;
-    }
-    skipped_.push_back(std::move(why));
-    bytes_to_skip_ = digits + 1 + length;
-    return next_counted();
-  }
-  if (text.size() - digits - 1 < length) {
-    if (is_finished_) error_ = "unexpected end of a message";
-    return std::nullopt;
-  }
-  begin_ += digits + 1 + length;
-  return text.substr(digits + 1, length);
+  return text.npos;
 }
 
 // A line that does not begin a message of its own belongs to the one before, as far as it is here
 // already.
 size_t Splitter::line_end(std::string_view text) const {
-  size_t end = text.find(options_.delimiter);
+  size_t end = find_end(text, 0);
   if (options_.is_raw || text.front() != '<') return end;
-  while (end != text.npos && end + 1 < text.size() && text[end + 1] != '<') {
-    const size_t next = text.find(options_.delimiter, end + 1);
-    if (next == text.npos && !is_finished_) break;
-    if (next == text.npos) return text.size() - 1;
+  while (end != text.npos && end + 1 < text.size() && text[end + 1] != '<' &&
+         text[end + 1] != '\0') {
+    const size_t next = find_end(text, end + 1);
+    if (next == text.npos) return is_finished_ ? text.npos : end;
     end = next;
   }
   return end;
 }
 
 std::optional<std::string_view> Splitter::next_line() {
-  while (rest().starts_with(options_.delimiter)) ++begin_;
   const std::string_view text = rest();
-  if (text.empty()) return std::nullopt;
   const size_t end = line_end(text);
-  if (end == text.npos) {
-    if (!is_finished_ && text.size() < line_bytes_max) return std::nullopt;
-    begin_ += text.size();
-    return text;
-  }
-  begin_ += end + 1;
-  // A null byte at the end stays part of the line, as in Grafana Alloy.
-  const bool keeps_end = options_.delimiter != '\n' || text[end] != '\n';
-  return text.substr(0, keeps_end ? end + 1 : end);
+  if (end == text.npos && !is_finished_ && text.size() < line_bytes_max) return std::nullopt;
+  framing_ = Framing::lines;
+  begin_ += end == text.npos ? text.size() : end + 1;
+  if (end == text.npos) return text;
+  // The null byte of use_null_terminator_delimiter stays part of the line, as in Grafana Alloy.
+  return text.substr(0, options_.delimiter == '\0' ? end + 1 : end);
 }
 
 }  // namespace alloy::loki::source_syslog

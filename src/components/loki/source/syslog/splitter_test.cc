@@ -22,7 +22,7 @@ Messages split(std::string_view stream, size_t piece, Splitter::Options options 
   }
   splitter.finish();
   take();
-  if (!splitter.error().empty()) messages.push_back("error");
+
   return messages;
 }
 
@@ -49,29 +49,44 @@ TEST_CASE("messages that say their length may hold anything") {
   }
 }
 
-TEST_CASE("a stream of messages with lengths ends at the first that can't be right") {
-  CHECK(split("4 <1>axx", 100) == Messages{"<1>a", "error"});
-  CHECK(split("4 <1>a9 <2>b", 100) == Messages{"<1>a", "error"});
-  CHECK(split("4 <1>a9", 100) == Messages{"<1>a", "error"});
+TEST_CASE("what doesn't fit its length is passed on") {
+  CHECK(split("4 <1>axx", 100) == Messages{"<1>a", "xx"});
+  CHECK(split("4 <1>a9 <2>b", 100) == Messages{"<1>a", "<2>b"});
+  CHECK(split("4 <1>a9", 100) == Messages{"<1>a", "9"});
+  CHECK(split("4 <1>a4000000000 <2>b\n4 <3>c", 100) == Messages{"<1>a", "4000000000 <2>b", "<3>c"});
 }
 
-TEST_CASE("a message above the limit is left out, and the next ones are read") {
+TEST_CASE("a message above the limit comes in pieces, and the next ones are read") {
   const std::string stream = "4 <1>a60 " + std::string(60, 'x') + "4 <2>b";
   for (size_t piece = 1; piece < 80; ++piece) {
     CAPTURE(piece);
-    CHECK(split(stream, piece, {.length_max = 50}) == Messages{"<1>a", "<2>b"});
+    CHECK(split(stream, piece, {.length_max = 50}) ==
+          Messages{"<1>a", std::string(50, 'x'), std::string(10, 'x'), "<2>b"});
   }
-  Splitter splitter({.length_max = 50});
-  splitter.add(stream);
-  while (splitter.next()) continue;
-  REQUIRE(splitter.take_skipped().size() == 1);
-  CHECK(splitter.take_skipped().empty());
-  CHECK(split("4 <1>a4000000000 <2>b", 100, {.length_max = 50}) == Messages{"<1>a", "error"});
+}
+
+TEST_CASE("a number at the beginning of a line is no length") {
+  for (const bool is_raw : {true, false}) {
+    for (size_t piece = 1; piece < 40; ++piece) {
+      CAPTURE(piece);
+      CHECK(split("200 GET /a\n3 new\n2026 plain\n<1>x\n", piece, {.is_raw = is_raw}) ==
+            Messages{"200 GET /a", "3 new", "2026 plain", "<1>x"});
+    }
+  }
+  CHECK(split("5 hello5 world", 100, {.is_raw = true}) == Messages{"hello", "world"});
+}
+
+TEST_CASE("a message that ends with a null byte doesn't wait for the next one") {
+  using namespace std::string_view_literals;
+  Splitter splitter({});
+  splitter.add("<1>a\0<2>b\0c\n\0<3>d\0"sv);
+  for (const std::string_view expected : {"<1>a"sv, "<2>b\0c"sv, "<3>d"sv})
+    CHECK(splitter.next() == expected);
 }
 
 TEST_CASE("raw streams mix lines and messages that say their length") {
-  CHECK(split("CEF:0\n3 a\nb\n2024-01-01 x\n", 100, {.is_raw = true}) ==
-        Messages{"CEF:0", "a\nb", "2024-01-01 x"});
+  CHECK(split("CEF:0\n6 <1>a\nb\n2024-01-01 x\n", 100, {.is_raw = true}) ==
+        Messages{"CEF:0", "<1>a\nb", "2024-01-01 x"});
   CHECK(split(std::string_view("a\nb\0c\0", 6), 1, {.is_raw = true, .delimiter = '\0'}) ==
         Messages{std::string("a\nb\0", 4), std::string("c\0", 2)});
 }

@@ -125,6 +125,35 @@ TEST_CASE_FIXTURE(Fixture, "what begins like no message goes on as it is, with a
   CHECK(syslog.metric("loki_source_syslog_parsing_errors_total") == 1);
 }
 
+TEST_CASE_FIXTURE(Fixture, "a message that is nearly right goes on as it is, with a label") {
+  listen_somewhere("use_rfc5424_message = true");
+  std::string stream;
+  Lines expected;
+  for (const std::string& rest : Lines{
+           R"(2026-12-27T04:00:00Z h app 1 - [x@1 path="C:\tmp" l="a[0]"] text)",
+           "2026-12-27T04:00:00Z h app 1 - [main thread] started",
+           "2026-12-27T04:00:00+0100 h app 1 - - text", "2026-12-27T04:00:00Z büro app 1 - - text",
+           R"(- h app 1 - [a@1 x="1"][a@1 x="2"] text)", "- h  app 1 - - text",
+           "- h " + std::string(60, 'a') + " 1 - - text"}) {
+    stream += "<14>1 " + rest + "\n";
+    expected.push_back(R"({syslog_unparsed="true"} <14>1 )" + rest);
+  }
+  send(stream);
+  CHECK(has(expected));
+}
+
+TEST_CASE_FIXTURE(Fixture,
+                  "a long datagram comes in pieces, and an unparsed one has its severity") {
+  const RelabelRule rule{.source_labels = {"__syslog_message_severity"}, .target_label = "level"};
+  syslog.variables().set("rules", encapsulate<const RelabelRules>(
+                                      std::make_shared<const RelabelRules>(std::vector{rule})));
+  type = SOCK_DGRAM;
+  listen_somewhere("max_message_length = 20");
+  send("<189>date=2026-12-27 devname=fw");
+  CHECK(has({R"({level="notice", syslog_unparsed="true"} <189>date=2026-12-27)",
+             R"({syslog_unparsed="true"}  devname=fw)"}));
+}
+
 TEST_CASE_FIXTURE(Fixture, "entries that are refused come again, not twice to anybody") {
   listen_somewhere();
   collector->refuse(3);
