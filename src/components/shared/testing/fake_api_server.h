@@ -163,8 +163,9 @@ class FakeApiServer {
     }
     if (self->logs_.contains(request.path)) {
       net::ServerResponse response;
+      // The log of a previous run ends, as one does after disconnect().
       response.stream = [self, path = request.path, since = query["sinceTime"],
-                         generation = self->generation_,
+                         generation = self->generation_ - (query["previous"] == "true" ? 1U : 0U),
                          stop = request.stop](std::shared_ptr<net::BodyWriter> writer) {
         return follow_log(self, path, since, generation, stop, std::move(writer));
       };

@@ -1,9 +1,11 @@
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "components/shared/kubernetes/times.h"
 
 namespace alloy::loki {
@@ -14,6 +16,12 @@ constexpr size_t line_bytes_max = size_t{1} << 20;
 // Two tasks of the container's runtime write standard output and standard error into one log, so
 // that a line may be a little older than the one before it.
 constexpr int64_t disorder_max_ns = 1'000'000'000;
+
+std::optional<int64_t> time_of_line(std::string_view line) {
+  const size_t blank = line.find(' ');
+  return blank == std::string_view::npos ? std::nullopt
+                                         : kubernetes::parse_time(line.substr(0, blank));
+}
 
 }  // namespace
 
@@ -36,6 +44,14 @@ size_t PodLogReader::read(std::string_view text, Part part, int64_t now_ns,
   size_t begin = 0;
   while (begin < text.size()) {
     const size_t end = text.find('\n', begin);
+    const bool is_last_text = end == std::string_view::npos || end + 1 == text.size();
+    if (is_last_text && !continues_ && text.size() - begin <= line_bytes_max &&
+        !time_of_line(text.substr(begin))) {
+      // It is a line of the container only if something follows it.
+      if (part == Part::more_to_come) break;
+      server_error_ = trim(text.substr(begin));
+      return text.size();
+    }
     if (end != std::string_view::npos) {
       add(text.substr(begin, end + 1 - begin), now_ns, lines);
       continues_ = false;
@@ -53,13 +69,18 @@ size_t PodLogReader::read(std::string_view text, Part part, int64_t now_ns,
 
 void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLogLine>& lines) {
   if (continues_) {
-    lines.push_back({position_.last_ns, line});
+    if (line_ns_) lines.push_back({*line_ns_, line});
     return;
   }
-  const size_t blank = line.find(' ');
-  std::optional<int64_t> time;
-  if (blank != std::string_view::npos) time = kubernetes::parse_time(line.substr(0, blank));
-  const int64_t time_ns = time.value_or(now_ns);
+  const std::optional<int64_t> time = time_of_line(line);
+  if (!time) {
+    // Only the server's times move the position.
+    line_ns_ = untimed_ns_ = now_ns;
+    lines.push_back({now_ns, line});
+    return;
+  }
+  line_ns_.reset();
+  const int64_t time_ns = *time;
   if (replayed_until_) {
     if (time_ns < replayed_until_->last_ns) return;
     if (time_ns == replayed_until_->last_ns && replayed_until_->lines_at_last > 0) {
@@ -68,7 +89,7 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
     }
     replayed_until_.reset();
   }
-  if (time_ns < position_.last_ns - disorder_max_ns) {
+  if (time_ns < std::max(position_.last_ns, untimed_ns_) - disorder_max_ns) {
     ++dropped_;
     return;
   }
@@ -77,7 +98,8 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
   } else if (time_ns > position_.last_ns) {
     position_ = {.last_ns = time_ns, .lines_at_last = 1};
   }
-  lines.push_back({time_ns, time ? line.substr(blank + 1) : line});
+  line_ns_ = time_ns;
+  lines.push_back({time_ns, line.substr(line.find(' ') + 1)});
 }
 
 }  // namespace alloy::loki

@@ -42,6 +42,9 @@ class PodLogReader {
   const PodLogPosition& position() const { return position_; }
   // Returns the number of lines that were dropped because they are much older than a previous one.
   uint64_t take_dropped() { return std::exchange(dropped_, 0); }
+  // The kubelet reports some errors with the status 200, as a last text without a time. This
+  // returns that text, or an empty one.
+  const std::string& server_error() const { return server_error_; }
 
  private:
   void add(std::string_view line, int64_t now_ns, std::vector<PodLogLine>& lines);
@@ -51,6 +54,10 @@ class PodLogReader {
   std::optional<PodLogPosition> replayed_until_;
   bool continues_ = false;  // The line that comes is the rest of one that was too long.
   uint64_t dropped_ = 0;
+  std::optional<int64_t> line_ns_;  // The time of the last line, unless it was left out.
+  std::string server_error_;
+  // A line without a time counts as read now, as in Grafana Alloy, but only in this answer.
+  int64_t untimed_ns_ = 0;
 };
 
 }  // namespace alloy::loki

@@ -60,6 +60,20 @@ TEST_CASE("standard output and standard error may overtake each other") {
 TEST_CASE("a line without a time is of now, and what is older comes too late") {
   PodLogReader reader({});
   CHECK(read(reader, "no time\n2024-01-01T00:00:01Z b\n") == std::vector<std::string>{"no time\n"});
+  CHECK(reader.take_dropped() == 1);
+  CHECK(reader.position() == PodLogPosition{});
+}
+
+TEST_CASE("the last text of an answer is the server's error if it has no time") {
+  const std::string error = "unable to retrieve container logs for containerd://1";
+  for (const std::string& text : {error, error + "\n"}) {
+    const PodLogPosition before{.last_ns = 5, .lines_at_last = 1};
+    PodLogReader reader(before);
+    CHECK(read(reader, text, more_to_come).empty());
+    CHECK(read(reader, text, last).empty());
+    CHECK(reader.server_error() == error);
+    CHECK(reader.position() == before);
+  }
 }
 
 TEST_CASE("after a new connection nothing comes twice, not even of lines with one time") {

@@ -1,5 +1,7 @@
 #include "components/loki/shared/pod_tail/pod_state.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/text.h"
@@ -22,6 +24,8 @@ struct ContainerStatus {
   ContainerState state;
   int64_t exit_code;
   std::optional<int64_t> finished_ns;
+  int64_t restart_count;
+  std::string_view waiting_reason;  // The document owns it.
 };
 
 ContainerStatus read_status(JsonNode node, ContainerKind kind) {
@@ -30,7 +34,9 @@ ContainerStatus read_status(JsonNode node, ContainerKind kind) {
   ContainerStatus status{.kind = kind,
                          .state = ContainerState::unknown,
                          .exit_code = terminated["exitCode"].integer(),
-                         .finished_ns = kubernetes::parse_time(terminated["finishedAt"].text())};
+                         .finished_ns = kubernetes::parse_time(terminated["finishedAt"].text()),
+                         .restart_count = node["restartCount"].integer(),
+                         .waiting_reason = state["waiting"]["reason"].text()};
   if (state["waiting"]) {
     status.state = ContainerState::waiting;
   } else if (state["running"]) {
@@ -76,6 +82,23 @@ bool has_job_ended(JsonNode pod, const ContainerStatus& status, WallTime now) {
 }
 
 }  // namespace
+
+std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
+                                                 std::string_view container) {
+  // These last until somebody mends the pod, which may take months.
+  constexpr std::string_view stuck[] = {"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff",
+                                        "CreateContainerConfigError"};
+  const auto document = JsonDocument::parse(pod_json);
+  if (!document) return std::nullopt;
+  const JsonNode pod = document->root();
+  const auto status = find_status(pod, container);
+  if (!status) return ContainerRuns{.is_about_to_run = !pod["spec"]["nodeName"].text().empty()};
+  const bool is_waiting = status->state == ContainerState::waiting &&
+                          std::ranges::find(stuck, status->waiting_reason) == std::end(stuck);
+  return ContainerRuns{
+      .restart_count = status->restart_count,
+      .is_about_to_run = is_waiting || will_restart(*status, pod["spec"]["restartPolicy"].text())};
+}
 
 bool is_another_pod(std::string_view pod_json, std::string_view uid) {
   const auto document = JsonDocument::parse(pod_json);

@@ -15,6 +15,15 @@ namespace alloy::loki {
 Result<bool> has_container_ended(std::string_view pod_json, std::string_view container,
                                  std::string_view uid, WallTime now);
 
+// The runs of a container.
+struct ContainerRuns {
+  int64_t restart_count = 0;
+  bool is_about_to_run = false;  // It may begin to write at any moment.
+};
+// Returns nothing if the pod can't be read.
+std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
+                                                 std::string_view container);
+
 // Tells whether the pod that has a name now isn't the one with this uid.
 bool is_another_pod(std::string_view pod_json, std::string_view uid);
 

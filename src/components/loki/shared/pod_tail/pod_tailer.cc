@@ -20,6 +20,8 @@ constexpr Duration pod_timeout = 30s;
 constexpr Duration backoff_min = 10ms;
 constexpr Duration backoff_max = 45s;
 constexpr double backoff_jitter = 0.3;
+// The pause is shorter for a container that is about to run: its log may be rotated soon after.
+constexpr Duration start_pause_max = 1500ms;
 // One that ends earlier, without a line, is repeated ever more seldom.
 constexpr Duration connection_lasts = 10s;
 // A stream is checked this often for lines that have stopped arriving.
@@ -176,18 +178,23 @@ Task<> PodTailer::run(StopToken stop) {
   Backoff backoff(backoff_min, backoff_max);
   Name name = Name::ours;
   while (!stop.stop_requested() && name != Name::taken) {
-    const auto result =
-        name == Name::ours ? co_await tail(stop) : Result<>(fail("the pod doesn't exist"));
+    if (name == Name::ours && restarts_ > 0) co_await catch_up(stop);
+    const auto result = name == Name::ours ? co_await tail(Run::current, stop)
+                                           : Result<>(fail("the pod doesn't exist"));
     if (stop.stop_requested()) break;
     if (!result) {
+      const bool is_repeated = status().last_error == result.error().message();
       report(environment_.clock.wall(), result.error().message());
-      logger_.warn("tailer stopped; will retry", {{"err", result.error()}});
+      if (!is_repeated) logger_.warn("tailer stopped; will retry", {{"err", result.error()}});
     } else if (co_await has_ended(stop)) {
       logger_.info("container terminated, stopping tailer");
       break;
     }
     if (std::exchange(has_worked_, false)) backoff.reset();
-    co_await environment_.clock.sleep(jittered(backoff.next(), backoff_jitter), stop);
+    Duration pause = backoff.next();
+    if (runs_ && std::exchange(runs_->is_about_to_run, false))
+      pause = std::min(pause, start_pause_max);
+    co_await environment_.clock.sleep(jittered(pause, backoff_jitter), stop);
     if (!stop.stop_requested()) name = co_await look_up_name(stop);
     if (name == Name::free) environment_.health.recover(this);
   }
@@ -195,18 +202,36 @@ Task<> PodTailer::run(StopToken stop) {
   logger_.info("tailer exited");
 }
 
+// Reads what the run before the current one wrote after the position. The kubelet keeps no others.
+Task<> PodTailer::catch_up(StopToken stop) {
+  // The run that was followed last is not counted, though its end may be missing.
+  if (const int64_t missed = std::exchange(restarts_, 0) - 2; missed > 0)
+    logger_.warn("the logs of some runs of the container are out of reach", {{"runs", missed}});
+  const auto read = co_await tail(Run::previous, stop);
+  if (!read && !stop.stop_requested())
+    logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
+}
+
 // Where the pod can't be read, its log is tried anyway.
 Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   const auto pod = co_await settings_.client->get(
       kubernetes::core_path(target_.name_space, "pods", target_.pod), pod_timeout, std::move(stop));
   if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
-  co_return is_another_pod(*pod, target_.uid) ? Name::taken : Name::ours;
+  if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
+  if (const auto runs = read_container_runs(*pod, target_.container)) {
+    // At the first look, it isn't known which run was read, so only the last restart counts.
+    restarts_ = runs_ ? runs->restart_count - runs_->restart_count
+                      : std::min<int64_t>(runs->restart_count, 1);
+    runs_ = runs;
+  }
+  co_return Name::ours;
 }
 
-std::string PodTailer::log_url() const {
+std::string PodTailer::log_url(Run run) const {
   std::string url = settings_.client->url() +
                     kubernetes::core_path(target_.name_space, "pods", target_.pod) +
-                    "/log?container=" + net::escape_query(target_.container) + "&follow=true";
+                    "/log?container=" + net::escape_query(target_.container) +
+                    (run == Run::current ? "&follow=true" : "&previous=true");
   if (position_) {
     url +=
         "&sinceTime=" + net::escape_query(kubernetes::format_time_in_seconds(position_->last_ns));
@@ -220,9 +245,9 @@ std::string PodTailer::log_url() const {
 }
 
 // One connection, to its end. Its end is no error, nor is that of its lifetime.
-Task<Result<>> PodTailer::tail(StopToken stop) {
+Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   Stream stream;
-  net::Request request{.url = log_url(), .timeout = connection_lifetime, .body_size_max = 0};
+  net::Request request{.url = log_url(run), .timeout = connection_lifetime, .body_size_max = 0};
   request.throttle = stream.throttle();
   request.on_head = [this, &stream](const net::Response& head) {
     if (head.is_success()) settings_.opened->notify();
@@ -292,6 +317,7 @@ Task<Result<>> PodTailer::hand_on(Stream* stream, PodLogReader* reader, StopToke
           {.labels = &*labels_, .timestamp_ns = line.timestamp_ns, .line = line.text});
     CO_TRY(co_await deliver(batch, reader, stop));
   }
+  if (!reader->server_error().empty()) co_return fail(reader->server_error());
   co_return stream->result();
 }
 
@@ -316,6 +342,7 @@ void PodTailer::save(const PodLogPosition& position) {
 }
 
 void PodTailer::commit(const PodLogPosition& position) {
+  if (position.last_ns == 0) return;  // No line has had a time.
   position_ = position;
   save(position);
   report(WallTime(std::chrono::nanoseconds(position.last_ns)), "");

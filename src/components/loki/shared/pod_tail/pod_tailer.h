@@ -14,6 +14,7 @@
 #include "components/loki/shared/pod_tail/line_rhythm.h"
 #include "components/loki/shared/pod_tail/log_volume.h"
 #include "components/loki/shared/pod_tail/pod_log_reader.h"
+#include "components/loki/shared/pod_tail/pod_state.h"
 #include "components/loki/shared/pod_tail/pod_target.h"
 #include "components/shared/kubernetes/api/api_client.h"
 #include "components/shared/kubernetes/api/api_health.h"
@@ -71,12 +72,15 @@ class PodTailer {
   // Logs are asked for by the name of the pod, which the next pod of a StatefulSet takes over.
   enum class Name : unsigned char { ours, free, taken };
 
-  Task<Result<>> tail(StopToken stop);
+  enum class Run : unsigned char { current, previous };
+
+  Task<> catch_up(StopToken stop);
+  Task<Result<>> tail(Run run, StopToken stop);
   Task<Result<>> hand_on(Stream* stream, PodLogReader* reader, StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, PodLogReader* reader, StopToken stop);
   Task<bool> has_ended(StopToken stop);
   Task<Name> look_up_name(StopToken stop);
-  std::string log_url() const;
+  std::string log_url(Run run) const;
   void save(const PodLogPosition& position);
   void commit(const PodLogPosition& position);
   void report(WallTime when, std::string error);
@@ -90,6 +94,8 @@ class PodTailer {
   const Logger logger_;
   std::optional<PodLogPosition> position_;  // None: from the beginning.
   LineRhythm rhythm_;
+  std::optional<ContainerRuns> runs_;  // This is from the last look at the pod.
+  int64_t restarts_ = 0;  // So many restarts have happened since the log was last asked for.
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
 

@@ -6,6 +6,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "signals/log_batch_builder.h"
 
 namespace alloy::loki::source_docker {
@@ -40,28 +41,36 @@ Place Places::get(const std::string& container_id) const {
   Place furthest;
   for (const auto& [key, seconds] : seconds_->all_of(key_of(container_id, "").path)) {
     const Place place = get(key, seconds);
-    if (std::tie(place.timestamp_ns, place.count) > std::tie(furthest.timestamp_ns, furthest.count))
-      furthest = place;
+    if (place.latest() > furthest.latest()) furthest = place;
   }
   return furthest;
 }
 
 Place Places::get(const PositionKey& key, const std::string& seconds) const {
-  // "1714979290000000000 1". Ignored if another program has changed the other file.
-  if (const auto exact = exact_->get(key)) {
-    const size_t blank = std::min(exact->find(' '), exact->size());
-    const Place place{.timestamp_ns = to_integer(std::string_view(*exact).substr(0, blank)),
-                      .count = static_cast<uint64_t>(to_integer(
-                          std::string_view(*exact).substr(std::min(blank + 1, exact->size()))))};
-    if (seconds_text(place.timestamp_ns) == seconds) return place;
-  }
-  return {.timestamp_ns = to_integer(seconds) * second_ns, .count = 0};
+  // It is a time and a count for each of: where to go on, stdout and stderr. Earlier releases wrote
+  // only the first pair. It is ignored if another program has changed the other file.
+  const std::string exact = exact_->get(key).value_or("");
+  const std::vector<std::string_view> words = split(exact, ' ');
+  const auto pair_at = [&](size_t index) {
+    if (index + 1 >= words.size()) index = 0;
+    return OutputPlace{to_integer(words[index]),
+                       static_cast<uint64_t>(to_integer(words[index + 1]))};
+  };
+  if (words.size() >= 2 && seconds_text(pair_at(0).timestamp_ns) == seconds)
+    return {pair_at(0).timestamp_ns, {pair_at(2), pair_at(4)}};
+  const OutputPlace both{.timestamp_ns = to_integer(seconds) * second_ns};
+  return {both.timestamp_ns, {both, both}};
 }
 
 void Places::put(const std::string& container_id, const std::string& labels, Place place) {
   const PositionKey key = key_of(container_id, labels);
-  exact_->put(key, fmt::format("{} {}", place.timestamp_ns, place.count));
-  seconds_->put(key, seconds_text(place.timestamp_ns));
+  const auto& [out, error] = place.outputs;
+  uint64_t count = 0;
+  for (const OutputPlace& output : place.outputs)
+    count += output.timestamp_ns == place.since_ns ? output.count : 0;
+  exact_->put(key, fmt::format("{} {} {} {} {} {}", place.since_ns, count, out.timestamp_ns,
+                               out.count, error.timestamp_ns, error.count));
+  seconds_->put(key, seconds_text(place.since_ns));
 }
 
 void Places::forget(const std::string& container_id) {
@@ -132,8 +141,8 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
 }
 
 std::string ContainerTail::logs_path() const {
-  std::string since = seconds_text(place_.timestamp_ns);
-  if (const int64_t rest = place_.timestamp_ns % second_ns; rest != 0)
+  std::string since = seconds_text(place_.since_ns);
+  if (const int64_t rest = place_.since_ns % second_ns; rest != 0)
     since += fmt::format(".{:09}", rest);
   return fmt::format("/containers/{}/logs?follow=1&since={}&stderr=1&stdout=1&tail=&timestamps=1",
                      container_id_, since);
@@ -172,7 +181,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
                                    StopToken stop) {
   LogStream log(form);
   LinesLeftOut noted;
-  Place skipped{.timestamp_ns = place_.timestamp_ns, .count = place_.count};
+  Place skipped = place_;
   std::string refusal;
   while (true) {
     CO_TRY(const std::string bytes, co_await stream->read(stop));
@@ -189,7 +198,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     note_left_out({.without_timestamp = log.left_out().without_timestamp - noted.without_timestamp,
                    .too_long = log.left_out().too_long - noted.too_long});
     noted = log.left_out();
-    CO_TRY(co_await hand_on(std::move(lines), &skipped, stop));
+    CO_TRY(co_await hand_on(std::move(lines), log.open_since(), &skipped, stop));
     CO_TRY(fed);
     if (bytes.empty()) co_return Result<>();
   }
@@ -197,9 +206,10 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
 
 // Tells whether an earlier connection has already delivered the line.
 bool ContainerTail::is_known(const LogLine& line, Place& skipped) const {
-  if (line.timestamp_ns < skipped.timestamp_ns) return true;
-  if (line.timestamp_ns > skipped.timestamp_ns || skipped.count == 0) return false;
-  --skipped.count;
+  OutputPlace& known = skipped.of(line.output);
+  if (line.timestamp_ns < known.timestamp_ns) return true;
+  if (line.timestamp_ns > known.timestamp_ns || known.count == 0) return false;
+  --known.count;
   return true;
 }
 
@@ -208,14 +218,16 @@ struct ContainerTail::Batch {
   std::vector<LogEntry> entries;
 };
 
-Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, Place* skipped, StopToken stop) {
+Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, std::optional<int64_t> open_since,
+                                      Place* skipped, StopToken stop) {
   const auto batch = std::make_shared<Batch>();
   batch->lines = std::move(lines);
   Place reached = place_;
   for (const LogLine& line : batch->lines) {
     if (is_known(line, *skipped)) continue;
-    reached.count = line.timestamp_ns == reached.timestamp_ns ? reached.count + 1 : 1;
-    reached.timestamp_ns = line.timestamp_ns;
+    OutputPlace& output = reached.of(line.output);
+    if (line.timestamp_ns > output.timestamp_ns) output = {.timestamp_ns = line.timestamp_ns};
+    if (line.timestamp_ns == output.timestamp_ns) ++output.count;
     batch->entries.push_back(
         {.labels = line.output == Output::standard ? standard_output_.get() : standard_error_.get(),
          .timestamp_ns = line.timestamp_ns,
@@ -225,6 +237,8 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, Place* skipped
   CO_TRY(co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch, Duration::max(),
                                      stop));
   environment_.entries.add(static_cast<double>(batch->entries.size()));
+  const int64_t latest_ns = reached.latest().timestamp_ns;
+  reached.since_ns = std::min(latest_ns, open_since.value_or(latest_ns));
   place_ = reached;
   environment_.places->put(container_id_, labels_text_, place_);
   co_return Result<>();

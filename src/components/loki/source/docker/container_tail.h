@@ -1,6 +1,7 @@
 // Follows the logs of one container, again and again when they end, from where it has got to.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -18,12 +19,21 @@
 
 namespace alloy::loki::source_docker {
 
-// A position: the time of the last line, and the number of lines with that time.
-struct Place {
+// The time of the latest line, and the number of lines with that time.
+struct OutputPlace {
   int64_t timestamp_ns = 0;
   uint64_t count = 0;
+  friend auto operator<=>(const OutputPlace&, const OutputPlace&) = default;
+};
 
-  friend bool operator==(const Place&, const Place&) = default;
+// A position. Each output has its own, because a long line has the time of its first part, and the
+// other output goes on until the last part has come.
+struct Place {
+  int64_t since_ns = 0;  // Reading goes on here. It never passes a line that is still open.
+  std::array<OutputPlace, 2> outputs = {};  // The index is the Output.
+
+  OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
+  OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
 };
 
 // The positions of a component's tails. They are stored in the same file as in Grafana Alloy, which
@@ -88,7 +98,8 @@ class ContainerTail {
   Task<Result<>> follow(StopToken stop);
   Task<Result<>> read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                       StopToken stop);
-  Task<Result<>> hand_on(std::vector<LogLine> lines, Place* skipped, StopToken stop);
+  Task<Result<>> hand_on(std::vector<LogLine> lines, std::optional<int64_t> open_since,
+                         Place* skipped, StopToken stop);
   bool is_known(const LogLine& line, Place& skipped) const;
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;
   std::string logs_path() const;

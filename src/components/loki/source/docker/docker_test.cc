@@ -1,4 +1,6 @@
 // loki.source.docker as its users see it, with an engine that answers what a test says.
+#include <filesystem>
+#include <fstream>
 #include <map>
 
 #include <doctest/doctest.h>
@@ -6,6 +8,7 @@
 
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/testing/test_collector.h"
+#include "components/loki/source/docker/container_tail.h"
 #include "net/http/server/http_server.h"
 #include "signals/relabel.h"
 
@@ -37,6 +40,7 @@ class FakeEngine {
     const std::lock_guard lock(mutex_);
     logs_[id] = std::move(logs);
   }
+  void set_framed() { has_terminal_ = false; }
   // From now on the containers have ended, at this time.
   void set_finished(std::string when) {
     const std::lock_guard lock(mutex_);
@@ -67,9 +71,10 @@ class FakeEngine {
       if (request.path == fmt::format("/v1.44/containers/{}/json", id)) {
         ++self->looks_;
         co_return net::ServerResponse{
-            .body = fmt::format(R"({{"Config":{{"Tty":true}},"State":{{"Running":{},)"
-                                R"("FinishedAt":"{}"}}}})",
-                                self->finished_.empty(), self->finished_)};
+            .body =
+                fmt::format(R"({{"Config":{{"Tty":{}}},"State":{{"Running":{},)"
+                            R"("FinishedAt":"{}"}}}})",
+                            self->has_terminal_.load(), self->finished_.empty(), self->finished_)};
       }
       if (request.path != fmt::format("/v1.44/containers/{}/logs", id)) continue;
       const size_t begin = request.query.find("since=") + 6;
@@ -80,6 +85,7 @@ class FakeEngine {
   }
 
   Executor executor_{1};
+  std::atomic<bool> has_terminal_ = true;
   mutable std::mutex mutex_;  // Guards the next four.
   std::map<std::string, std::string> logs_;
   std::string finished_;
@@ -117,6 +123,20 @@ struct Fixture {
   std::shared_ptr<TestCollector> collector = std::make_shared<TestCollector>(store);
   ComponentHarness docker{loki_source_docker};
 };
+
+// Makes a frame of stdout (1), of stderr (2), or with an error of the engine (3).
+std::string frame_of(char kind, int second, const std::string& text) {
+  const std::string payload = fmt::format("1970-01-01T00:00:0{}Z {}", second, text);
+  return std::string{kind,
+                     0,
+                     0,
+                     0,
+                     0,
+                     0,
+                     static_cast<char>(payload.size() >> 8),
+                     static_cast<char>(payload.size())} +
+         payload;
+}
 
 constexpr std::string_view target_a = "[{__meta_docker_container_id = \"a\", job = \"j\"}]";
 
@@ -164,6 +184,42 @@ TEST_CASE_FIXTURE(Fixture,
     return engine.looks() >= looked + 3;
   }));
   CHECK(engine.sinces().size() == asked);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a long line neither moves the position back nor is passed by it") {
+  const std::string bar(16 << 10, '#');
+  const std::string begun = frame_of(1, 1, "one\n") + frame_of(2, 2, bar) + frame_of(1, 3, "two\n");
+  engine.set_framed();
+  engine.set_logs("a", begun + frame_of(3, 4, "the connection breaks"));
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(2));
+  engine.set_logs("a", begun + frame_of(1, 4, "three\n") + frame_of(2, 2, "#\n"));
+  REQUIRE(wait_for(4));
+  CHECK(engine.sinces()[1] == "2");
+  CHECK(docker.wait_until([&] {
+    docker.clock().advance(5s);
+    return std::ranges::count(engine.sinces(), "4") >= 2;
+  }));
+  const std::string out = R"({job="j", stream="stdout"} )";
+  CHECK(collector->lines() ==
+        Lines{out + "one", out + "two", out + "three", R"({job="j", stream="stderr"} #)" + bar});
+}
+
+TEST_CASE("positions of earlier releases and of Grafana Alloy count for both outputs") {
+  char folder[] = "/tmp/docker_places.XXXXXX";
+  REQUIRE(mkdtemp(folder) != nullptr);
+  std::ofstream(std::string(folder) + "/positions.yml")
+      << write_positions({{{"cursor-a", "{}"}, "5"}, {{"cursor-b", "{}"}, "7"}});
+  std::ofstream(std::string(folder) + "/positions_exact.yml")
+      << write_positions({{{"cursor-a", "{}"}, "5000000001 2"}});
+  const auto places = *source_docker::Places::open(folder);
+  CHECK(places->get("a").since_ns == 5'000'000'001);
+  for (const size_t output : {0U, 1U}) {
+    CHECK(places->get("a").outputs[output] == source_docker::OutputPlace{5'000'000'001, 2});
+    CHECK(places->get("b").outputs[output] == source_docker::OutputPlace{7'000'000'000, 0});
+  }
+  std::filesystem::remove_all(folder);
 }
 
 TEST_CASE_FIXTURE(Fixture, "labels for all entries don't choose another target of a container") {

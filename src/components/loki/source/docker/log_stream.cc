@@ -133,6 +133,16 @@ void LogStream::end_line(Output output, std::vector<LogLine>& lines) {
        .text = form_ == Form::terminal ? join_parts(timed->text) : std::string(timed->text)});
 }
 
+std::optional<int64_t> LogStream::open_since() const {
+  std::optional<int64_t> oldest;
+  for (const Pending& open : pending_) {
+    constexpr size_t time_size_max = 64;
+    const auto timed = split_timestamp(std::string_view(open.text).substr(0, time_size_max));
+    if (timed && (!oldest || timed->timestamp_ns < *oldest)) oldest = timed->timestamp_ns;
+  }
+  return oldest;
+}
+
 void LogStream::finish(std::vector<LogLine>& lines) {
   for (const Output output : {Output::standard, Output::error})
     if (!pending(output).text.empty() || pending(output).is_too_long) end_line(output, lines);

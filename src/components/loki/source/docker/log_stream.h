@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,8 @@ class LogStream {
   void finish(std::vector<LogLine>& lines);
 
   const LinesLeftOut& left_out() const { return left_out_; }
+  // Returns the time of the oldest line that has begun and isn't complete yet.
+  std::optional<int64_t> open_since() const;
 
  private:
   // Text of one output that still waits for its line break.

@@ -192,6 +192,39 @@ TEST_CASE("loki.source.kubernetes doesn't read the log of the pod that has taken
   CHECK(f.server.count("/log?") == 1);
 }
 
+TEST_CASE("loki.source.kubernetes asks every few seconds for a container that is about to run") {
+  Fixture f;
+  f.server.answer_with(pod_path,
+                       R"({"metadata":{"uid":"u"},"status":{"containerStatuses":)"
+                       R"([{"name":"c","state":{"waiting":{"reason":"PodInitializing"}}}]}})");
+  f.server.refuse(400, "/log");
+  f.start();
+  REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > 0; }));
+  for (int i = 0; i < 20; ++i) {
+    REQUIRE(f.source.wait_until([&] { return f.source.clock().sleepers() == 3; }));
+    const size_t requests = f.server.count("/log?");
+    f.source.clock().advance(2s);
+    REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > requests; }));
+  }
+}
+
+TEST_CASE("loki.source.kubernetes asks for the previous run of a container that has restarted") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.answer_with(pod_path, R"({"metadata":{"uid":"u"},"status":{"containerStatuses":)"
+                                 R"([{"name":"c","restartCount":2,"state":{"running":{}}}]}})");
+  f.server.disconnect();
+  CHECK(f.source.wait_until([&] {
+    f.source.clock().advance(1s);
+    return f.server.count("&previous=true&sinceTime=2024-01-01T00%3A00%3A01Z&") == 1;
+  }));
+  f.server.add_log_line(log_path, "2024-01-01T00:00:02Z two");
+  REQUIRE(f.has_lines(2));
+  CHECK(f.collector->lines().size() == 2);
+}
+
 TEST_CASE("loki.source.kubernetes is unhealthy while it may not read logs") {
   Fixture f;
   f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
