@@ -126,8 +126,11 @@ void report_unreadable(const UnreadableHandler& handler, std::string_view action
 class Walk {
  public:
   Walk(std::vector<std::string>& found, const PathFilter& is_off_limits,
-       const UnreadableHandler& on_unreadable)
-      : found_(found), is_off_limits_(is_off_limits), on_unreadable_(on_unreadable) {}
+       const UnreadableHandler& on_unreadable, const FolderHandler& on_folder)
+      : found_(found),
+        is_off_limits_(is_off_limits),
+        on_unreadable_(on_unreadable),
+        on_folder_(on_folder) {}
 
   // `directory` is empty or ends with a slash.
   void descend(const std::string& directory, std::span<const std::string> pattern);
@@ -150,6 +153,7 @@ class Walk {
   std::vector<std::string>& found_;
   const PathFilter& is_off_limits_;
   const UnreadableHandler& on_unreadable_;
+  const FolderHandler& on_folder_;
   std::optional<Error> shortage_;
   std::vector<Identity> above_;  // Directories that the walk is in: links may lead round in a ring.
 };
@@ -181,12 +185,14 @@ void Walk::descend(const std::string& directory, std::span<const std::string> pa
   }
   if (is_off_limits_ && is_off_limits_(path)) return;
   if (!pattern.empty()) return visit(path, pattern);
+  if (on_folder_) on_folder_(path.substr(0, path.rfind('/') + 1));
   struct stat info = {};
   if (::lstat(path.c_str(), &info) != 0) return report_unreadable(on_unreadable_, "stat", path);
   found_.push_back(path);
 }
 
 void Walk::visit(const std::string& directory, std::span<const std::string> pattern) {
+  if (on_folder_) on_folder_(directory);
   const Directory handle(::opendir(directory.empty() ? "." : directory.c_str()));
   if (handle == nullptr && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
     shortage_ = Error::from_errno("open " + directory);
@@ -266,11 +272,12 @@ bool Glob::covers(const std::string& path) const {
 }
 
 Result<std::vector<std::string>> Glob::find(const PathFilter& is_off_limits,
-                                            const UnreadableHandler& on_unreadable) const {
+                                            const UnreadableHandler& on_unreadable,
+                                            const FolderHandler& on_folder) const {
   std::vector<std::string> found;
   for (const Path& alternative : alternatives_) {
     std::vector<std::string> more;
-    Walk walk(more, is_off_limits, on_unreadable);
+    Walk walk(more, is_off_limits, on_unreadable, on_folder);
     if (!alternative.parts.empty())
       walk.descend(alternative.is_absolute ? "/" : "", alternative.parts);
     if (walk.shortage()) return fail(walk.shortage()->message(), ErrorKind::full);
@@ -295,7 +302,8 @@ Result<std::vector<std::string>> find_files(const FileQuery& query) {
     if (query.on_unreadable && !(exclude && exclude->covers(path)))
       query.on_unreadable(path, error);
   };
-  TRY(const std::vector<std::string> paths, glob.find(query.is_off_limits, on_unreadable));
+  TRY(const std::vector<std::string> paths,
+      glob.find(query.is_off_limits, on_unreadable, query.on_folder));
   for (const std::string& path : paths) {
     if (exclude && exclude->matches(path)) continue;
     struct stat info = {};

@@ -20,6 +20,10 @@ using PathFilter = std::function<bool(const std::string& path)>;
 // Is told of a folder that can't be searched or a file that can't be looked at, with its path.
 using UnreadableHandler = std::function<void(const std::string& path, const Error& error)>;
 
+// Is told of each folder whose entries a search depends on, before it looks there. The folder may
+// not exist. The path ends with a slash, or is empty for the working directory.
+using FolderHandler = std::function<void(const std::string& folder)>;
+
 class Glob {
  public:
   // Error: "syntax error in pattern".
@@ -32,7 +36,8 @@ class Glob {
   // read is left out and reported; but when descriptors are short that says nothing, and it fails
   // (full). Blocks.
   Result<std::vector<std::string>> find(const PathFilter& is_off_limits = {},
-                                        const UnreadableHandler& on_unreadable = {}) const;
+                                        const UnreadableHandler& on_unreadable = {},
+                                        const FolderHandler& on_folder = {}) const;
 
  private:
   // One alternative, with its braces resolved.
@@ -52,6 +57,7 @@ struct FileQuery {
   Duration ignore_older_than = Duration::zero();
   PathFilter is_off_limits = {};
   UnreadableHandler on_unreadable = {};  // It hears nothing of what is excluded.
+  FolderHandler on_folder = {};
 };
 
 // The absolute paths of the files (no directories) that match. Blocks.

@@ -48,7 +48,7 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
   Task<> run(StopToken stop) override;
 
  private:
-  Task<> pause(Duration duration, StopToken stop);
+  Task<> pause(file_tail::SearchedFolders folders, Duration duration, StopToken stop);
 
   std::shared_ptr<const Arguments> arguments_;
   file_tail::FileHealth health_{options()};
@@ -77,7 +77,7 @@ Task<> FileMatch::run(StopToken stop) {
     if (arguments != arguments_) continue;
     if (found.is_incomplete()) {  // The previous result is used until the next search.
       logger().error("error getting paths", {{"err", found.errors.front().second}});
-      co_await pause(shortage_pause, stop);
+      co_await pause({}, shortage_pause, stop);
       continue;
     }
     former = TargetList(std::move(found.targets));
@@ -87,16 +87,16 @@ Task<> FileMatch::run(StopToken stop) {
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
     health_.report(std::move(found.unreadable));
     set_exports({.targets = former});
-    co_await pause(arguments->sync_period, stop);
+    co_await pause(std::move(found.folders), arguments->sync_period, stop);
   }
 }
 
-// Ends early when there are new arguments.
-Task<> FileMatch::pause(Duration duration, StopToken stop) {
+// Ends early when there are new arguments, or when one of the folders changes.
+Task<> FileMatch::pause(file_tail::SearchedFolders folders, Duration duration, StopToken stop) {
   pause_ = StopSource();
   // It has a copy, as it may be called on another thread while pause_ is replaced.
   const std::stop_callback on_stop(stop, [pause = pause_]() mutable { pause.request_stop(); });
-  co_await clock().sleep(duration, pause_.get_token());
+  co_await folders.wait_for_change({clock(), options().executor, duration}, pause_.get_token());
 }
 
 const StartRules start_rules = StartRules::of<Arguments, check_period>();

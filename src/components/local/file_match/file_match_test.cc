@@ -83,6 +83,20 @@ TEST_CASE("local.file_match notices new files with the next sync, and new argume
       harness.wait_until([&] { return targets_of(harness, folder.path) == "__path__=/b.log ; "; }));
 }
 
+TEST_CASE("local.file_match finds the log of a new container long before the next sync") {
+  const TestFolder folder;
+  ComponentHarness harness(local_file_match);
+  REQUIRE(harness.update(fmt::format(
+      "path_targets = [{{\"__path__\" = \"{}/pod/c/*.log\"}}]\nsync_period = \"100000h\"",
+      folder.path)));
+  harness.start();
+  REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+  folder.write("pod/c/0.log");
+  harness.clock().advance(500ms);
+  CHECK(harness.wait_until(
+      [&] { return targets_of(harness, folder.path) == "__path__=/pod/c/0.log ; "; }));
+}
+
 TEST_CASE("local.file_match leaves out files that have not changed for long") {
   const TestFolder folder;
   folder.write("old.log");

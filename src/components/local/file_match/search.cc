@@ -21,14 +21,15 @@ Found search_once(const Query& query, const TargetList& former,
         .exclude = std::string(target.get(exclude_label)),
         .ignore_older_than = query.ignore_older_than,
         .is_off_limits = [&hanging](const std::string& path) { return hanging.concern(path); },
-        .on_unreadable = [&found](
-                             const std::string&,
-                             const Error& error) { found.unreadable.insert(error.message()); }};
+        .on_unreadable = [&found](const std::string&,
+                                  const Error& error) { found.unreadable.insert(error.message()); },
+        .on_folder = found.folders.recorder()};
     const auto files = find_files(files_of);
     if (!files) {
       found.errors.emplace_back(files_of.pattern, files.error());
       continue;
     }
+    found.folders.add_files(files->size());
     for (const std::string& file : *files) {
       builder.reset(target.labels());
       builder.set(path_label, file);

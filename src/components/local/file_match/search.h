@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/searched_folders.h"
 #include "signals/targets.h"
 
 namespace alloy::local::file_match {
@@ -22,6 +23,7 @@ struct Found {
   std::vector<Target> targets;
   std::vector<std::pair<std::string, Error>> errors;  // The key is the pattern.
   std::set<std::string> unreadable;  // Why folders and files could not be looked at.
+  file_tail::SearchedFolders folders;
 
   // Tells whether files may be missing because there were too few file descriptors.
   bool is_incomplete() const;

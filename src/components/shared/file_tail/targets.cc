@@ -89,6 +89,7 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
   Labels wanted;
   std::set<std::string> problems;
   awaits_mount_ = false;
+  searched_ = {};
   for (const Target& target : search.targets) {
     const std::string path(target.get(path_label));
     if (!search.has_patterns && hanging.concern(path)) {
@@ -109,11 +110,13 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
     };
     if (!hanging.empty())
       query.is_off_limits = [&hanging](const std::string& file) { return hanging.concern(file); };
+    query.on_folder = searched_.recorder();
     const auto files = find_files(query);
     if (!files && reported_.insert(path).second)
       options_.logger.error("failed to resolve target", {{"path", path}, {"error", files.error()}});
     if (!files && files.error().kind() == ErrorKind::full) return std::nullopt;
     if (!files) continue;
+    searched_.add_files(files->size());
     for (const std::string& file : *files) wanted.emplace(PositionKey{file, text}, labels);
   }
   // Whether the known targets there are still wanted turns out when the mount answers.

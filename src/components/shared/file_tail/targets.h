@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
 #include "signals/targets.h"
 
@@ -60,6 +61,11 @@ class TailedTargets {
   // has to wait until its predecessor is gone or its mount answers: ask again soon. Patterns find
   // what is on other mounts, and the rest when they are searched again.
   bool reconcile(const FileSearch& search);
+  // Returns when the patterns may match other files, or after the period. It must not run at the
+  // same time as reconcile().
+  Task<> wait_for_new_files(Duration period, StopToken stop) const {
+    return searched_.wait_for_change({options_.clock, options_.executor, period}, std::move(stop));
+  }
   // Brings positions.yml up to date. Blocks, but not for mounts that don't answer.
   void save_positions();
   // Reads until asked to stop.
@@ -107,6 +113,7 @@ class TailedTargets {
   bool is_complete_ = true;               // The result of reconcile().
   bool awaits_mount_ = false;             // Some targets are on a mount that doesn't answer.
   std::set<std::string> reported_;  // Patterns that can't be understood; only for reconcile().
+  SearchedFolders searched_;
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
 

@@ -178,7 +178,8 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
       continue;
     }
     backoff.reset();
-    co_await clock().sleep(given->arguments.file_match.sync_period, pause_.get_token());
+    co_await targets_->wait_for_new_files(given->arguments.file_match.sync_period,
+                                          pause_.get_token());
     // Without patterns there is nothing new to find.
     while (!given->search.has_patterns && given == given_ && !stop.stop_requested())
       co_await clock().sleep(Duration::max() / 2, pause_.get_token());

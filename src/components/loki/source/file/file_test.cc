@@ -278,6 +278,20 @@ TEST_CASE("loki.source.file notices changes of what it can't watch by looking at
   CHECK(test.lines_become({"late"}));
 }
 
+TEST_CASE("loki.source.file finds a file in a new folder long before the next search") {
+  Fixture test;
+  test.write("one\n");
+  test.path = test.folder + "/**/*.log";
+  REQUIRE(test.harness->update(
+      test.arguments("file_match {\nenabled = true\nsync_period = \"100000h\"\n}")));
+  test.harness->start();
+  CHECK(test.lines_become({"one"}));
+  std::filesystem::create_directories(test.folder + "/pod/c");
+  test.path = test.folder + "/pod/c/0.log";
+  test.write("two\n");
+  CHECK(test.lines_become({"one", "two"}));
+}
+
 TEST_CASE("loki.source.file refuses what can't be meant") {
   Fixture test;
   const auto error = [&](std::string_view more) {
