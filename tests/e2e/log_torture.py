@@ -32,6 +32,7 @@ class TortureSink(Server):
         self.arrivals = [{} for _ in range(files)]  # {number of a line: [number of a request]}
         self.requests = []
         self.strange = []  # The lines that no writer has written.
+        self.labels = [set() for _ in range(files)]  # The labels under which each file has arrived.
         self.mode = "ok"
         self.lock = threading.Lock()
         outer = self
@@ -67,11 +68,12 @@ class TortureSink(Server):
         with self.lock:
             request = len(self.requests)
             self.requests.append(Arrival(time.monotonic(), hashlib.md5(body).digest(), answered))
-            for _, lines in streams:
+            for labels, lines in streams:
                 for line in lines:
                     match = LINE.match(line)
                     known = match and line == line_of(int(match[1]), int(match[2]))
                     if known:
+                        self.labels[int(match[1])].add(labels)
                         self.arrivals[int(match[1])].setdefault(int(match[2]), []).append(request)
                     else:
                         self.strange.append(line)
@@ -84,8 +86,9 @@ class TortureWriter:
 
     KEPT = 30  # The rotated files beside the file.
 
-    def __init__(self, folder, index, seed, sink):
-        self.path = pathlib.Path(folder) / f"{index}.log"
+    def __init__(self, folder, index, seed, sink, name=None):
+        self.path = pathlib.Path(folder) / (name or f"{index}.log")
+        self.target = self.path  # The path that alloy is given.
         self.index = index
         self.random = random.Random(seed * 1000 + index)
         self.arrivals = sink.arrivals[index]
@@ -104,6 +107,7 @@ class TortureWriter:
             self.append: 60, self.append_in_halves: 8, self.rotate_by_rename: 6,
             self.rotate_by_rename_late: 4, self.rotate_by_copy: 8, self.replace_with_longer: 3,
             self.replace_with_new: 3, self.delete_and_create: 4, self.truncate: 4,
+            self.write_beside: 8,
         }
 
     def act(self):
@@ -125,6 +129,15 @@ class TortureWriter:
         text = self.make_lines(self.random.randrange(1, 30))
         with open(self.path, "a") as file:
             file.write(text)
+
+    def write_beside(self):
+        """Writes to a log that is named like a rotated file, but is excluded or matches no pattern."""
+        name = self.random.choice((f"{self.path.stem}-8443.log", f"{self.path.name}.9100"))
+        other = self.path.with_name(name)
+        if self.random.random() < 0.5:
+            other.unlink(missing_ok=True)
+        with open(other, "a") as file:
+            file.write(f"a line of {name}\n")
 
     def append_in_halves(self):
         text = self.make_lines(1)
@@ -308,6 +321,32 @@ class LogrotateWriter(TortureWriter):
                 file.flush()
                 time.sleep(self.random.random() * 0.05)
         self.excuse_lost(set(range(first, len(self.written_at))))
+
+
+class KubeletWriter(TortureWriter):
+    """Rotates as the kubelet does, which compresses a file at the next rotation. alloy only knows a
+    link to the log, in another folder."""
+
+    def __init__(self, folder, index, seed, sink):
+        pod = pathlib.Path(folder).parent / "pods" / str(index)
+        pod.mkdir(parents=True)
+        super().__init__(pod, index, seed, sink, "0.log")
+        self.target = pathlib.Path(folder) / f"{index}.log"
+        self.target.symlink_to(self.path)
+
+    def actions(self):
+        return {self.append: 70, self.append_in_halves: 8, self.rotate: 10, self.write_beside: 4}
+
+    def rotate(self):
+        last = self.path.with_name(f"0.log.20240101-{self.rotations:06}")
+        if last.exists():
+            draft = last.with_name(last.name + ".tmp")
+            draft.write_bytes(gzip.compress(last.read_bytes()))
+            draft.rename(last.with_name(last.name + ".gz"))
+            last.unlink()
+        self.rotations += 1
+        self.path.rename(self.path.with_name(f"0.log.20240101-{self.rotations:06}"))
+        self.path.touch()
 
 
 class Tormentor:

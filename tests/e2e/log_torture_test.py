@@ -1,6 +1,6 @@
 """Writes, rotates, truncates, removes and replaces fifty log files while alloy is killed, stopped
-and started again and the sink fails. Each line must arrive; only those that were on their way may
-arrive twice.
+and started again and the sink fails. Each line must arrive, under the labels of its own file; only
+those that were on their way may arrive twice. No line of a neighbour that is no target may arrive.
 
 ALLOY_TORTURE_SECONDS says for how long (15 by default, so that it runs with every change; 600 for
 the whole thing), ALLOY_TORTURE_SEED which chances, ALLOY_TORTURE_KEEP where to leave the folder of a
@@ -13,7 +13,7 @@ import shutil
 import time
 import unittest
 
-from log_torture import LogrotateWriter, TortureSink, TortureWriter, Tormentor
+from log_torture import KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
 
 SECONDS = float(os.environ.get("ALLOY_TORTURE_SECONDS", "15"))
@@ -35,9 +35,9 @@ logging {{
 
 loki.source.file "files" {{
   targets = [
-    {{"__path__" = "{folder}/logs/*.log", "job" = "torture"}},
+    {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
     {{"__path__" = "{folder}/logs/*/*.log", "job" = "logrotate"}},
-    {{"__path__" = "{folder}/all/*.log*", "job" = "all"}},
+    {{"__path__" = "{folder}/all/*.log*", "__path_exclude__" = "{folder}/all/*{{-8443.log,.9100}}", "job" = "all"}},
   ]
   forward_to = [loki.write.sink.receiver]
 
@@ -84,17 +84,30 @@ class LogTorture(Story):
             self.explain(writer, tormentor)
         self.assertEqual(sum(len(writer.missing()) for writer in writers), 0)
         self.assertEqual(sink.strange, [])
+        for writer in writers:
+            # Rotated files that are targets have their own names.
+            end = "" if writer.target.parent.name == "all" else '"'
+            for labels in sink.labels[writer.index]:
+                self.assertIn(f'filename="{writer.target}{end}', labels)
         self.assertEqual(repeated["without a reason"], 0)
 
     def make_writers(self, sink):
-        """Makes the writers. logrotate rotates a fifth of the files, and for a tenth the rotated
-        files are targets, too."""
-        (self.folder / "logs").mkdir()
+        """Makes the writers. logrotate rotates a fifth of the files. A tenth each has rotated files
+        that are targets too, is behind a link, and is named like a rotated file of its neighbour."""
+        logs = self.folder / "logs"
+        logs.mkdir()
         (self.folder / "all").mkdir()
         kinds = itertools.cycle(LogrotateWriter.CONFIGURATIONS)
-        return [LogrotateWriter(self.folder / "logs", i, SEED, sink, next(kinds)) if i % 5 == 4 else
-                TortureWriter(self.folder / ("all" if i % 10 == 0 else "logs"), i, SEED, sink)
-                for i in range(FILES)]
+
+        def make(i):
+            if i % 5 == 4:
+                return LogrotateWriter(logs, i, SEED, sink, next(kinds))
+            if i % 10 == 7:
+                return KubeletWriter(logs, i, SEED, sink)
+            name = f"{i - 1}-5433.log" if i % 10 == 2 else None
+            return TortureWriter(self.folder / "all" if i % 10 == 0 else logs, i, SEED, sink, name)
+
+        return [make(i) for i in range(FILES)]
 
     def settle(self, writers, sink):
         """Waits until everything has arrived, or nothing has arrived for a while."""
