@@ -49,7 +49,8 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
       info.modified_ns - file_time_grain_ns > before_ns_ || folder_.is_being_written(file);
   const bool has_scheme = last && have_same_scheme(name, last->name);
   if (!is_clear) return !is_alive && (last ? has_scheme : shows_rename(info));
-  return !is_alive || !is_renamed || has_scheme || is_outside_of_scheme(name) ||
+  // Two programs may rotate one log, each with its own names.
+  return !last || has_scheme || (!is_alive && shows_rename(info)) || is_outside_of_scheme(name) ||
          is_outside_of_scheme(last->name);
 }
 
