@@ -48,7 +48,11 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text) {
   }
   opened_ns_ = file_time_now();
   // Earlier releases have left these fields of the header at 0.
-  if (first.begun_ns == 0) first.begun_ns = first.seen_ns = ReadMark::as_bits(opened_ns_);
+  if (first.begun_ns == 0) {
+    // The finest clock is used, since no file has been given a later time by now.
+    first.begun_ns = first.seen_ns =
+        ReadMark::as_bits(std::chrono::system_clock::now().time_since_epoch() / 1ns);
+  }
   first_run_ns_ = static_cast<int64_t>(first.begun_ns);
   last_run_ns_ = static_cast<int64_t>(first.seen_ns);
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
