@@ -32,6 +32,7 @@ void Splitter::add(std::string_view bytes) {
 }
 
 std::optional<std::string_view> Splitter::next() {
+  if (searched_ > 0) return next_line();
   const Framing framing = counted_left_ > 0 ? Framing::counted : take_framing();
   if (framing == Framing::unknown) return std::nullopt;
   return framing == Framing::counted ? next_counted() : next_line();
@@ -98,7 +99,7 @@ size_t Splitter::find_end(std::string_view text, size_t from) const {
 // A line that does not begin a message of its own belongs to the one before, as far as it is here
 // already.
 size_t Splitter::line_end(std::string_view text) const {
-  size_t end = find_end(text, 0);
+  size_t end = find_end(text, searched_);
   if (options_.is_raw || text.front() != '<') return end;
   while (end != text.npos && end + 1 < text.size() && text[end + 1] != '<' &&
          text[end + 1] != '\0') {
@@ -112,7 +113,9 @@ size_t Splitter::line_end(std::string_view text) const {
 std::optional<std::string_view> Splitter::next_line() {
   const std::string_view text = rest();
   const size_t end = line_end(text);
-  if (end == text.npos && !is_finished_ && text.size() < line_bytes_max) return std::nullopt;
+  const bool is_open = end == text.npos && !is_finished_ && text.size() < line_bytes_max;
+  searched_ = is_open ? text.size() : 0;
+  if (is_open) return std::nullopt;
   framing_ = Framing::lines;
   begin_ += end == text.npos ? text.size() : end + 1;
   if (end == text.npos) return text;

@@ -47,6 +47,7 @@ class Splitter {
   size_t begin_ = 0;
   Framing framing_ = Framing::unknown;  // The framing of the last message.
   bool is_finished_ = false;
+  size_t searched_ = 0;      // So many bytes of the next line are known to contain no end.
   size_t counted_left_ = 0;  // The rest of the message whose length has been taken.
 };
 

@@ -142,6 +142,21 @@ TEST_CASE_FIXTURE(Fixture, "a message that is nearly right goes on as it is, wit
   CHECK(has(expected));
 }
 
+TEST_CASE_FIXTURE(Fixture, "structured data becomes labels, and a flaw in it loses no message") {
+  RelabelRule rule{.regex = *RegularExpression::create("__syslog_message_(sd_.+|.+_id)"),
+                   .action = RelabelAction::labelmap};
+  syslog.variables().set("rules", encapsulate<const RelabelRules>(
+                                      std::make_shared<const RelabelRules>(std::vector{rule})));
+  listen_somewhere("label_structured_data = true");
+  const std::string flawed = R"(<14>1 - h a - - [empty][odd.name-1 key="v]"] text)";
+  send(R"(<165>1 - h a 4321 ID47 [ex@32473 iut="3" source="A\"b"][x@1 a="b"] event)"
+       "\n" +
+       flawed + "\n");
+  CHECK(has({R"({msg_id="ID47", proc_id="4321", sd_ex_32473_iut="3", )"
+             R"(sd_ex_32473_source="A\"b", sd_x_1_a="b"} event)",
+             R"({syslog_unparsed="true"} )" + flawed}));
+}
+
 TEST_CASE_FIXTURE(Fixture,
                   "a long datagram comes in pieces, and an unparsed one has its severity") {
   const RelabelRule rule{.source_labels = {"__syslog_message_severity"}, .target_label = "level"};
