@@ -15,6 +15,7 @@
 #include "app/output/load_report.h"
 #include "app/output/masked_source.h"
 #include "app/pages/configuration_api.h"
+#include "app/pages/refused_api.h"
 #include "app/pages/trial_api.h"
 #include "app/peer_list.h"
 #include "app/plan/plan_api.h"
@@ -37,7 +38,7 @@
 #include "components/shared/exporter/scrape_thread.h"
 #include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/sending_threads.h"
-#include "components/shared/outgoing/sync_demand.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/shared_http_clients.h"
 #include "runtime/controller.h"
 #include "runtime/imports/module_lock.h"
@@ -84,7 +85,7 @@ class Program {
     scrape_gate_.set_metrics(metrics_.registry());
     services_.add<outgoing::SendingThreads>(sending_threads_);
     services_.add<outgoing::GracePeriod>(grace_period_);
-    services_.add<outgoing::SyncDemand>(sync_demand_);
+    services_.add<outgoing::StoredData>(stored_data_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
     services_.add<ComponentHttp>(http_);
@@ -154,7 +155,10 @@ class Program {
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
   outgoing::GracePeriod grace_period_;
-  outgoing::SyncDemand sync_demand_;
+  outgoing::StoredData stored_data_{{.path = options_.storage_path,
+                                     .is_synced = options_.storage_is_synced,
+                                     .sends_by_command = one_shot_run_ != nullptr},
+                                    real_clock()};
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   UsedMemory used_memory_{memory_limit_.bytes};
@@ -212,6 +216,7 @@ class Program {
              configuration_api_.add_routes(router, api, validation_, clients_);
              pages::CostApi{cost_meter_, series_}.add_routes(router, api, clients_);
              add_trial_routes(router, api, series_, clients_);
+             add_refused_route(router, api, options_.storage_path, executor_.blocking());
              plan::add_plan_route(
                  router, {[this] { return controller_.get(); }, schema_of_block, validation_},
                  clients_);
@@ -230,6 +235,7 @@ class Program {
                                          return controller_->may_run(id) ||
                                                 remote_controller_->may_run(id);
                                        },
+                                   .stored = stored_data_,
                                    .clock = real_clock(),
                                    .logger = logger_.with({{"service", "storage"}}),
                                    .metrics = metrics_.registry()}};
@@ -455,16 +461,10 @@ std::optional<SupportBundleParts> Program::support_bundle() {
       .runtime_flags = [this] { return describe_flags(options_); },
       .sources =
           [this] {
-            std::vector<std::pair<std::string, std::string>> texts;
             // The text that `alloy otel` has made has the values of variables in it.
-            if (options_.source.read) return texts;
-            for (const auto& source : controller_->sources())
-              texts.emplace_back(source->name.substr(source->name.rfind('/') + 1),
-                                 mask_secrets(source, schema_of_block));
-            for (const auto& source : remote_controller_->sources())
-              texts.emplace_back("remote-config/remote.alloy",
-                                 mask_secrets(source, schema_of_block));
-            return texts;
+            if (options_.source.read) return NamedTexts();
+            return masked_sources(controller_->sources(), remote_controller_->sources(),
+                                  schema_of_block);
           },
       .follow_log = [this](std::function<void(std::string_view)> follow) -> std::shared_ptr<void> {
         return log_sink_->add_listener(

@@ -178,6 +178,8 @@ FlagSet run_flags(RunOptions& o) {
   add_cluster_flags(flags, o.cluster);
   flags.add({"disable-reporting", &o.disable_reporting, "Do not report the use of components"});
   flags.add({"storage.path", &o.storage_path, "Directory where components keep their data"});
+  flags.add({"storage.fsync", &o.storage_is_synced,
+             "Acknowledge data only when it survives a loss of power"});
   flags.add({"feature.component-shutdown-deadline", &o.shutdown_deadline,
              "How long a component may take to stop; 0 for as long as it takes"});
   flags.add({"feature.prometheus.direct-fanout.enabled", &o.direct_fanout,

@@ -76,6 +76,7 @@ struct RunOptions {
   std::string lock_file;
   bool disable_reporting = false;  // Nothing is ever reported; accepted for compatibility.
   std::string storage_path = "data-alloy/";
+  bool storage_is_synced = false;
   Duration shutdown_deadline = 10min;
   bool direct_fanout = false;  // There is no label store to go around.
   std::string windows_priority = "normal";

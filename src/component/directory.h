@@ -58,7 +58,8 @@ class ComponentDirectory {
   virtual Result<std::vector<ComponentInfo>> list_components(std::string_view module_id) const = 0;
   // Everything about the component with this global id.
   virtual std::optional<ComponentInfo> find_component(std::string_view global_id) const = 0;
-  // The names ("prometheus.scrape") of the unhealthy components at the root, one each.
+  // The names ("prometheus.scrape") of the unhealthy components at the root, one each. Those
+  // that only suffer from a failing server are left out.
   virtual std::vector<std::string> unhealthy_components() const = 0;
   // Tells whether the component exists.
   virtual bool has_component(std::string_view global_id) const = 0;

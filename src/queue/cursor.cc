@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view cursor_suffix = ".cursor";
 constexpr size_t slot_bytes = 64;
 constexpr uint64_t key_offset = 2 * slot_bytes;
-constexpr uint32_t key_bytes_max = 64 << 10;
+constexpr uint32_t key_bytes_max = 4 << 20;
 
 struct Slot {
   uint64_t generation = 0;

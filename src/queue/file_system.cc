@@ -148,6 +148,16 @@ class RealFileSystem final : public FileSystem {
     return {};
   }
 
+  Result<> link(const std::string& from, const std::string& to) override {
+    TRY(remove(to));
+    if (::link(from.c_str(), to.c_str()) == 0) return {};
+    std::error_code code;
+    if (!std::filesystem::copy_file(from, to, code))
+      return fail(fmt::format("copying {} to {}: {}", from, to, code.message()));
+    TRY(const auto copy, open(to, OpenMode::read_write));
+    return copy->sync();
+  }
+
   Result<> sync_folder(const std::string& folder) override {
     TRY(sync_one_folder(folder));
     // The folders above may be new as well. Those that we may not read aren't ours.

@@ -52,6 +52,9 @@ class FileSystem {
   virtual Result<> remove(const std::string& path) = 0;
   // Renames a file within its folder; an existing file with the new name is replaced.
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
+  // Gives a file that doesn't change any more a second name. It is copied if the disk can't do
+  // that.
+  virtual Result<> link(const std::string& from, const std::string& to) = 0;
   // Returns when the names in the folder, and its own path, survive a loss of power.
   virtual Result<> sync_folder(const std::string& folder) = 0;
   // Bytes that can still be written on the disk that holds `path`.

@@ -28,18 +28,31 @@ uint64_t first_waiting_sequence(FileSystem& files, const std::string& folder,
   return first.value_or(0);
 }
 
-Result<uint64_t> count_items_from(File& segment, uint64_t first_sequence) {
-  TRY(const uint64_t size, segment.size());
-  uint64_t items = 0;
-  for (uint64_t offset = 0;;) {
-    TRY(const auto record, find_record(segment, offset, size));
-    if (!record) return items;
-    // A record without a payload had been finished when it was written.
-    const RecordHeader& header = record->header;
-    if (header.sequence >= first_sequence && header.payload_bytes > 0)
-      items += main_items(header.info.total());
-    offset = record->end();
+// Calls `take` with each waiting record of each segment.
+Result<> visit_waiting(FileSystem& files, const std::string& folder,
+                       const std::function<Result<>(File&, const FoundRecord&)>& take) {
+  TRY(const auto names, files.list(folder));
+  const uint64_t first_waiting = first_waiting_sequence(files, folder, names);
+  for (const std::string& name : names) {
+    const auto first_in_file = parse_segment_file_name(name);
+    if (!first_in_file) continue;
+    const std::string path = folder + "/" + name;
+    auto file = files.open(path, OpenMode::read_only);
+    if (!file && files.is_missing(path)) continue;  // Its readers have just finished it.
+    TRY(const auto segment, std::move(file));
+    TRY(const uint64_t size, segment->size());
+    for (uint64_t offset = 0;;) {
+      TRY(const auto record, find_record(*segment, offset, size));
+      if (!record) break;
+      offset = record->end();
+      // A file that is used again may still end with records of its earlier life. A record without
+      // a payload had been finished when it was written.
+      const RecordHeader& header = record->header;
+      if (header.sequence >= std::max(first_waiting, *first_in_file) && header.payload_bytes > 0)
+        TRY(take(*segment, *record));
+    }
   }
+  return {};
 }
 
 }  // namespace
@@ -49,30 +62,34 @@ bool is_queue_file_name(std::string_view name) {
          OpenBatch::is_file_name(name) || name == end_file_name ||
          // These only describe queues: what was finished, where a queue is, the order of endpoints.
          name.ends_with(".finished") || name.ends_with(".storage") || name == "endpoints" ||
-         name == "spare";
+         name == "spare" || name.ends_with(in_hand_suffix);
 }
 
 Result<uint64_t> count_waiting_items(FileSystem& files, const std::string& folder) {
-  TRY(const auto names, files.list(folder));
-  const uint64_t first_waiting = first_waiting_sequence(files, folder, names);
   uint64_t items = 0;
+  TRY(visit_waiting(files, folder, [&](File&, const FoundRecord& record) {
+    items += main_items(record.header.info.total());
+    return Result<>();
+  }));
+  TRY(const auto names, files.list(folder));
   for (const std::string& name : names) {
-    const auto first_in_file = parse_segment_file_name(name);
-    if (!first_in_file && !OpenBatch::is_file_name(name)) continue;
+    if (!OpenBatch::is_file_name(name)) continue;
     const std::string path = folder + "/" + name;
     auto file = files.open(path, OpenMode::read_only);
-    if (!file && files.is_missing(path)) continue;  // Its readers have just finished it.
-    if (!file) return std::unexpected(std::move(file).error());
-    if (first_in_file) {
-      // A file that is used again may still end with records of its earlier life.
-      TRY(const uint64_t more, count_items_from(**file, std::max(first_waiting, *first_in_file)));
-      items += more;
-    } else {
-      const Counts open = OpenBatch::peek(**file);
-      if (open != Counts{}) items += main_items(open);
-    }
+    if (!file && files.is_missing(path)) continue;
+    TRY(const auto batch, std::move(file));
+    if (const Counts open = OpenBatch::peek(*batch); open != Counts{}) items += main_items(open);
   }
   return items;
+}
+
+Result<> for_each_waiting(FileSystem& files, const std::string& folder,
+                          const std::function<void(const Record&)>& take) {
+  return visit_waiting(files, folder, [&](File& file, const FoundRecord& record) -> Result<> {
+    TRY(auto payload, read_payload(file, record));
+    if (payload) take({record.header, *std::move(payload)});
+    return {};
+  });
 }
 
 }  // namespace alloy::queue

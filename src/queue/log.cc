@@ -5,17 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "queue/inspect.h"
 #include "queue/reader.h"
 #include "queue/segment.h"
 
 namespace alloy::queue {
-namespace {
-
-int64_t to_milliseconds(Duration duration) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-}
-
-}  // namespace
 
 std::string_view name_of(DropReason reason) {
   switch (reason) {
@@ -239,14 +233,19 @@ Cursor Log::oldest() const {
 }
 
 void Log::skip_to(ReaderState& reader, const Boundary& boundary, DropReason reason) {
-  const auto [records, lost] = reader.progress.skip_to(boundary);
+  count_dropped(reader, reader.progress.skip_to(boundary), reason);
+}
+
+// `lost` has the numbers of records and items.
+void Log::count_dropped(ReaderState& reader, const Cursor& lost, DropReason reason) {
   Counts& dropped = reader.dropped[static_cast<size_t>(reason)];
-  dropped = dropped + lost;
-  if (lost != Counts{}) {
-    options_.logger.warn("queue dropped data that was not sent", {{"reader", reader.key},
+  dropped = dropped + lost.counted;
+  if (lost.counted != Counts{}) {
+    options_.logger.warn("queue dropped data that was not sent", {{"folder", options_.folder},
                                                                   {"reason", name_of(reason)},
-                                                                  {"records", records},
-                                                                  {"items", lost[0]}});
+                                                                  {"records", lost.sequence},
+                                                                  {"items", lost.counted[0]}});
+    reader.appended->notify();  // Its sender counts the loss at once.
   }
   settle(reader);
 }
@@ -261,7 +260,7 @@ void Log::settle(ReaderState& reader) {
 void Log::store_cursor(ReaderState& reader) {
   if (reader.removed || folder_problem_) return;
   const Cursor& cursor = reader.progress.cursor();
-  const auto store = [&, is_synced = is_synced_] -> Result<> {
+  const auto store = [&] -> Result<> {
     const bool is_new = !reader.file;
     if (is_new) {
       TRY(reader.file,
@@ -270,7 +269,7 @@ void Log::store_cursor(ReaderState& reader) {
     } else {
       TRY(reader.file->store(cursor));
     }
-    if (!is_synced) return {};
+    if (!is_synced_) return {};
     // Behind an old cursor, records that were never written or are removed would look lost.
     TRY(reader.file->sync());
     return is_new ? options_.files->sync_folder(options_.folder) : Result<>();
@@ -353,17 +352,6 @@ void Log::remove_reader(const std::string& key) {
   remove_passed();
 }
 
-LogLimits Log::limits() const {
-  const MutexLock lock(mutex_);
-  return options_.limits;
-}
-
-void Log::set_limits(LogLimits limits) {
-  const MutexLock lock(mutex_);
-  options_.limits = limits;
-  make_room(0);
-}
-
 // If the folder was removed, the queue continues in a new one. Data in the old files would be lost
 // with the process.
 void Log::replace_lost_files() {
@@ -386,10 +374,6 @@ void Log::tidy() {
   has_no_cursors_ = false;
   use_folder_if_new();
   replace_lost_files();
-  const int64_t oldest = now() - to_milliseconds(options_.limits.age_max);
-  while (!segments_.empty() && segments_.front().appended_at < oldest) {
-    drop_front_segment(DropReason::expired);
-  }
   flush_memory();
   store_end();
   for (const auto& [key, reader] : readers_) {
@@ -429,14 +413,19 @@ ReaderStats Log::reader_stats(const std::string& key) const {
   const auto found = readers_.find(key);
   if (found == readers_.end()) return {};
   const Cursor open = found->second->progress.unfinished_before({next_sequence_, counted_});
-  return {
-      .pending = open.counted, .records_pending = open.sequence, .dropped = found->second->dropped};
+  return {.pending = open.counted,
+          .records_pending = open.sequence,
+          .position = found->second->progress.cursor().sequence,
+          .dropped = found->second->dropped};
 }
 
 Result<> Log::destroy(FileSystem& files, const std::string& folder) {
   TRY(const auto names, files.list(folder));
-  for (const std::string& name : names) TRY(files.remove(folder + "/" + name));
-  return files.remove(folder);
+  // The log of an earlier release has the folders of newer logs in its own.
+  for (const std::string& name : names)
+    if (is_queue_file_name(name)) TRY(files.remove(folder + "/" + name));
+  (void)files.remove(folder);
+  return {};
 }
 
 }  // namespace alloy::queue

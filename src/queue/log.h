@@ -1,11 +1,11 @@
-// The durable, size-capped queue: a folder of segments that records are appended to, and one cursor
-// for each reader that only moves when the reader acknowledges.
+// The durable log: a folder of segments that records are appended to, and one cursor for each
+// reader that only moves when the reader acknowledges.
 //
 // Promises. What was appended is delivered to every reader at least once, in order, across restarts
-// and crashes, unless a limit or damage forbids it: that is counted by reason, to the item. A log
-// never fails to take a record: while the disk refuses, records wait in a small piece of memory.
-// Memory is otherwise only a window: readers read from the files. A segment goes when every reader
-// has passed it, or when the limits say so (oldest first).
+// and crashes, unless it is damaged or the owner drops it: that is counted by reason, to the item.
+// A log never fails to take a record: while the disk refuses, records wait in a small piece of
+// memory. Memory is otherwise only a window: readers read from the files. A segment goes when every
+// reader has passed it. The log has no limit of size or age; its owner decides what to admit.
 #pragma once
 
 #include <atomic>
@@ -29,17 +29,14 @@
 namespace alloy::queue {
 
 struct LogLimits {
-  // The size of all segments together. Beyond it, the oldest one is dropped.
-  uint64_t bytes_max = 4ull << 30;
-  Duration age_max = 8h;  // Records that waited for longer are dropped.
   uint64_t segment_bytes = 16ull << 20;
   uint64_t memory_bytes_max = 16ull << 20;  // While the disk refuses to take more.
 };
 
 // The reasons why a record never reached a reader.
 enum class DropReason : unsigned char {
-  full,     // The log had reached its size.
-  expired,  // They were older than the log keeps them.
+  full,     // They made room for newer ones.
+  expired,  // They were older than the user allows.
   damaged,  // Their bytes on disk could not be read.
   disk,     // The disk refused them, and the memory for that time was full too.
 };
@@ -49,6 +46,7 @@ std::string_view name_of(DropReason reason);
 struct ReaderStats {
   Counts pending = {};  // Appended and not yet acknowledged.
   uint64_t records_pending = 0;
+  uint64_t position = 0;  // The sequence of the oldest record that it hasn't finished.
   std::array<Counts, drop_reasons> dropped = {};
 };
 
@@ -68,6 +66,8 @@ struct LogStats {
 class Reader;
 // The name of the file that says where the log ends.
 inline constexpr std::string_view end_file_name = "log.end";
+// See Reader::take_in_hand().
+inline constexpr std::string_view in_hand_suffix = ".in-hand";
 
 // Keeps a record safe while the log has it only in memory. If it is destroyed before done(), the
 // log has ended and lost the record.
@@ -103,6 +103,10 @@ class Log : public std::enable_shared_from_this<Log> {
   Result<> check_folder() const;
   // From now on, a record only counts as written when it survives a loss of power, or no longer.
   void set_synced(bool is_synced);
+  bool is_synced() const { return is_synced_; }
+
+  // Returns when the unfinished records survive a loss of power.
+  Result<> sync();
 
   // Takes a record; from any thread. `announced` gets its sequence before the first byte is
   // written: who keeps that in a file can tell after a crash whether the record got in.
@@ -154,9 +158,18 @@ class Log : public std::enable_shared_from_this<Log> {
   // Forgets a reader, so that it holds nothing back any more.
   void remove_reader(const std::string& key);
 
-  void set_limits(LogLimits limits);
-  LogLimits limits() const;
-  // Housekeeping for now and then: expires, brings what waits in memory to the disk.
+  // Makes a log in another folder that has what this reader hasn't finished. The two logs share
+  // their files if the disk allows it. After a crash, it can be called again for the same folder.
+  Result<> copy_for_reader(const std::string& key, const std::string& folder);
+
+  // Returns the readers that haven't finished the oldest segment.
+  std::vector<std::string> readers_of_oldest_segment() const;
+  void drop_oldest_segment();
+  // Lets a reader pass over the segments whose records are all older than this time.
+  void expire(const std::string& key, WallTime before);
+
+  const LogLimits& limits() const { return options_.limits; }
+  // Housekeeping for now and then: brings what waits in memory to the disk.
   void tidy();
 
   // The sequence that the next record gets.
@@ -168,7 +181,7 @@ class Log : public std::enable_shared_from_this<Log> {
   ReaderStats reader_stats(const std::string& key) const;
   const std::string& folder() const { return options_.folder; }
 
-  // Removes a log's files and its folder.
+  // Removes a log's files, and its folder if nothing else is in it.
   static Result<> destroy(FileSystem& files, const std::string& folder);
 
  private:
@@ -183,6 +196,7 @@ class Log : public std::enable_shared_from_this<Log> {
     Counts counted_before = {};
     uint64_t bytes = 0;
     bool follows_disk_hole = false;  // The disk refused what came before, in this life.
+    bool is_reusable = false;        // No other log has this file.
   };
   struct UnwrittenRecord {
     Record record;  // If it is borrowed, `shared` has no `memory`.
@@ -251,10 +265,9 @@ class Log : public std::enable_shared_from_this<Log> {
   Boundary boundary_behind_segment(size_t index) const REQUIRES(mutex_);
   DropReason reason_of_hole_before(size_t index) const REQUIRES(mutex_);
   void store_end() REQUIRES(mutex_);
-  void make_room(uint64_t bytes) REQUIRES(mutex_);
-  void drop_front_segment(DropReason reason) REQUIRES(mutex_);
-  void remove_front_segment() REQUIRES(mutex_);
-  void forget_front_segment() REQUIRES(mutex_);
+  void drop_before(ReaderState& reader, const Boundary& boundary, DropReason reason)
+      REQUIRES(mutex_);
+  void count_dropped(ReaderState& reader, const Cursor& lost, DropReason reason) REQUIRES(mutex_);
   bool keep_as_spare(const Segment& segment) REQUIRES(mutex_);
   void remove_spare() REQUIRES(mutex_);
   Result<std::unique_ptr<File>> create_segment_file(const std::string& path,
@@ -274,9 +287,10 @@ class Log : public std::enable_shared_from_this<Log> {
   std::shared_ptr<ReaderState> find_or_add(const std::string& key, const std::string& like = {})
       REQUIRES(mutex_);
 
-  Options options_;
+  const Options options_;
   std::atomic<bool> has_released_ = false;
-  mutable Mutex mutex_;  // Also guards the limits in the options, and the states of readers.
+  std::atomic<bool> is_synced_ = false;  // It only changes under the lock.
+  mutable Mutex mutex_;                  // Also guards the states of readers.
   std::deque<Segment> segments_ GUARDED_BY(mutex_);
   // The last segment, while records are appended to it.
   std::unique_ptr<File> current_ GUARDED_BY(mutex_);
@@ -287,9 +301,10 @@ class Log : public std::enable_shared_from_this<Log> {
   std::optional<Record> just_written_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<RecordOwner>> released_ GUARDED_BY(mutex_);
   std::optional<Error> folder_problem_ GUARDED_BY(mutex_);
-  bool is_synced_ GUARDED_BY(mutex_) = false;
+  uint64_t synced_end_ GUARDED_BY(mutex_) = 0;  // See sync().
   uint64_t bytes_ GUARDED_BY(mutex_) = 0;
   uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
+  uint64_t first_own_sequence_ GUARDED_BY(mutex_) = 1;  // Earlier ones are of an earlier process.
   Counts counted_ GUARDED_BY(mutex_) = {};
   // Says where the log ends, so that an end that is missing shows. Null: the disk refuses it.
   std::unique_ptr<CursorFile> end_file_ GUARDED_BY(mutex_);

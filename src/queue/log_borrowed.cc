@@ -25,7 +25,7 @@ uint64_t Log::written_end() const {
 }
 
 bool Log::can_borrow() const {
-  if (readers_.size() != 1 || failing_ || memory_bytes_ > 0) return false;
+  if (readers_.size() != 1 || failing_ || is_synced_ || memory_bytes_ > 0) return false;
   return memory_.size() < borrowed_records_max && slowest().sequence >= written_end();
 }
 

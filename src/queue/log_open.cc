@@ -53,6 +53,7 @@ Result<> Log::recover() {
   }
   has_no_cursors_ = readers_.empty() && lost_cursors_.empty() && !segments_.empty();
   align_cursors();
+  first_own_sequence_ = next_sequence_;
   if (lost_cursors_.empty()) remove_passed();
   return {};
 }

@@ -30,7 +30,6 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
       (segments_.back().bytes >= full_bytes || segments_.back().end_sequence != header.sequence)) {
     stop_segment();
   }
-  make_room(size);
   if (!current_) TRY(start_segment(header));
   Segment& segment = segments_.back();
   const auto bytes = encode_record_header(header);
@@ -57,9 +56,31 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
 
 void Log::set_synced(bool is_synced) {
   const MutexLock lock(mutex_);
-  if (std::exchange(is_synced_, is_synced) || !is_synced || folder_problem_) return;
+  if (is_synced_.exchange(is_synced) || !is_synced || folder_problem_) return;
   remove_spare();
   if (const auto synced = sync_files(); !synced) note_write_failure(synced.error());
+}
+
+// The disk may take long, and is waited for without the lock.
+Result<> Log::sync() {
+  write_borrowed();
+  MutexLock lock(mutex_);
+  const uint64_t first = slowest().sequence;
+  if (is_synced_ || first == next_sequence_) return {};
+  std::vector<std::string> paths = {path_of(end_file_name)};
+  for (const auto& [key, reader] : readers_) paths.push_back(path_of(CursorFile::file_name(key)));
+  for (const Segment& segment : segments_)
+    if (segment.end_sequence > std::max(first, synced_end_)) paths.push_back(segment.path);
+  const uint64_t end = written_end();
+  lock.unlock();
+  for (const std::string& path : paths) {
+    // A file that is gone had nothing unfinished.
+    if (const auto file = options_.files->open(path, OpenMode::read_write)) TRY((*file)->sync());
+  }
+  TRY(options_.files->sync_folder(options_.folder));
+  lock.lock();
+  synced_end_ = end;
+  return {};
 }
 
 Result<> Log::sync_files() {
@@ -82,7 +103,8 @@ Result<> Log::start_segment(const RecordHeader& first) {
                   .appended_at = first.appended_at,
                   .counted_before = first.counted_before,
                   .bytes = segment_header_bytes,
-                  .follows_disk_hole = first.sequence == disk_hole_end_};
+                  .follows_disk_hole = first.sequence == disk_hole_end_,
+                  .is_reusable = true};
   const auto bytes = encode_segment_header({.first_sequence = segment.first_sequence,
                                             .created_at = segment.created_at,
                                             .counted_before = segment.counted_before});
@@ -140,7 +162,8 @@ Result<std::unique_ptr<File>> Log::open_spare_as(const std::string& path,
 
 bool Log::keep_as_spare(const Segment& segment) {
   // After a loss of power, a file that was used again could have its old name with new records.
-  if (is_synced_ || has_spare_ || segment.bytes > spare_file_bytes_max) return false;
+  if (is_synced_ || has_spare_ || !segment.is_reusable || segment.bytes > spare_file_bytes_max)
+    return false;
   has_spare_ = options_.files->rename(segment.path, path_of(spare_file_name)).has_value();
   return has_spare_;
 }
@@ -168,32 +191,65 @@ bool Log::has_lost(uint64_t first_sequence) {
   return true;
 }
 
-void Log::make_room(uint64_t bytes) {
-  while (!segments_.empty() && bytes_ + bytes > options_.limits.bytes_max) {
-    drop_front_segment(DropReason::full);
+Result<> Log::copy_for_reader(const std::string& key, const std::string& folder) {
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
+  FileSystem& files = *options_.files;
+  if (!readers_.contains(key)) return fail("the queue has no such reader");
+  if (!flush_memory()) return fail("the disk takes no more", ErrorKind::full);
+  stop_segment();
+  Progress progress = readers_.at(key)->progress;
+  progress.rewind();
+  TRY(files.create_folder(folder));
+  // The cursor comes first: segments without one would be given to any reader.
+  const std::string cursor_path = folder + "/" + CursorFile::file_name(key);
+  TRY(const auto cursor, CursorFile::create(files, cursor_path, key, progress.cursor()));
+  TRY(cursor->sync());
+  if (const auto finished = progress.finished(); !finished.empty())
+    TRY(store_finished(files, folder + "/" + finished_file_name(key), finished));
+  for (Segment& segment : segments_) {
+    if (segment.end_sequence <= progress.cursor().sequence) continue;
+    segment.is_reusable = false;
+    TRY(files.link(segment.path, folder + "/" + segment_file_name(segment.first_sequence)));
   }
+  return files.sync_folder(folder);
 }
 
-void Log::drop_front_segment(DropReason reason) {
+std::vector<std::string> Log::readers_of_oldest_segment() const {
+  const MutexLock lock(mutex_);
+  std::vector<std::string> keys;
+  for (const auto& [key, reader] : readers_) {
+    if (!segments_.empty() &&
+        reader->progress.cursor().sequence < boundary_behind_segment(0).sequence)
+      keys.push_back(key);
+  }
+  return keys;
+}
+
+void Log::drop_oldest_segment() {
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
   if (segments_.size() == 1) stop_segment();
   if (segments_.empty()) return;
   const Boundary behind = boundary_behind_segment(0);
-  for (const auto& [key, reader] : readers_) skip_to(*reader, behind, reason);
-  remove_front_segment();
+  for (const auto& [key, reader] : readers_) drop_before(*reader, behind, DropReason::full);
+  remove_passed();
 }
 
-void Log::remove_front_segment() {
-  const Segment& segment = segments_.front();
-  if (const auto removed = options_.files->remove(segment.path); !removed) {
-    options_.logger.warn("cannot remove a queue segment", {{"err", removed.error()}});
-  }
-  forget_front_segment();
+void Log::expire(const std::string& key, WallTime before) {
+  const Releaser releaser(*this);
+  const MutexLock lock(mutex_);
+  const auto reader = readers_.find(key);
+  size_t old = 0;
+  while (old < segments_.size() && segments_[old].appended_at < to_unix_milliseconds(before)) ++old;
+  if (old == 0 || reader == readers_.end()) return;
+  drop_before(*reader->second, boundary_behind_segment(old - 1), DropReason::expired);
+  remove_passed();
 }
 
-void Log::forget_front_segment() {
-  bytes_ -= segments_.front().bytes;
-  ++stats_.segments_removed;
-  segments_.pop_front();
+// Records that the reader has got are dropped too, or they would keep its cursor back.
+void Log::drop_before(ReaderState& reader, const Boundary& boundary, DropReason reason) {
+  count_dropped(reader, reader.progress.drop_before(boundary), reason);
 }
 
 void Log::remove_passed() {
@@ -206,11 +262,14 @@ void Log::remove_passed() {
       stop_segment();
       if (segments_.empty()) break;
     }
-    if (keep_as_spare(segments_.front())) {
-      forget_front_segment();
-    } else {
-      remove_front_segment();
+    const Segment& segment = segments_.front();
+    if (!keep_as_spare(segment)) {
+      if (const auto removed = options_.files->remove(segment.path); !removed)
+        options_.logger.warn("cannot remove a queue segment", {{"err", removed.error()}});
     }
+    bytes_ -= segment.bytes;
+    ++stats_.segments_removed;
+    segments_.pop_front();
   }
   while (!memory_.empty() && memory_.front().sequence() < passed) forget_front_of_memory();
 }

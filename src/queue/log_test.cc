@@ -13,8 +13,7 @@ namespace {
 struct LogFixture {
   MemoryFileSystem files;
   ManualClock clock;
-  LogLimits limits{
-      .bytes_max = 1 << 20, .age_max = 1h, .segment_bytes = 1000, .memory_bytes_max = 1000};
+  LogLimits limits{.segment_bytes = 1000, .memory_bytes_max = 1000};
   std::shared_ptr<Log> log;
 
   LogFixture() { open(); }
@@ -125,10 +124,8 @@ TEST_CASE("segments are removed when the slowest reader has passed them") {
   CHECK(f.segments().size() <= 1);
 }
 
-TEST_CASE("the oldest records are dropped at the size limit, counted for who had not read them") {
+TEST_CASE("the oldest records are dropped on demand, counted for who had not read them") {
   LogFixture f;
-  f.limits.bytes_max = 5000;
-  f.open();
   const auto slow = f.log->reader("slow");
   const auto fast = f.log->reader("fast");
   uint64_t items = 0;
@@ -136,8 +133,10 @@ TEST_CASE("the oldest records are dropped at the size limit, counted for who had
     items += 10;
     f.append("0123456789");
     read_all(*fast);
+    if (i == 0) REQUIRE(slow->next());  // A record that is out is dropped too.
+    if (f.log->stats().bytes > 5000) f.log->drop_oldest_segment();
   }
-  CHECK(f.log->stats().bytes <= 5000);
+  CHECK(f.log->readers_of_oldest_segment() == std::vector<std::string>{"slow"});
   const uint64_t delivered = read_all(*slow).size() * 10;
   CHECK(delivered > 100);
   CHECK(dropped(*slow, DropReason::full) + delivered == items);
@@ -149,7 +148,7 @@ TEST_CASE("records that waited too long are dropped as expired") {
   const auto reader = f.log->reader("a");
   f.append("old");
   f.clock.advance(2h);
-  f.log->tidy();
+  f.log->expire("a", f.clock.wall() - 1h);
   f.append("new");
   CHECK(read_all(*reader) == std::vector<std::string>{"new"});
   CHECK(dropped(*reader, DropReason::expired) == 3);

@@ -51,7 +51,10 @@ class MemoryFileSystem final : public FileSystem {
     const std::lock_guard lock(*mutex_);
     std::vector<std::string> names;
     for (const auto& [path, content] : contents) {
-      if (path.starts_with(folder + "/")) names.push_back(path.substr(folder.size() + 1));
+      if (!path.starts_with(folder + "/")) continue;
+      const size_t begin = folder.size() + 1;
+      std::string name = path.substr(begin, path.find('/', begin) - begin);
+      if (names.empty() || names.back() != name) names.push_back(std::move(name));
     }
     return names;
   }
@@ -67,6 +70,12 @@ class MemoryFileSystem final : public FileSystem {
     Content content = std::move(found->second);
     contents.erase(found);
     contents[to] = std::move(content);
+    return {};
+  }
+  Result<> link(const std::string& from, const std::string& to) override {
+    const std::lock_guard lock(*mutex_);
+    if (!contents.contains(from)) return fail("no such file: " + from, ErrorKind::not_found);
+    contents[to] = contents[from];
     return {};
   }
   Result<> sync_folder(const std::string& folder) override {

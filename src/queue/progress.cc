@@ -52,6 +52,16 @@ Cursor Progress::skip_to(const Cursor& position) {
   return skipped;
 }
 
+Cursor Progress::drop_before(const Cursor& position) {
+  Cursor dropped = skip_to(position);
+  while (!out_.empty() && out_.begin()->first < position.sequence) {
+    const RecordRange record = out_.begin()->second;
+    dropped = {dropped.sequence + 1, dropped.counted + (record.end.counted - record.begin.counted)};
+    finish(record.begin.sequence);
+  }
+  return dropped;
+}
+
 void Progress::rewind() {
   for (const auto& [sequence, record] : out_ | std::views::reverse) {
     if (record.end.sequence < next_.sequence) finished_.push_front({record.end, next_});

@@ -34,6 +34,8 @@ class Progress {
   // Passes over the records before this position. Returns the number of those that weren't
   // finished, and of their items.
   Cursor skip_to(const Cursor& position);
+  // The same, and also finishes the records before the position that are out.
+  Cursor drop_before(const Cursor& position);
   // The records that are out will be handed out again, but not the finished ones between them.
   void rewind();
 

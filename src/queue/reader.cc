@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace alloy::queue {
 namespace {
 
@@ -80,46 +82,71 @@ std::optional<Record> Reader::take_from_memory() {
   return record;
 }
 
-Result<std::optional<Record>> Reader::again(uint64_t sequence, uint64_t offset) {
-  const std::optional<Record> nothing;
-  std::string path;
-  uint64_t limit = 0;
-  {
-    const MutexLock lock(log_->mutex_);
-    const bool is_unread =
-        sequence >= state_->progress.next().sequence && sequence < log_->next_sequence_;
-    if (!is_unread && !state_->progress.is_out(sequence)) return nothing;
-    if (!log_->memory_.empty() && sequence >= log_->memory_.front().sequence()) {
-      return copy_of(log_->memory_[sequence - log_->memory_.front().sequence()].record);
-    }
-    const auto after =
-        std::ranges::upper_bound(log_->segments_, sequence, {}, &Log::Segment::first_sequence);
-    if (after == log_->segments_.begin()) return nothing;
-    path = std::prev(after)->path;
-    limit = std::prev(after)->bytes;
+Result<std::optional<Record>> Reader::again(const RecordHeader& header, uint64_t offset) {
+  TRY(auto record, read_again(header.sequence, offset));
+  if (record) return record;
+  const Log::Releaser releaser(*log_);
+  const MutexLock lock(log_->mutex_);
+  if (state_->progress.finish(header.sequence)) {
+    const bool is_disk = header.sequence < log_->disk_hole_end_;
+    log_->count_dropped(*state_, {1, header.info.total()},
+                        is_disk ? DropReason::disk : DropReason::damaged);
+    log_->remove_passed();
   }
-  auto file = log_->options_.files->open(path, OpenMode::read_only);
-  if (!file) {
-    if (file.error().kind() == ErrorKind::not_found) return nothing;
-    return std::unexpected(std::move(file).error());
-  }
-  return find_again(**file, limit, sequence, offset);
+  return record;
 }
 
 // It was read before, so it is where it was; one that waited in memory then has come to the disk.
-Result<std::optional<Record>> Reader::find_again(File& file, uint64_t limit, uint64_t sequence,
-                                                 uint64_t offset) const {
+Result<std::optional<Record>> Reader::read_again(uint64_t sequence, uint64_t offset) {
   const std::optional<Record> nothing;
-  if (offset == 0) offset = segment_header_bytes;
-  while (true) {
-    TRY(const auto found, find_record(file, offset, limit));
-    if (!found || found->header.sequence > sequence) return nothing;
-    offset = found->end();
-    if (found->header.sequence < sequence) continue;
-    TRY(auto payload, read_payload(file, *found));
-    if (!payload) return nothing;
-    return Record{found->header, *std::move(payload), found->payload_offset - record_header_bytes};
+  MutexLock lock(log_->mutex_);
+  const bool is_unread =
+      sequence >= state_->progress.next().sequence && sequence < log_->next_sequence_;
+  if (!is_unread && !state_->progress.is_out(sequence)) return nothing;
+  if (!log_->memory_.empty() && sequence >= log_->memory_.front().sequence())
+    return copy_of(log_->memory_[sequence - log_->memory_.front().sequence()].record);
+  const auto after =
+      std::ranges::upper_bound(log_->segments_, sequence, {}, &Log::Segment::first_sequence);
+  if (after == log_->segments_.begin()) return nothing;
+  const Log::Segment segment = *std::prev(after);
+  if (const auto [last, last_offset] = last_sequence_and_offset_; offset == 0) {
+    const bool is_near = segment.first_sequence <= last && last <= sequence;
+    offset = is_near ? last_offset : segment_header_bytes;
   }
+  lock.unlock();
+  auto file = log_->options_.files->open(segment.path, OpenMode::read_only);
+  if (!file && file.error().kind() == ErrorKind::not_found) return nothing;
+  if (!file) return std::unexpected(std::move(file).error());
+  std::optional<FoundRecord> found;
+  do {
+    TRY(found, find_record(**file, found ? found->end() : offset, segment.bytes));
+  } while (found && found->header.sequence < sequence);
+  if (!found || found->header.sequence > sequence) return nothing;
+  TRY(auto payload, read_payload(**file, *found, take_buffer()));
+  if (!payload) return nothing;
+  offset = found->payload_offset - record_header_bytes;
+  lock.lock();
+  last_sequence_and_offset_ = {sequence, offset};
+  return Record{found->header, *std::move(payload), offset};
+}
+
+std::string Reader::in_hand_path(uint64_t sequence) const {
+  return log_->path_of(fmt::format("{:016x}-{:x}{}", checksum(key_), sequence, in_hand_suffix));
+}
+
+// The file has a byte for each process that has taken the record in hand.
+std::optional<uint64_t> Reader::take_in_hand(uint64_t sequence) {
+  if (const MutexLock lock(log_->mutex_); sequence >= log_->first_own_sequence_)
+    return std::nullopt;
+  const auto file = log_->options_.files->open(in_hand_path(sequence), OpenMode::create);
+  if (!file) return std::nullopt;
+  const uint64_t deaths = (*file)->size().value_or(0);
+  (void)(*file)->truncate(deaths + 1);
+  return deaths;
+}
+
+void Reader::release_from_hand(uint64_t sequence) {
+  (void)log_->options_.files->remove(in_hand_path(sequence));
 }
 
 std::optional<Reader::Place> Reader::find_place() {

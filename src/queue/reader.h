@@ -24,8 +24,14 @@ class Reader {
   void release_buffers();
 
   // Returns a record that wasn't acknowledged, whether or not next() has returned it. `offset` is
-  // its position, 0 if that isn't known. Empty if the log has dropped it.
-  Result<std::optional<Record>> again(uint64_t sequence, uint64_t offset);
+  // its position, 0 if that isn't known. Empty if it is lost, which the log has counted then.
+  Result<std::optional<Record>> again(const RecordHeader& header, uint64_t offset);
+
+  // A record of an earlier process may be what ended it. So a file says that the record is in hand
+  // until release_from_hand() is called. Returns how many processes have died with it in hand, or
+  // nothing for a record of this process.
+  std::optional<uint64_t> take_in_hand(uint64_t sequence);
+  void release_from_hand(uint64_t sequence);
 
   // This record is done with; the order does not matter. The cursor follows the oldest that is out.
   void acknowledge(uint64_t sequence);
@@ -64,8 +70,8 @@ class Reader {
   Place find_place_in(const Log::Segment& segment, size_t index) const REQUIRES(log_->mutex_);
   Result<> open_segment(const Place& place);
   Result<std::optional<Record>> read_at(const Place& place);
-  Result<std::optional<Record>> find_again(File& file, uint64_t limit, uint64_t sequence,
-                                           uint64_t offset) const;
+  Result<std::optional<Record>> read_again(uint64_t sequence, uint64_t offset);
+  std::string in_hand_path(uint64_t sequence) const;
   bool hand_out(const RecordHeader& header);
   // Passes over everything before `behind`.
   void skip_to(const Log::Boundary& behind, DropReason reason);
@@ -75,6 +81,8 @@ class Reader {
   std::string key_;
   Mutex spare_mutex_;
   std::vector<std::string> spare_ GUARDED_BY(spare_mutex_);  // The largest is the last one.
+  // The record that was read again last. Those that have no known position are searched from there.
+  std::pair<uint64_t, uint64_t> last_sequence_and_offset_ GUARDED_BY(log_->mutex_) = {0, 0};
   // The segment that is open, and where in it to go on.
   std::unique_ptr<File> file_;
   uint64_t segment_ = 0;

@@ -15,7 +15,7 @@ TEST_CASE("a record can be read by its number until it is acknowledged, in any o
   (*log)->append({}, "one");
   const uint64_t second = (*log)->append({}, "two");
   const auto payload = [&](uint64_t sequence) {
-    const auto record = reader->again(sequence, 0);
+    const auto record = reader->again({.sequence = sequence}, 0);
     REQUIRE(record);
     return *record ? (*record)->payload : "none";
   };

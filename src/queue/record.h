@@ -76,6 +76,8 @@ inline constexpr size_t segment_header_bytes = 80;
 std::array<char, segment_header_bytes> encode_segment_header(const SegmentHeader& header);
 std::optional<SegmentHeader> decode_segment_header(std::string_view bytes);
 
+class Log;
+
 struct Record {
   RecordHeader header;
   std::string payload;
@@ -83,6 +85,7 @@ struct Record {
   // The rest of the payload, if it is shared with the record's source (Log::share).
   std::string_view shared = {};
   std::shared_ptr<std::string> memory = nullptr;  // Keeps `shared` alive.
+  const Log* log = nullptr;  // Tells records of different logs apart; only for comparing.
 };
 
 }  // namespace alloy::queue

@@ -102,7 +102,8 @@ std::vector<std::string> Module::unhealthy_components() const {
   if (present == nullptr) return names;
   for (const Member& member : present->members) {
     const Node& node = *member.node;
-    if (node.is_component() && node.health_state() == HealthState::unhealthy)
+    if (node.is_component() && node.health_state() == HealthState::unhealthy &&
+        !node.has_only_outage())
       names.emplace_back(node.name());
   }
   return names;

@@ -1,10 +1,11 @@
-"""Renames a writer while data waits in its queue. The program reports the folder, and
-`alloy tools storage` lists, sends and deletes it."""
+"""Replaces a writer while data waits in its queue, and lets a backend refuse data. The program reports the
+folders, and `alloy tools storage` lists, shows, sends and deletes them."""
+import json
 import subprocess
 import unittest
 
 from log_sink import LogSink
-from peers import ALLOY, Alloy, Story, eventually
+from peers import ALLOY, Alloy, Story, eventually, http
 
 CONFIG = """
 loki.source.file "app" {{
@@ -19,6 +20,7 @@ local.file "url" {{
 loki.write "{label}" {{
   endpoint {{
     url                = local.file.url.content
+    tenant_id          = "{tenant}"
     batch_wait         = "50ms"
     min_backoff_period = "50ms"
     max_backoff_period = "200ms"
@@ -47,8 +49,8 @@ class UnownedData(Story):
         (self.folder / "url").write_text(self.sink.url)
         (self.folder / "app.log").write_text("\n".join(LINES) + "\n")
 
-    def config(self, label):
-        return CONFIG.format(folder=self.folder, label=label)
+    def config(self, label, tenant=None):
+        return CONFIG.format(folder=self.folder, label=label, tenant=tenant or label)
 
     def start(self, config):
         self.alloy = self.enter(Alloy(self.folder, config, args=["--stability.level=experimental"]))
@@ -79,6 +81,36 @@ class UnownedData(Story):
         self.assertEqual(status, 0, text)
         self.assertEqual(dict(self.sink.lines), dict.fromkeys(LINES, 1))
         self.assertEqual([path.name for path in self.alloy.storage.iterdir() if "old" in path.name or "send" in path.name], [])
+
+    def test_a_renamed_writer_with_the_same_destination_goes_on(self):
+        self.start(self.config("old"))
+        self.assertEqual(self.alloy.reload(self.config("new", tenant="old"))[0], 200)
+        self.sink.status = 204
+        eventually(lambda: not self.sink.missing(LINES), what="the lines to arrive")
+        self.assertEqual(self.sink.repeated(), {})
+        self.assertNotIn("no longer exists", self.alloy.log())
+
+    def test_what_the_backend_refuses_is_not_deleted_by_send(self):
+        self.leave_lines_behind()
+        self.sink.status = 400
+        status, text = self.tool("send", "--through=loki.write.new", "loki.write.old", self.alloy.config_path)
+        self.assertEqual(status, 1, text)
+        self.assertRegex(self.tool("list")[1], r"\| sending/\w+/refused/loki\.write\.new +\| +50 \|")
+
+    def test_refused_lines_are_shown_and_sent_again(self):
+        self.start(self.config("old"))
+        self.sink.status = 400
+        eventually(lambda: self.alloy.metric_sum("loki_write_dropped_entries_total") == 50, what="the refusal")
+        [group] = json.loads(http(self.alloy.url("/api/v1/refused"))[1])["items"]
+        self.assertEqual([group[key] for key in ("component", "tenant", "status", "items")], ["loki.write.old", "old", 400, 50])
+        self.assertIn("line ", group["example"])
+        self.assertRegex(self.tool("show", "refused/loki.write.old")[1], r'(?s)^50 .*tenant +"old".*400.*line \d')
+
+        self.sink.status = 204
+        status, text = self.tool("send", "--through=loki.write.old", "refused/loki.write.old", self.alloy.config_path)
+        self.assertEqual(status, 0, text)
+        self.assertEqual(dict(self.sink.lines), dict.fromkeys(LINES, 1))
+        self.assertEqual(json.loads(http(self.alloy.url("/api/v1/refused"))[1])["total"], 0)
 
     def test_only_what_no_running_component_uses_can_be_deleted(self):
         self.leave_lines_behind()

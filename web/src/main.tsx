@@ -16,6 +16,7 @@ const pages = [
   { key: 'l', path: 'logs', name: 'Logs' },
   { key: 'v', path: 'live', name: 'Live' },
   { key: 's', path: 'cost', name: 'Cost' },
+  { key: 'r', path: 'refused', name: 'Refused' },
   { key: 'c', path: 'configuration', name: 'Configuration' },
   { key: 'n', path: 'clustering', name: 'Cluster' },
   { key: 'm', path: 'manual', name: 'Manual' },
@@ -50,6 +51,7 @@ const Discovery = later(async () => (await import('./pages/discovery')).Discover
 const Logs = later(async () => (await import('./pages/logs')).Logs);
 const Live = later(async () => (await import('./pages/live')).Live);
 const Cost = later(async () => (await import('./pages/cost')).Cost);
+const Refused = later(async () => (await import('./pages/refused')).Refused);
 const Configuration = later(async () => (await import('./pages/configuration')).Configuration);
 const Cluster = later(async () => (await import('./pages/cluster')).Cluster);
 const Manual = later(async () => (await import('./pages/manual')).Manual);
@@ -166,6 +168,8 @@ function Page({ path }: { path: string }) {
       return <Live id="" />;
     case 'cost':
       return <Cost />;
+    case 'refused':
+      return <Refused />;
     case 'configuration':
       return <Configuration />;
     case 'clustering':

@@ -297,4 +297,16 @@ std::string mask_secrets(const syntax::SourcePointer& source, const FindSchema& 
   return syntax::format(syntax::make_source(source->name, *std::move(masked))).value_or("");
 }
 
+NamedTexts masked_sources(const std::vector<syntax::SourcePointer>& local,
+                          const std::vector<syntax::SourcePointer>& remote,
+                          const FindSchema& find_schema) {
+  NamedTexts texts;
+  for (const auto& source : local)
+    texts.emplace_back(source->name.substr(source->name.rfind('/') + 1),
+                       mask_secrets(source, find_schema));
+  for (const auto& source : remote)
+    texts.emplace_back("remote-config/remote.alloy", mask_secrets(source, find_schema));
+  return texts;
+}
+
 }  // namespace alloy::app

@@ -4,6 +4,8 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "schema/fields.h"
 #include "syntax/source.h"
@@ -26,5 +28,11 @@ std::string mask_secrets_in_place(const syntax::SourcePointer& source,
 // The text for the lines around a mistake, which must stay readable even if it can't be parsed. The
 // strings of arguments whose names are those of secrets have stars for their characters.
 std::string mask_for_excerpts(std::string text, const FindSchema& find_schema);
+
+// Returns the names and the masked texts of a program's files, for its support bundle.
+using NamedTexts = std::vector<std::pair<std::string, std::string>>;
+NamedTexts masked_sources(const std::vector<syntax::SourcePointer>& local,
+                          const std::vector<syntax::SourcePointer>& remote,
+                          const FindSchema& find_schema);
 
 }  // namespace alloy::app

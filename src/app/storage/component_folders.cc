@@ -9,6 +9,7 @@
 #include "app/storage_lock.h"
 #include "component/component.h"
 #include "component/registry.h"
+#include "components/shared/outgoing/storage/refused_requests.h"
 #include "queue/inspect.h"
 
 namespace alloy::app {
@@ -20,7 +21,7 @@ namespace fs = std::filesystem;
 bool may_be_module(std::string_view name) {
   if (name.starts_with("import.") || name.starts_with('.')) return false;
   return name.contains('.') || name.starts_with("foreach_") || name == "remotecfg" ||
-         name == sending_folder;
+         name == sending_folder || name == outgoing::refused_folder;
 }
 
 bool is_locked_by_another(const fs::path& folder) {
@@ -61,6 +62,23 @@ std::string_view component_name_of(std::string_view folder) {
   return exists ? name : std::string_view();
 }
 
+bool has_refused_requests(std::string_view folder) {
+  const fs::path path = folder;
+  return std::ranges::count(path, fs::path(outgoing::refused_folder)) > 0;
+}
+
+uint64_t folder_stamp(const std::string& path) {
+  uint64_t stamp = 0;
+  std::error_code problem;
+  for (fs::recursive_directory_iterator entry(path, problem), end; !problem && entry != end;
+       entry.increment(problem)) {
+    std::error_code gone;
+    if (entry->path().filename() != unowned_mark)
+      stamp += static_cast<uint64_t>(entry->last_write_time(gone).time_since_epoch().count());
+  }
+  return stamp;
+}
+
 Result<FolderContents> inspect_folder(const std::string& path) {
   FolderContents contents;
   std::set<std::string> queues;
@@ -74,7 +92,7 @@ Result<FolderContents> inspect_folder(const std::string& path) {
     const fs::path parent = entry->path().parent_path();
     if (queue::is_queue_file_name(name))
       queues.insert(parent);
-    else if (parent.filename() == "held")
+    else if (parent.filename() == "held" || parent.filename() == "unsent")
       ++contents.waiting_items;
     else if (name != unowned_mark)
       contents.has_other_files = true;

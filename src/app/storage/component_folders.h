@@ -16,11 +16,18 @@ inline constexpr std::string_view sending_folder = "sending";
 // A running program leaves this file in the folders that none of its components uses.
 inline constexpr std::string_view unowned_mark = "unowned";
 
-// Returns the paths relative to the storage folder, sorted. They equal the components' global ids.
+// Returns the paths relative to the storage folder, sorted. They equal the components' global ids,
+// with "refused/" before those of refused requests.
 std::vector<std::string> find_component_folders(const std::string& storage_path);
 
 // Returns "loki.write" for "module.a/loki.write.b", or nothing if no such component exists.
 std::string_view component_name_of(std::string_view folder);
+
+// Tells whether the folder has the refused requests of a component in place of its queues.
+bool has_refused_requests(std::string_view folder);
+
+// Returns a number that changes when anything in the folder does. It reads no file.
+uint64_t folder_stamp(const std::string& path);
 
 struct FolderContents {
   uint64_t bytes = 0;

@@ -1,5 +1,5 @@
 // `alloy tools storage`: lists what components have stored, and sends or deletes the data of
-// components that no longer exist.
+// components that no longer exist and the requests that a backend has refused.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -11,7 +11,9 @@
 #include "app/program.h"
 #include "app/storage/component_folders.h"
 #include "app/storage/config_excerpt.h"
+#include "app/storage/refused_folders.h"
 #include "app/storage_lock.h"
+#include "base/time/time_text.h"
 
 namespace alloy::app {
 namespace {
@@ -41,21 +43,46 @@ Result<int> list_folders(const StorageOptions& options, const Invocation& call) 
   for (const std::string& folder : find_component_folders(storage)) {
     TRY(const FolderContents contents, inspect_folder(storage / folder));
     table.add({folder, fmt::format("{}", contents.waiting_items), fmt::format("{}", contents.bytes),
-               is_marked_unowned(storage / folder) ? "gone" : "in use"});
+               has_refused_requests(folder)          ? "refused"
+               : is_marked_unowned(storage / folder) ? "gone"
+                                                     : "in use"});
   }
   call.console.out(table.to_string());
   return 0;
 }
 
+Result<> check_folder_exists(const std::string& storage, const std::string& folder) {
+  TRY(check_storage_exists(storage));
+  if (std::ranges::count(find_component_folders(storage), folder) > 0) return {};
+  return fail(fmt::format("there is no folder {} in {}; `alloy tools storage list` shows them",
+                          folder, storage));
+}
+
+Result<int> show_refused(const StorageOptions& options, const Invocation& call) {
+  const std::string& folder = call.arguments[0];
+  TRY(check_folder_exists(options.run.storage_path, folder));
+  if (!has_refused_requests(folder))
+    return fail(
+        fmt::format("{} has no refused requests; their folders begin with refused/", folder));
+  TRY(const auto groups, group_refused(fs::path(options.run.storage_path) / folder));
+  for (const RefusedGroup& group : groups) {
+    // The texts come from outside, so they must not be able to steer the terminal.
+    const outgoing::RefusedRequest& last = group.last;
+    call.console.out(fmt::format(
+        "{} {} in {} requests, from {} to {}\n  url      {}\n  tenant   {:?}\n  answer   {:?}\n"
+        "  example  {:?}\n",
+        group.items, last.items_name, group.requests, format_rfc3339(group.first_time),
+        format_rfc3339(last.time), last.url, last.tenant, last.answer, last.example));
+  }
+  return 0;
+}
+
 // Makes sure that no running component uses the folder. The lock keeps a program from starting.
 Result<StorageLock> claim_folder(const std::string& storage, const std::string& folder) {
-  TRY(check_storage_exists(storage));
-  if (std::ranges::count(find_component_folders(storage), folder) == 0) {
-    return fail(fmt::format("there is no folder {} in {}; `alloy tools storage list` shows them",
-                            folder, storage));
-  }
+  TRY(check_folder_exists(storage, folder));
   TRY(StorageLock lock, StorageLock::take(storage));
-  if (!lock.is_held() && !is_marked_unowned(fs::path(storage) / folder))
+  if (!lock.is_held() && !has_refused_requests(folder) &&
+      !is_marked_unowned(fs::path(storage) / folder))
     return fail(fmt::format("{} belongs to a component that is running", folder));
   return lock;
 }
@@ -80,8 +107,13 @@ Result<std::string> move_to_own_storage(const fs::path& storage, const std::stri
   fs::create_directory(storage / sending_folder, problem);
   std::string own = storage / sending_folder / "XXXXXX";
   if (!problem && ::mkdtemp(own.data()) == nullptr) problem = {errno, std::generic_category()};
-  if (!problem) fs::rename(storage / folder, fs::path(own) / id, problem);
+  const bool is_refused = has_refused_requests(folder);
+  const fs::path target =
+      is_refused ? fs::path(own) / outgoing::refused_folder / id : fs::path(own) / id;
+  if (!problem) fs::create_directories(target.parent_path(), problem);
+  if (!problem) fs::rename(storage / folder, target, problem);
   if (problem) return fail(fmt::format("move {}: {}", folder, problem.message()));
+  if (is_refused) TRY(queue_refused(target, fs::path(own) / id));
   return (fs::path(sending_folder) / fs::path(own).filename()).string();
 }
 
@@ -105,12 +137,15 @@ Result<int> send_folder(StorageOptions options, const Invocation& call) {
 
   options.run.storage_path = storage / own;
   options.run.listen_address = "127.0.0.1:0";
-  const OneShotRun one_shot_run{.source = std::move(excerpt),
-                                .is_done = [&] { return is_all_sent(options.run.storage_path); }};
+  const OneShotRun one_shot_run{.source = std::move(excerpt), .is_done = [&] {
+                                  return is_all_sent(storage / own / options.through);
+                                }};
   const Result<int> status = run_program(options.run, config_path, call.console, &one_shot_run);
   if (!is_all_sent(options.run.storage_path)) {
     return fail(fmt::format("{}; the data now waits in {}",
-                            status ? "not everything was sent" : status.error().message(), own));
+                            status ? "not everything was sent, or a backend has refused some"
+                                   : status.error().message(),
+                            own));
   }
   TRY(remove_component_folder(storage, own));
   call.console.out(fmt::format("Nothing waits in {} any more; the folder is deleted.\n", folder));
@@ -149,7 +184,12 @@ Command storage_command() {
                           "on the data in\nthe folder. It ends when nothing waits any more.",
            .flags = std::move(send_flags),
            .arguments = {2, 2},
-           .run = [=](const Invocation& call) { return send_folder(*options, call); }}}};
+           .run = [=](const Invocation& call) { return send_folder(*options, call); }},
+          {.use = "show [flags] FOLDER",
+           .summary = "Show why the requests in a folder were refused, with examples",
+           .flags = {path},
+           .arguments = {1, 1},
+           .run = [=](const Invocation& call) { return show_refused(*options, call); }}}};
 }
 
 }  // namespace alloy::app

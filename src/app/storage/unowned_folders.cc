@@ -4,6 +4,7 @@
 #include <fstream>
 
 #include "app/storage/component_folders.h"
+#include "components/shared/outgoing/storage/queue_place.h"
 
 namespace alloy::app {
 namespace {
@@ -11,6 +12,8 @@ namespace {
 constexpr Duration look_interval = 1min;
 // A module that is being loaded, or fetched from a server, has folders before it has components.
 constexpr Duration owner_may_come = 50s;
+// A renamed component takes over its backlog when it begins to run, which is soon after the load.
+constexpr Duration settling_time_max = 5s;
 
 }  // namespace
 
@@ -28,15 +31,23 @@ UnownedFolders::UnownedFolders(Options options)
 
 Task<> UnownedFolders::run(AnyExecutor blocking, StopToken stop) {
   do {
+    const SteadyTime deadline = options_.clock.steady() + settling_time_max;
+    while (!options_.stored.is_settled() && options_.clock.steady() < deadline)
+      if (co_await options_.clock.sleep(20ms, stop) == Wake::stopped) co_return;
     co_await run_blocking(blocking, [this] { look(); });
   } while (co_await loaded_.wait(stop, look_interval) != Wake::stopped);
 }
 
 void UnownedFolders::look() {
   const bool remote_may_come = options_.clock.steady() - started_ < owner_may_come;
+  const std::string refused_prefix = std::string(outgoing::refused_folder) + "/";
   std::map<std::string, Unowned> found;
   uint64_t waiting_items = 0;
   for (const std::string& folder : find_component_folders(options_.storage_path)) {
+    if (folder.starts_with(refused_prefix)) {
+      options_.stored.refused().expire(folder.substr(refused_prefix.size()));
+      continue;
+    }
     if (options_.has_component(folder)) {
       std::error_code ignored;
       std::filesystem::remove(std::filesystem::path(path_of(folder)) / unowned_mark, ignored);
@@ -44,24 +55,23 @@ void UnownedFolders::look() {
     }
     if (remote_may_come && folder.starts_with("remotecfg/")) continue;
     const auto known = unowned_.find(folder);
-    Unowned unowned = known != unowned_.end() ? known->second : report(folder);
-    if (unowned.is_empty && options_.clock.steady() - unowned.since >= owner_may_come) {
-      // The component may have come back and gone again between two looks.
-      unowned = report(folder);
-      if (unowned.is_empty && !options_.has_component(folder) &&
-          remove_component_folder(options_.storage_path, folder))
-        continue;
-    }
+    const bool is_same =
+        known != unowned_.end() && known->second.stamp == folder_stamp(path_of(folder));
+    Unowned unowned = is_same ? known->second : report(folder);
+    if (unowned.is_empty && options_.clock.steady() - unowned.since >= owner_may_come &&
+        !options_.has_component(folder) && remove_component_folder(options_.storage_path, folder))
+      continue;
     waiting_items += unowned.waiting_items;
     found.emplace(folder, unowned);
   }
   unowned_ = std::move(found);
   *waiting_items_ = waiting_items;
+  is_first_look_ = false;
 }
 
 UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
   const std::string path = path_of(folder);
-  Unowned unowned{.since = options_.clock.steady()};
+  Unowned unowned{.since = options_.clock.steady(), .stamp = folder_stamp(path)};
   const auto contents = inspect_folder(path);
   if (!contents) {
     options_.logger.warn("can't tell what is in the folder of a component that no longer exists",
@@ -71,7 +81,9 @@ UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
   unowned.waiting_items = contents->waiting_items;
   unowned.is_empty = contents->is_empty();
   const std::ofstream mark(std::filesystem::path(path) / unowned_mark);
-  if (contents->waiting_items > 0) {
+  // The queue has told about the backlog of a removed destination when it put it here.
+  const bool is_told = folder.contains(outgoing::removed_output_mark) && !is_first_look_;
+  if (contents->waiting_items > 0 && !is_told) {
     options_.logger.warn(
         "data waits in the folder of a component that no longer exists; bring the component back, "
         "or send or delete the data with `alloy tools storage`",

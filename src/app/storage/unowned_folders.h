@@ -1,5 +1,6 @@
 // Looks after the folders of components that were renamed or removed. Data that waits in one is
-// reported, because nobody sends it any more, and an empty one is removed.
+// reported, because nobody sends it any more, and an empty one is removed. Refused requests are
+// deleted here when they are too old.
 #pragma once
 
 #include <atomic>
@@ -13,6 +14,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/task.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::app {
 
@@ -22,6 +24,7 @@ class UnownedFolders {
     std::string storage_path;
     // Tells whether a component with this global id exists. It is called on any thread.
     std::function<bool(const std::string& id)> has_component;
+    outgoing::StoredData& stored;
     Clock& clock;
     Logger logger;
     MetricRegistry& metrics;
@@ -39,6 +42,7 @@ class UnownedFolders {
  private:
   struct Unowned {
     SteadyTime since;
+    uint64_t stamp = 0;  // See folder_stamp().
     uint64_t waiting_items = 0;
     bool is_empty = false;
   };
@@ -52,6 +56,7 @@ class UnownedFolders {
   const std::shared_ptr<std::atomic<uint64_t>> waiting_items_ =
       std::make_shared<std::atomic<uint64_t>>();
   Event loaded_;
+  bool is_first_look_ = true;
   std::map<std::string, Unowned> unowned_;
 };
 

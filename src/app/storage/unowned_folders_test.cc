@@ -18,9 +18,11 @@ struct UnownedFixture {
   std::set<std::string> components;
   ManualClock clock;
   MetricRegistry metrics;
+  outgoing::StoredData stored{{.path = storage}, clock};
   UnownedFolders folders{
       {.storage_path = storage,
        .has_component = [this](const std::string& id) { return components.contains(id); },
+       .stored = stored,
        .clock = clock,
        .logger = Logger(),
        .metrics = metrics}};

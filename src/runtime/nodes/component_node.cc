@@ -300,6 +300,10 @@ void ComponentNode::set_health(HealthState state, std::string message) {
   health_.report(state, hide_url_secrets(std::move(message)), environment_.options.clock.wall());
 }
 
+void ComponentNode::set_outage(std::string message) {
+  health_.report_outage(hide_url_secrets(std::move(message)), environment_.options.clock.wall());
+}
+
 bool ComponentNode::postpones_loss() {
   const bool is_postponed = environment_.tentative.postpone_update(
       join_path(module_id_, id()),

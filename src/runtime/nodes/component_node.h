@@ -38,6 +38,7 @@ class ComponentNode final : public Node, private SingletonHost {
   Health health() const override { return health_.get(); }
   std::vector<Health> health_history() const override { return health_.history(); }
   HealthState health_state() const override { return health_.state(); }
+  bool has_only_outage() const override { return health_.has_only_outage(); }
   void evaluated(const Outcome& outcome, WallTime now) override;
   void started(WallTime now) override;
   void ended(std::string_view error, WallTime now) override;
@@ -63,6 +64,7 @@ class ComponentNode final : public Node, private SingletonHost {
   std::shared_ptr<Instance> instance() const;
   void set_exports(std::shared_ptr<const void> exports) override;
   void set_health(HealthState state, std::string message) override;
+  void set_outage(std::string message) override;
   bool postpones_loss() override;
   bool is_singleton() const override { return is_singleton_; }
 

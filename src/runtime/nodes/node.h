@@ -137,6 +137,7 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual Health health() const { return {}; }
   virtual std::vector<Health> health_history() const { return {}; }
   virtual HealthState health_state() const { return HealthState::unknown; }
+  virtual bool has_only_outage() const { return false; }
   virtual void evaluated(const Outcome&, WallTime) {}
   virtual void started(WallTime) {}
   // `error` is empty if it ended on its own accord or was asked to.

@@ -66,7 +66,23 @@ void NodeHealth::report(HealthState state, std::string message, WallTime now) {
   auto reported = std::make_unique<const Health>(Health{state, std::move(message), now});
   std::lock_guard lock(mutex_);
   reported_ = std::move(reported);
+  is_outage_ = false;
   remember(now);
+}
+
+void NodeHealth::report_outage(std::string message, WallTime now) {
+  auto reported =
+      std::make_unique<const Health>(Health{HealthState::unhealthy, std::move(message), now});
+  std::lock_guard lock(mutex_);
+  reported_ = std::move(reported);
+  is_outage_ = true;
+  remember(now);
+}
+
+bool NodeHealth::has_only_outage() const {
+  std::lock_guard lock(mutex_);
+  return reported_ && is_outage_ &&
+         std::max(run_.state, evaluation_.state) < HealthState::unhealthy;
 }
 
 void NodeHealth::forget_report() {

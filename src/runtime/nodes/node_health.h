@@ -54,12 +54,16 @@ class NodeHealth {
   void switched_off(WallTime now);
   // Stores the health that the node reports.
   void report(HealthState state, std::string message, WallTime now);
+  // Reports that a server outside the program makes the node unhealthy.
+  void report_outage(std::string message, WallTime now);
   // Forgets the reported health, because the node is created again.
   void forget_report();
 
   Health get() const;
   // The state alone, which costs next to nothing.
   HealthState state() const;
+  // Tells whether nothing but an outage is wrong with the node.
+  bool has_only_outage() const;
   // Its last changes since it was first in trouble, oldest first.
   std::vector<Health> history() const;
 
@@ -82,6 +86,7 @@ class NodeHealth {
   Report run_;
   Report evaluation_;
   std::unique_ptr<const Health> reported_;
+  bool is_outage_ = false;                        // Is about reported_.
   std::unique_ptr<std::vector<Health>> history_;  // Most components never need one.
 };
 

@@ -43,10 +43,20 @@ ServerResponse not_ready() {
   return plain_text(503, "Alloy is not ready.\nThe configuration is still being loaded.\n");
 }
 
-// Names the kinds of unhealthy components of the root module, as often as they occur.
-ServerResponse health(const ComponentDirectory* directory) {
+// Names the kinds of unhealthy components of the root module, as often as they occur. Probes
+// restart the program on this answer, which helps against no outage of a server, so these count
+// only with
+// `?all`.
+ServerResponse health(const ComponentDirectory* directory, const ServerRequest& request) {
   std::vector<std::string> unhealthy;
-  if (directory != nullptr) unhealthy = directory->unhealthy_components();
+  if (directory != nullptr && !query_parameter(request.query, "all")) {
+    unhealthy = directory->unhealthy_components();
+  } else if (directory != nullptr) {
+    for (ComponentInfo& component :
+         directory->list_components("").value_or(std::vector<ComponentInfo>()))
+      if (component.health.state == HealthState::unhealthy)
+        unhealthy.push_back(std::move(component.name));
+  }
   if (unhealthy.empty()) return plain_text(200, "All Alloy components are healthy.\n");
   return net::text_response(500,
                             fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
@@ -152,7 +162,8 @@ void HttpService::State::add_routes() {
   router.add("/-/ready", [this](ServerRequest) {
     return ready(is_ready ? plain_text(200, "Alloy is ready.\n") : not_ready());
   });
-  router.add("/-/healthy", [this](ServerRequest) { return ready(health(directory)); });
+  router.add("/-/healthy",
+             [this](const ServerRequest& request) { return ready(health(directory, request)); });
   router.add("/-/reload", [this](ServerRequest) { return reload(); }, {"GET", "POST"});
   router.add("/-/support",
              [this](ServerRequest request) {

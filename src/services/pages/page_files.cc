@@ -27,9 +27,9 @@ constexpr std::string_view no_pages =
 
 // The pages with a path of their own, and those that are followed by a component or a page of the
 // manual.
-constexpr std::array pages = {"",     "graph",     "targets",       "discovery",
-                              "logs", "live",      "configuration", "clustering",
-                              "cost", "remotecfg", "manual"};
+constexpr std::array pages = {"",     "graph",   "targets",       "discovery",
+                              "logs", "live",    "configuration", "clustering",
+                              "cost", "refused", "remotecfg",     "manual"};
 constexpr std::array pages_of_one = {"component/", "remotecfg/component/", "graph/", "debug/",
                                      "manual/"};
 

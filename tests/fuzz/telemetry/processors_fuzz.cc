@@ -77,11 +77,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const auto signal = static_cast<otlp::Signal>(data[0] % otlp::signal_count);
   const std::string_view encoded(reinterpret_cast<const char*>(data + 1), size - 1);
-  // The file in which a refused batch waits gives back what was put in, and survives any content.
+  // Earlier releases kept refused batches in such files.
   (void)otelcol::decode_unsent(encoded);
-  const auto stored =
-      otelcol::decode_unsent(otelcol::encode_unsent({.encoded = std::string(encoded)}));
-  if (!stored || stored->encoded != encoded) std::abort();
   const auto items = otlp::check_and_count(signal, encoded);
   if (!items || *items == 0) return 0;
   for (const auto& setup : processors_fuzz::setups) {

@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "components/shared/outgoing/storage/destination.h"
+#include "components/shared/outgoing/storage/refused_requests.h"
 #include "queue/log.h"
 #include "queue/memory_file_system.h"
 #include "queue/open_batch.h"
@@ -74,9 +76,21 @@ bool finish(std::span<const char> bytes, RecordInfo&, std::string& payload) {
   return true;
 }
 
+// The names of readers and the refused requests are stored in such files.
+void read_stored_text(const std::string& text) {
+  (void)outgoing::decode_refused(text);
+  for (const std::string& key : {text, "destinations 0\n\t" + text}) {
+    (void)outgoing::describe_reader(key);
+    const outgoing::NextOutput same{key, {}};
+    ASSERT(
+        !outgoing::find_heirs({&key, 1}, {&same, 1}, outgoing::Inheritance::same_owner)[0].empty());
+  }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  read_stored_text({reinterpret_cast<const char*>(data), size});
   MemoryFileSystem files;
   copy_filled(files);
   bool raw = size > 1 && data[0] == 0xff;

@@ -86,8 +86,10 @@ struct EndpointArguments {
 };
 
 struct WalArguments {
+  static constexpr Duration max_segment_age_default = 1h;  // In Grafana Alloy.
+
   bool enabled = false;
-  Duration max_segment_age = 1h;
+  std::optional<Duration> max_segment_age;
   Duration min_read_frequency = 250ms;
   Duration max_read_frequency = 1s;
   Duration drain_timeout = 15s;
@@ -99,7 +101,8 @@ struct WalArguments {
             "enabled",
             "Whether the settings in this block apply. The queue is on disk in any case."),
         optional<&T::max_segment_age>("max_segment_age",
-                                      "Maximum age of unsent data; older data is dropped."),
+                                      "Age at which unsent data is dropped while its endpoint is "
+                                      "down. By default, it is kept."),
         optional<&T::min_read_frequency>("min_read_frequency",
                                          "Minimum time between two reads of the log.")
             .ignored("Data is sent as soon as it is written."),

@@ -17,7 +17,7 @@ struct EncodingSettings {
   Duration batch_wait = 1s;      // A request that is not full is sent after this time.
   size_t streams_max = 0;        // In a request; 0: no limit.
   size_t lanes = 0;              // Requests that are independent of each other; 0: see LaneChoice.
-  // The maximum size of the compressed data in the queue; 0 means as much as the disk allows.
+  // The maximum size of the compressed data in the queue; 0 means the queue's share of the disk.
   uint64_t capacity_bytes = 0;
   // If this isn't empty, a full queue drops new entries instead of holding up their source. Such an
   // endpoint has its own queue, and this names the endpoint.

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "components/loki/write/lane_choice.h"
-#include "components/loki/write/request.h"
 #include "components/shared/tenant_name.h"
 #include "net/url.h"
 
@@ -52,9 +51,11 @@ EncodingSettings settings_of(const EndpointArguments& endpoint, const Arguments&
 Result<EndpointPlan> plan_endpoint(const EndpointArguments& endpoint, const Arguments& arguments,
                                    const Identity& identity, AnyExecutor executor) {
   TRY(const auto url, net::parse_url(endpoint.url));
-  EndpointPlan plan{.identity = {.name = endpoint.name, .url = endpoint.url},
+  EndpointPlan plan{.identity = outgoing::EndpointIdentity::of(endpoint.name, endpoint.url,
+                                                               endpoint.headers, endpoint.http),
                     .host = url.host,
                     .settings = settings_of(endpoint, arguments)};
+  plan.identity.destination.add_header(tenant_header, endpoint.tenant_id);
   auto destination = std::make_shared<outgoing::Destination>();
   auto client =
       net::HttpClient::create(std::move(executor), endpoint.http.options(identity.user_agent));
@@ -95,8 +96,8 @@ std::string_view EndpointObserver::prepare(const queue::Record& record,
   return request.body;
 }
 
-std::string_view EndpointObserver::tenant(const queue::Record& record) const {
-  return parse_record(record.payload).tenant;
+std::string EndpointObserver::tenant(const queue::Record& record) const {
+  return std::string(parse_record(record.payload).tenant);
 }
 
 // Older versions queued requests of tenants that no header can name.

@@ -8,8 +8,9 @@
 #include "components/loki/write/arguments.h"
 #include "components/loki/write/encoding_settings.h"
 #include "components/loki/write/endpoint_metrics.h"
+#include "components/loki/write/request.h"
+#include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/http_destination.h"
-#include "components/shared/outgoing/queue_store.h"
 #include "services/identity.h"
 
 namespace alloy::loki::write {
@@ -32,7 +33,8 @@ class EndpointObserver final : public outgoing::HttpObserver {
       : metrics_(std::move(metrics)), clock_(clock), logger_(std::move(logger)) {}
 
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
-  std::string_view tenant(const queue::Record& record) const override;
+  std::string tenant(const queue::Record& record) const override;
+  std::string example(const queue::Record& record) const override { return first_entry_of(record); }
   bool drop_outdated(queue::Record& record) override;
   std::vector<queue::Record> halve(const queue::Record& record,
                                    const std::shared_ptr<void>& progress) const override;

@@ -36,16 +36,13 @@ void Outbox::set_members(std::vector<Member> members) {
   members_ = std::move(members);
 }
 
-bool Outbox::is_full() const {
+bool Outbox::is_full(Admit admit) const {
   const std::lock_guard lock(mutex());
-  const queue::LogLimits limits = log()->limits();
-  // Below the size at which the log would drop its oldest segments.
-  const uint64_t bytes_max = settings_.capacity_bytes > 0
-                                 ? settings_.capacity_bytes
-                                 : limits.bytes_max - 2 * limits.segment_bytes;
-  const uint64_t memory_max = limits.memory_bytes_max / 2;
-  const bool is_memory_full = log()->bytes_in_memory() >= memory_max;
-  const uint64_t pending_max = is_memory_full ? std::min(bytes_max, memory_max) : bytes_max;
+  const bool has_capacity = settings_.capacity_bytes > 0 && admit != Admit::beyond_size;
+  uint64_t pending_max = has_capacity ? settings_.capacity_bytes : UINT64_MAX;
+  const uint64_t memory_max = log()->limits().memory_bytes_max / 2;
+  if (log()->bytes_in_memory() >= memory_max) pending_max = std::min(pending_max, memory_max);
+  if (pending_max == UINT64_MAX) return false;
   return !members_.empty() && std::ranges::all_of(members_, [&](const Member& member) {
     return log()->reader_stats(member.key).pending[bytes_count] >= pending_max;
   });

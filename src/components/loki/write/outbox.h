@@ -30,9 +30,9 @@ class Outbox final : public outgoing::Outbox {
   // From any thread. When it returns, the batch survives the process, or its delivery is kept until
   // it does.
   void receive(const LogBatch& batch);
-  // Tells whether the queue of each endpoint is full. While the disk refuses data, the limit for
-  // memory applies instead.
-  bool is_full() const;
+  // Tells whether each endpoint has reached its capacity. While the disk refuses data, the limit
+  // for memory applies too.
+  bool is_full(Admit admit = Admit::within_size) const;
 
   // The endpoints that send what goes in here: the names of their readers, and who counts.
   struct Member {

@@ -21,13 +21,14 @@ struct Fixture {
   ManualClock clock;
   MetricRegistry registry;
   EncodingSettings settings;
+  queue::LogLimits limits;
   std::shared_ptr<queue::Log> log;
   std::shared_ptr<Outbox> outbox;
   std::shared_ptr<EndpointMetrics> metrics =
       std::make_shared<EndpointMetrics>(registry, clock, "host");
 
   void open() {
-    log = *queue::Log::open({.folder = "q", .files = &files, .clock = &clock});
+    log = *queue::Log::open({.folder = "q", .limits = limits, .files = &files, .clock = &clock});
     queue::recover_open_batches(*log, files, {}, finish_open_request);
     log->add_reader("e");
     outbox = std::make_shared<Outbox>(
@@ -402,8 +403,8 @@ TEST_CASE_FIXTURE(Fixture, "a disk with room for records but for no more files i
 }
 
 TEST_CASE_FIXTURE(Fixture, "while the disk is full, the queue is full when its memory is") {
+  limits.memory_bytes_max = 1000;
   open();
-  log->set_limits({.memory_bytes_max = 1000});
   files.bytes_max = files.used();
   receive({{a, "1"}});
   outbox->seal();

@@ -40,15 +40,10 @@ struct QueueMetrics::State {
 
 void QueueMetrics::State::collect(Collection& out) const {
   if (!subject.store) return;
-  uint64_t bytes = 0;
-  for (const auto& log : subject.store->logs()) {
-    bytes += log->stats().bytes;
-  }
+  const uint64_t bytes = subject.store->bytes();
   out.add("loki_write_queue_bytes", "Size of the queues on disk.", MetricType::gauge, of(bytes));
   for (const Endpoint& endpoint : subject.endpoints) {
-    uint64_t pending = 0;
-    for (const auto& log : subject.store->queues_of(endpoint.key))
-      pending += log->reader_stats(endpoint.key).pending[entries_count];
+    const uint64_t pending = subject.store->waiting_for(endpoint.key).pending[entries_count];
     out.add("loki_write_queue_pending_entries",
             "Entries in finished requests that wait for the endpoint or are on their way.",
             MetricType::gauge, of(pending), {{"id", endpoint.id}}, flow::waiting(flow::logs));

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/metrics.h"
-#include "components/shared/outgoing/queue_store.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 
 namespace alloy::loki::write {
 

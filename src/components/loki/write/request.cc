@@ -85,6 +85,21 @@ bool finish_open_request(std::span<const char> bytes, queue::RecordInfo& info,
   return true;
 }
 
+std::string first_entry_of(const queue::Record& record) {
+  constexpr uint32_t line_field = 2;
+  const std::string_view body = parse_record(record.payload).body;
+  std::string request;
+  if (!snappy::Uncompress(body.data(), body.size(), &request)) return {};
+  std::string_view rest = request;
+  const auto stream = wire::take_loki_stream(rest);
+  if (!stream) return {};
+  ProtobufReader entries(stream->entries);
+  std::string text(stream->labels);
+  for (ProtobufReader fields(entries.next() ? entries.bytes() : ""); fields.next();)
+    if (fields.field() == line_field) text.append(" ").append(fields.bytes());
+  return text;
+}
+
 std::vector<queue::Record> halve_request(const queue::Record& record) {
   const RequestRecord whole = parse_record(record.payload);
   const size_t entries = record.header.info.counts[entries_count];

@@ -30,6 +30,9 @@ bool finish_open_request(std::span<const char> bytes, queue::RecordInfo& info,
 // Returns two requests with half of the entries each, in order; none if there is only one entry.
 std::vector<queue::Record> halve_request(const queue::Record& record);
 
+// Returns the labels and the line of the first entry, for people to read.
+std::string first_entry_of(const queue::Record& record);
+
 // Entries of one stream that stand together; the same stream may have several pieces.
 struct StreamPiece {
   uint32_t stream;  // Its number in the request.

@@ -18,10 +18,7 @@
 namespace alloy::loki::write {
 namespace {
 
-// The default maximum age of unsent data.
-constexpr Duration age_max_default = 24h;
-
-struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, LogBatch, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
 };
 using EndpointSet = outgoing::EndpointSet<Endpoint>;
@@ -30,7 +27,6 @@ class Write final : public ComponentWith<Arguments, Exports>,
                     private outgoing::EndpointSetOwner<Endpoint> {
  public:
   explicit Write(Options options);
-  ~Write() override { writer_input_->close(); }
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return endpoint_set_.run(stop); }
@@ -98,20 +94,15 @@ Write::Write(Options options)
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),
-      endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_) {}
+      endpoint_set_(*this, *writer_input_, this->options(), sending_, finish_open_request) {}
 
 Result<> Write::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
   const WalArguments wal = arguments.wal.value_or(WalArguments());
-  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
-                                .age_max = wal.enabled ? wal.max_segment_age : age_max_default,
-                                .clock = clock(),
-                                .logger = logger(),
-                                .finish = finish_open_request}));
+  TRY(endpoint_set_.update(std::move(plans)));
+  endpoint_set_.set_age_max(wal.enabled ? wal.max_segment_age : std::nullopt);
   endpoint_set_.set_drain_time(drain_time_of(arguments));
-  const auto updated = endpoint_set_.update(std::move(plans));
   show_queues(wal.enabled);
-  TRY(updated);
   writer_input_->cost().set_tenancies(tenancies_of(arguments));
   set_exports({.receiver = writer_input_});
   return {};
@@ -154,6 +145,8 @@ Result<std::vector<EndpointPlan>> Write::plan(const Arguments& arguments) const 
 
 // Grafana Alloy sends these with all requests, but shows them only beside other headers.
 void Write::fill_in(Arguments& arguments) const {
+  if (arguments.wal && arguments.wal->max_segment_age == WalArguments::max_segment_age_default)
+    arguments.wal->max_segment_age.reset();
   for (EndpointArguments& endpoint : arguments.endpoints)
     if (endpoint.queue && endpoint.queue->has_defaults()) endpoint.queue.reset();
   for (EndpointArguments& endpoint : arguments.endpoints) endpoint.url = shown_url(endpoint.url);
@@ -200,7 +193,7 @@ std::shared_ptr<Outbox> Write::make_outbox(const EndpointPlan& plan,
 void Write::share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) {
   std::vector<Outbox::Member> members;
   for (const Endpoint* endpoint : endpoints)
-    members.push_back({endpoint->plan.identity.key(), endpoint->metrics, endpoint->sender});
+    members.push_back({endpoint->key, endpoint->metrics, endpoint->sender});
   outbox.set_members(std::move(members));
 }
 
@@ -213,12 +206,10 @@ void Write::show_queues(bool as_wal) {
   QueueMetrics::Subject subject{.store = endpoint_set_.store(), .shows_wal = as_wal};
   for (const auto& endpoint : endpoint_set_.endpoints()) {
     const outgoing::EndpointIdentity& identity = endpoint->plan.identity;
-    const std::string key = identity.key();
+    const std::string& name = identity.destination.name;
+    const std::string hash = fmt::format("{:016x}", queue::checksum(identity.released_key()));
     const std::string copy = identity.copy > 0 ? fmt::format("-{}", identity.copy) : "";
-    subject.endpoints.push_back(
-        {.id = identity.name.empty() ? fmt::format("{:016x}", queue::checksum(key)).substr(0, 6)
-                                     : identity.name + copy,
-         .key = key});
+    subject.endpoints.push_back({name.empty() ? hash.substr(0, 6) : name + copy, endpoint->key});
   }
   queue_metrics_.set(std::move(subject));
 }

@@ -15,10 +15,13 @@ Result<> WriterInput::take(const LogBatch& batch) {
           .add();
       return fail(name() + " waits for memory", ErrorKind::full);
     }
-    const bool is_full = std::ranges::all_of(outboxes, [](const auto& outbox) {
-      return outbox->settings().drops_for.empty() && outbox->is_full();
-    });
+    const Admit wanted = batch.delivery ? batch.delivery->admit() : Admit::within_size;
+    const auto drops = [](const auto& outbox) { return !outbox->settings().drops_for.empty(); };
+    const bool is_full = std::ranges::all_of(
+        outboxes, [&](const auto& outbox) { return !drops(outbox) && outbox->is_full(wanted); });
     if (is_full) return fail("the queue of " + name() + " is full", ErrorKind::full);
+    using enum outgoing::DurableQueue::Source;
+    TRY(admit(batch, std::ranges::all_of(outboxes, drops) ? cannot_wait : can_wait));
     for (const auto& outbox : outboxes) outbox->receive(batch);
     cost_.count(batch);
     received_.add(static_cast<double>(batch.entries.size()));

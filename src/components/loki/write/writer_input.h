@@ -25,9 +25,7 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox> {
   CostMeter::Writer& cost() { return cost_; }
 
  private:
-  // Refuses as long as every queue is full: one that still takes entries is not held up by the
-  // others, which then drop their oldest. Refuses as well while memory is full, so that the sources
-  // wait: a batch that is refused comes again.
+  // Refuses while the queue or the memory is full, so that the sources wait.
   Result<> take(const LogBatch& batch) override;
 
   MemoryBudget* memory_;  // Null: never full.

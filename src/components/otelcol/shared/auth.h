@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/task.h"
+#include "components/shared/outgoing/storage/destination.h"
 #include "net/http/http_message.h"
 #include "schema/fields.h"
 #include "signals/otlp/batch.h"
@@ -38,6 +39,8 @@ class AuthHandler {
   // Tells whether its credentials require an encrypted gRPC connection.
   virtual bool needs_transport_security() const { return false; }
 
+  // Adds the tenant and the account for which a client's data is sent.
+  virtual void identify(outgoing::DestinationIdentity&) const {}
   // Adds credentials to the headers of a request.
   virtual Task<Result<>> authorize(net::Headers&, OutgoingRequest, StopToken) {
     co_return fail("not a client authenticator");

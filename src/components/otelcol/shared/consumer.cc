@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/branch_number.h"
-#include "components/otelcol/shared/queue_hint.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
@@ -104,9 +104,12 @@ std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept) {
 // `next` is a pointer to something with receive().
 template <class Next>
 Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken stop,
-                                       std::shared_ptr<void>* kept, std::function<void()> taken) {
+                                       std::shared_ptr<void>* kept, std::function<void()> taken,
+                                       Admit admit) {
   std::shared_ptr<Handover> handover = begin_handover(kept);
   batch.delivery = handover->delivery;
+  if (batch.is_stored) batch.delivery->mark_stored();
+  if (admit != Admit::within_size) batch.delivery->set_admit(admit);
   if (auto received = next->receive(batch); !received) {
     const Error& error = received.error();
     const bool is_permanent = error.kind() == ErrorKind::invalid;
@@ -142,7 +145,8 @@ std::string enum_error(DebugLevel, std::string_view text) {
 }
 
 Outputs::Outputs(const Options& options)
-    : channel_(options.services.find<LiveDebugging>(), options.global_id()) {}
+    : channel_(options.services.find<LiveDebugging>(), options.global_id()),
+      stored_(options.services.find<outgoing::StoredData>()) {}
 
 void Outputs::set(const OutputArguments& arguments) {
   // In the order of otlp::Signal. The former ones are let go of without the lock.
@@ -153,39 +157,43 @@ void Outputs::set(const OutputArguments& arguments) {
     former[i] = std::exchange(consumers_[i], as_branches(consumers[i], consumers_[i]));
     fanouts_[i].set_receivers(consumers_[i]);
   }
+  if (stored_ != nullptr && arguments != OutputArguments()) stored_->note_new_destinations();
 }
 
 Result<> Outputs::receive(const otlp::Batch& batch) {
   show(batch);
-  const auto index = static_cast<size_t>(batch.signal);
-  Fanout<otlp::Batch>& next = fanouts_[index];
-  auto taken = next.receive(batch);
-  if (taken || taken.error().kind() != ErrorKind::full || !batch.is_stored || !batch.delivery)
-    return taken;
-  // The source would keep this batch and all later ones on disk, although other outputs can take
-  // them. So they wait at the output that is full instead.
-  MutexLock lock(mutex_);
-  const bool has_other = std::ranges::any_of(consumers_[index], [&](const ConsumerPointer& each) {
-    return batch.delivery->is_taken_by(&next, each.get());
-  });
-  lock.unlock();
-  return has_other ? next.receive(with_hint(batch, QueueHint::overflow)) : taken;
+  return fanouts_[static_cast<size_t>(batch.signal)].receive(batch);
 }
 
 void Outputs::show(const otlp::Batch& batch) const {
   if (channel_.is_watched()) publish(channel_, batch);
 }
 
-otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
+std::vector<ConsumerPointer> Outputs::next_of(otlp::Signal signal) const {
   MutexLock lock(mutex_);
-  const std::vector<ConsumerPointer> consumers = consumers_[static_cast<size_t>(signal)];
+  std::vector<ConsumerPointer> consumers = consumers_[static_cast<size_t>(signal)];
   lock.unlock();
+  for (ConsumerPointer& consumer : consumers)
+    if (const auto* const branch = dynamic_cast<const BranchConsumer*>(consumer.get()))
+      consumer = branch->next();
+  return consumers;
+}
+
+otlp::ClientKeys Outputs::client_keys(otlp::Signal signal) const {
   otlp::ClientKeys keys;
-  for (const ConsumerPointer& consumer : consumers) {
-    const auto* const branch = dynamic_cast<const BranchConsumer*>(consumer.get());
-    keys.add(otlp::client_keys_of(branch != nullptr ? branch->next() : consumer));
-  }
+  for (const ConsumerPointer& consumer : next_of(signal)) keys.add(otlp::client_keys_of(consumer));
   return keys;
+}
+
+outgoing::OutputIdentity Outputs::destinations(otlp::Signal signal) const {
+  outgoing::OutputIdentity all;
+  for (size_t i = 0; i < otlp::signal_count; ++i) {
+    const auto made = static_cast<otlp::Signal>(i);
+    if (made != signal && has(signal)) continue;
+    for (const ConsumerPointer& consumer : next_of(made))
+      std::ranges::move(destinations_of(*consumer, made), std::back_inserter(all));
+  }
+  return all;
 }
 
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {
@@ -200,13 +208,15 @@ void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {
 }
 
 Task<std::optional<Refusal>> deliver(Outputs& outputs, otlp::Batch batch, StopToken stop,
-                                     std::shared_ptr<void>* kept) {
-  return hand_over(&outputs, std::move(batch), std::move(stop), kept, nullptr);
+                                     std::shared_ptr<void>* kept, Admit admit) {
+  return hand_over(&outputs, std::move(batch), std::move(stop), kept, nullptr, admit);
 }
 
 Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch, StopToken stop,
-                                     std::shared_ptr<void>* kept, std::function<void()> taken) {
-  return hand_over(std::move(consumer), std::move(batch), std::move(stop), kept, std::move(taken));
+                                     std::shared_ptr<void>* kept, std::function<void()> taken,
+                                     Admit admit) {
+  return hand_over(std::move(consumer), std::move(batch), std::move(stop), kept, std::move(taken),
+                   admit);
 }
 
 }  // namespace alloy::otelcol

@@ -9,10 +9,15 @@
 
 #include "base/mutex.h"
 #include "component/component.h"
+#include "components/otelcol/shared/destinations.h"
 #include "schema/fields.h"
 #include "services/live_debugging.h"
 #include "signals/otlp/client_keys.h"
 #include "signals/otlp/consumer.h"
+
+namespace alloy::outgoing {
+class StoredData;
+}
 
 namespace alloy::otelcol {
 
@@ -81,14 +86,19 @@ class Outputs {
   void show(const otlp::Batch& batch) const;
   // Returns what the next components use of the sender's identity at present.
   otlp::ClientKeys client_keys(otlp::Signal signal) const;
+  // Returns where the next components lead at present. A connector makes another signal than it
+  // gets.
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const;
 
  private:
+  std::vector<ConsumerPointer> next_of(otlp::Signal signal) const;
   const Fanout<otlp::Batch>& fanout(otlp::Signal signal) const {
     return fanouts_[static_cast<size_t>(signal)];
   }
 
   std::array<Fanout<otlp::Batch>, otlp::signal_count> fanouts_;
   LiveDebugging::Channel channel_;
+  outgoing::StoredData* const stored_;  // May be null.
   mutable Mutex mutex_;
   std::array<std::vector<ConsumerPointer>, otlp::signal_count> consumers_ GUARDED_BY(mutex_);
 };
@@ -100,9 +110,11 @@ void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch);
 // tries again passes the same `kept` each time: then it only goes to receivers that haven't taken
 // it.
 Task<std::optional<Refusal>> deliver(Outputs& outputs, otlp::Batch batch, StopToken stop,
-                                     std::shared_ptr<void>* kept = nullptr);
+                                     std::shared_ptr<void>* kept = nullptr,
+                                     Admit admit = Admit::within_size);
 // The same for one consumer. `taken` is called as soon as it has taken the batch.
 Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch, StopToken stop,
-                                     std::shared_ptr<void>* kept, std::function<void()> taken);
+                                     std::shared_ptr<void>* kept, std::function<void()> taken,
+                                     Admit admit = Admit::within_size);
 
 }  // namespace alloy::otelcol

@@ -206,7 +206,11 @@ net::ServerResponse WriteHandler::store(const wire::WriteRequest& request,
   // 1.0 knows no answer for a part of a request, except for series that are no series.
   if (!is_v2 && out.is_out_of_bounds) return net::text_response(400, out.first_problem);
   // Also when nothing is left, as Grafana Alloy does: who looks at prometheus.echo sees that.
-  if (const auto passed = fanout_.receive(out.batch()); !passed) {
+  MetricBatch batch = out.batch();
+  // The client keeps what is refused, so no queue has to delete anything for it.
+  batch.delivery = Delivery::create({});
+  batch.delivery->mark_stored();
+  if (const auto passed = fanout_.receive(batch); !passed) {
     logger_.error("Error while storing the remote write request", {{"err", passed.error()}});
     return net::text_response(500, list_errors(passed.error().message()));
   }

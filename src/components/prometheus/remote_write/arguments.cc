@@ -122,7 +122,7 @@ Result<> WalArguments::validate() const {
   if (truncate_frequency <= 0s) {
     return fail("truncate_frequency must not be 0", ErrorKind::invalid);
   }
-  if (max_keepalive_time <= min_keepalive_time) {
+  if (max_keepalive_time.value_or(max_keepalive_time_default) <= min_keepalive_time) {
     return fail("min_keepalive_time must be smaller than max_keepalive_time", ErrorKind::invalid);
   }
   return {};

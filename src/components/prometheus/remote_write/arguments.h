@@ -250,9 +250,11 @@ struct EndpointArguments {
 };
 
 struct WalArguments {
+  static constexpr Duration max_keepalive_time_default = 8h;  // In Grafana Alloy.
+
   Duration truncate_frequency = 2h;
   Duration min_keepalive_time = 5min;
-  Duration max_keepalive_time = 8h;
+  std::optional<Duration> max_keepalive_time;
 
   static constexpr auto schema() {
     using T = WalArguments;
@@ -260,8 +262,9 @@ struct WalArguments {
                                                    "How often to check the age of unsent data."),
                   optional<&T::min_keepalive_time>(
                       "min_keepalive_time", "Minimum age at which unsent data may be dropped."),
-                  optional<&T::max_keepalive_time>(
-                      "max_keepalive_time", "Maximum age of unsent data; older data is dropped."));
+                  optional<&T::max_keepalive_time>("max_keepalive_time",
+                                                   "Age at which unsent data is dropped while its "
+                                                   "endpoint is down. By default, it is kept."));
   }
   Result<> validate() const;
 };

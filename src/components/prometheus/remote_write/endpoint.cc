@@ -59,6 +59,23 @@ Result<Preparations> make_preparations(const EndpointArguments& a, Executor& exe
   return preparations;
 }
 
+outgoing::EndpointIdentity identity_of(const EndpointArguments& a) {
+  auto identity = outgoing::EndpointIdentity::of(a.name, a.url, a.headers, a.http);
+  outgoing::DestinationIdentity& destination = identity.destination;
+  if (a.tenant) destination.add_header(tenant_header_default, a.tenant->fallback);
+  if (a.sigv4) {
+    destination.add_account(a.sigv4->role_arn);
+    destination.add_secret(a.sigv4->access_key + a.sigv4->profile);
+  }
+  if (const auto& azure = a.azuread) {
+    if (azure->managed_identity) destination.add_account(azure->managed_identity->client_id);
+    if (azure->workload_identity) destination.add_account(azure->workload_identity->client_id);
+    if (azure->oauth) destination.add_account(azure->oauth->client_id);
+  }
+  if (a.google_iam) destination.add_secret(a.google_iam->credentials_file);
+  return identity;
+}
+
 net::Headers headers_of(const EndpointArguments& a, const Identity& identity) {
   const Protocol protocol = a.protobuf_message == protocol_2 ? Protocol::v2 : Protocol::v1;
   net::Headers headers = {{"Content-Encoding", "snappy"}, {"User-Agent", identity.user_agent}};
@@ -91,7 +108,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
         fmt::format("cannot parse remote_write url {:?}: {}", a.url, url.error().message()));
   EndpointPlan plan;
   plan.queue = a.queue_or_default();
-  plan.identity = {.name = a.name, .url = a.url};
+  plan.identity = identity_of(a);
   plan.remote_name =
       a.name.empty() ? fmt::format("{:016x}", queue::checksum(a.url)).substr(0, 6) : a.name;
   plan.settings.protocol = a.protobuf_message == protocol_2 ? Protocol::v2 : Protocol::v1;
@@ -124,19 +141,19 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& a,
   const auto most = static_cast<size_t>(std::max<int64_t>(plan.queue.max_shards, 1));
   const auto least =
       std::min(most, static_cast<size_t>(std::max<int64_t>(plan.queue.min_shards, 1)));
-  destination->concurrency = {.min = least, .usual = least, .max = most};
+  destination->concurrency = {.usual = least, .max = most};
   TRY(destination->preparations, make_preparations(a, executor, clock, identity.user_agent));
   plan.destination = std::move(destination);
   return plan;
 }
 
 void EndpointView::set(std::shared_ptr<Outbox> outbox, std::shared_ptr<outgoing::QueueStore> store,
-                       const EndpointPlan& plan) {
+                       std::string key, QueueArguments queue) {
   const Outbox::Dropped total = dropped();
   const std::lock_guard lock(mutex_);
-  queue_ = plan.queue;
+  queue_ = queue;
   store_ = std::move(store);
-  key_ = plan.identity.key();
+  key_ = std::move(key);
   if (outbox == outbox_) return;
   before_ = total;
   at_joining_ = outbox->dropped();
@@ -156,10 +173,7 @@ Outbox::Dropped EndpointView::dropped() const {
 
 queue::Counts EndpointView::pending() const {
   const std::lock_guard lock(mutex_);
-  queue::Counts sum = {};
-  if (!store_) return sum;
-  for (const auto& log : store_->queues_of(key_)) sum = sum + log->reader_stats(key_).pending;
-  return sum;
+  return store_ ? store_->waiting_for(key_).pending : queue::Counts{};
 }
 
 double EndpointView::newest_timestamp_seconds() const {

@@ -11,8 +11,9 @@
 #include "components/prometheus/remote_write/encoding/encoding_settings.h"
 #include "components/prometheus/remote_write/endpoint_metrics.h"
 #include "components/prometheus/remote_write/outbox.h"
+#include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/http_destination.h"
-#include "components/shared/outgoing/queue_store.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 #include "services/identity.h"
 
 namespace alloy::prometheus::remote_write {
@@ -40,7 +41,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& arguments,
 class EndpointView {
  public:
   void set(std::shared_ptr<Outbox> outbox, std::shared_ptr<outgoing::QueueStore> store,
-           const EndpointPlan& plan);
+           std::string key, QueueArguments queue);
   // Waiting or on their way.
   queue::Counts pending() const;
   // Returns the total for all outboxes since the endpoint began.

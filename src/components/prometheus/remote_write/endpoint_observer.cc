@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <charconv>
 
+#include <fmt/format.h>
+
 #include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "components/prometheus/remote_write/series_hashes.h"
+#include "wire/remote_write.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -49,8 +52,25 @@ std::string_view EndpointObserver::prepare(const queue::Record& record,
   return envelope.request;
 }
 
-std::string_view EndpointObserver::tenant(const queue::Record& record) const {
-  return open_envelope(record.payload, record.header.info).tenant;
+std::string EndpointObserver::tenant(const queue::Record& record) const {
+  return std::string(open_envelope(record.payload, record.header.info).tenant);
+}
+
+std::string EndpointObserver::example(const queue::Record& record) const {
+  const queue::RecordInfo& info = record.header.info;
+  const auto message = unpack(open_envelope(record.payload, info).request);
+  using enum wire::RemoteWriteProtocol;
+  wire::WriteRequest request;
+  if (!message || !request.parse(*message, protocol_of(info) == Protocol::v2 ? v2 : v1) ||
+      request.series().empty())
+    return {};
+  const wire::WriteRequest::Series& series = request.series().front();
+  std::string text;
+  for (const Label& label : request.labels(series.labels))
+    text += fmt::format("{}{}={:?}", text.empty() ? "" : ", ", label.name, label.value);
+  const auto samples = request.samples(series);
+  if (samples.empty()) return fmt::format("{{{}}}", text);
+  return fmt::format("{{{}}} {} {}", text, samples.front().value, samples.front().timestamp_ms);
 }
 
 std::vector<uint64_t> EndpointObserver::order_keys(const queue::Record& record,
@@ -92,7 +112,8 @@ outgoing::Review EndpointObserver::review(queue::Record& record, const net::Resp
     }
     return {Verdict::again, {}};
   }
-  const bool is_partial = response.status / 100 == 4 && response.status != 429;
+  const bool is_partial =
+      outgoing::answer_for_status(response.status).verdict == outgoing::Answer::Verdict::refused;
   if (!response.is_success() && !is_partial) return {};
   // It says what it took; the rest is lost.
   const queue::Counts total = info.total();

@@ -18,7 +18,8 @@ class EndpointObserver final : public outgoing::HttpObserver {
                    Logger logger);
 
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
-  std::string_view tenant(const queue::Record& record) const override;
+  std::string tenant(const queue::Record& record) const override;
+  std::string example(const queue::Record& record) const override;
   std::vector<uint64_t> order_keys(const queue::Record& record,
                                    std::string& scratch) const override;
   bool drop_outdated(queue::Record& record) override;

@@ -6,7 +6,7 @@
 
 #include "base/metrics.h"
 #include "components/prometheus/remote_write/writer_input.h"
-#include "components/shared/outgoing/queue_store.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 
 namespace alloy::prometheus::remote_write {
 

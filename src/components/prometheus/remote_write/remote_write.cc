@@ -21,7 +21,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, MetricBatch, Outbox> {
   std::shared_ptr<EndpointView> view = std::make_shared<EndpointView>();
   std::shared_ptr<EndpointMetrics> metrics;
 };
@@ -30,7 +30,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
                           private outgoing::EndpointSetOwner<Endpoint> {
  public:
   explicit RemoteWrite(Options options);
-  ~RemoteWrite() override { writer_input_->close(); }
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
@@ -53,7 +52,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   }
 
   Task<> sweep_series(StopToken stop);
-  Result<> open_store(const WalArguments& wal);
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
 
   SeriesStore& series_;
@@ -91,7 +89,7 @@ RemoteWrite::RemoteWrite(Options options)
       cost_(std::make_shared<CostMeter::Writer>(this->options().services.find<CostMeter>())),
       queue_metrics_(this->options().metrics, writer_input_),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
-      endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_.any()) {
+      endpoint_set_(*this, *writer_input_, this->options(), sending_.any(), finish_open_request) {
   writer_input_->set_observer(
       [live = LiveMetrics(this->options(), series_), cost = cost_](const MetricBatch& batch) {
         live.show(batch);
@@ -129,26 +127,16 @@ Task<> RemoteWrite::sweep_series(StopToken stop) {
 
 Result<> RemoteWrite::update(Arguments arguments) {
   TRY(auto plans, plan(arguments));
-  TRY(open_store(arguments.wal));
+  const bool is_first = endpoint_set_.store() == nullptr;
+  const SteadyTime begin = clock().steady();
   TRY(endpoint_set_.update(std::move(plans)));
+  const std::chrono::duration<double> took = clock().steady() - begin;
+  if (is_first) queue_metrics_.set_store(endpoint_set_.store(), took.count());
+  wal_ = arguments.wal;
+  endpoint_set_.set_age_max(wal_.max_keepalive_time);
   cost_->set_tenancies(tenancies_of(arguments));
   housekeep();
   set_exports({.receiver = writer_input_});
-  return {};
-}
-
-Result<> RemoteWrite::open_store(const WalArguments& wal) {
-  wal_ = wal;
-  const bool is_first = endpoint_set_.store() == nullptr;
-  const SteadyTime begin = clock().steady();
-  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
-                                .age_max = wal.max_keepalive_time,
-                                .clock = clock(),
-                                .logger = logger(),
-                                .finish = finish_open_request}));
-  const Duration took = clock().steady() - begin;
-  if (is_first)
-    queue_metrics_.set_store(endpoint_set_.store(), std::chrono::duration<double>(took).count());
   return {};
 }
 
@@ -199,12 +187,14 @@ std::shared_ptr<Outbox> RemoteWrite::make_outbox(const EndpointPlan& plan,
 }
 
 void RemoteWrite::observe(Endpoint& endpoint) {
-  endpoint.view->set(endpoint.outbox, endpoint_set_.store(), endpoint.plan);
+  endpoint.view->set(endpoint.outbox, endpoint_set_.store(), endpoint.key, endpoint.plan.queue);
   endpoint.plan.destination->observer = std::make_shared<EndpointObserver>(
       endpoint.metrics, endpoint.plan, clock(), logger_of(endpoint.plan));
 }
 
 void RemoteWrite::fill_in(Arguments& arguments) const {
+  if (arguments.wal.max_keepalive_time == WalArguments::max_keepalive_time_default)
+    arguments.wal.max_keepalive_time.reset();
   const auto* identity = options().services.find<Identity>();
   if (identity == nullptr || identity->uid.empty()) return;
   for (EndpointArguments& endpoint : arguments.endpoints) {

@@ -47,6 +47,8 @@ WriterInput::WriterInput(std::string name, SeriesStore& store, MetricRegistry& o
       counters_(own, program) {}
 
 Result<> WriterInput::take(const MetricBatch& batch) {
+  using enum outgoing::DurableQueue::Source;
+  TRY(admit(batch, batch.delivery ? can_wait : cannot_wait));
   if (observer_) observer_(batch);
   NewsFilter::Copies copies;
   MetricBatch news = news_.filter(batch, copies);

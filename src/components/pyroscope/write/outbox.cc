@@ -94,11 +94,8 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
 
 bool Outbox::is_full() const {
   const std::lock_guard lock(mutex_);
-  const queue::LogLimits limits = log_->limits();
-  // Below the size at which the log would drop its oldest segments.
-  uint64_t pending_max = limits.bytes_max - std::min(limits.bytes_max, 2 * limits.segment_bytes);
-  const uint64_t memory_max = limits.memory_bytes_max / 2;
-  if (log_->bytes_in_memory() >= memory_max) pending_max = std::min(pending_max, memory_max);
+  const uint64_t pending_max = log_->limits().memory_bytes_max / 2;
+  if (log_->bytes_in_memory() < pending_max) return false;
   return !endpoints_.empty() && std::ranges::all_of(endpoints_, [&](const std::string& key) {
     return log_->reader_stats(key).pending[bytes_count] >= pending_max;
   });

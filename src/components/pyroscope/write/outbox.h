@@ -32,7 +32,7 @@ class Outbox {
   // whether the endpoints took them, if they soon answer. Fails if they are too large for the
   // queue.
   Result<> receive(const ProfileBatch& batch);
-  // Tells whether the queue of each endpoint is full.
+  // Tells whether the disk refuses data, and the memory that stands in for it is full.
   bool is_full() const;
 
   // The names of the readers that send what goes in here.

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/connect_error.h"
 #include "net/http/client/retry_after.h"
@@ -43,6 +44,19 @@ std::string make_trace_ids() {
 std::vector<queue::Record> EndpointObserver::halve(const queue::Record& record,
                                                    const std::shared_ptr<void>&) const {
   return halve_push(record.header.info, profile_in(record));
+}
+
+std::string EndpointObserver::example(const queue::Record& record) const {
+  const OutgoingProfile profile = profile_in(record);
+  if (profile.is_ingest) return std::string(profile.query);
+  // The first field of a PushRequest is a series, whose first fields are its labels.
+  ProtobufReader series(profile.body);
+  std::string text;
+  for (ProtobufReader label(series.next() ? series.bytes() : "");
+       label.next() && label.field() == 1;)
+    for (ProtobufReader part(label.bytes()); part.next();)
+      text.append(part.field() == 1 ? (text.empty() ? "" : ", ") : "=").append(part.bytes());
+  return text;
 }
 
 void EndpointObserver::on_attempt(const queue::Record& record, int, double seconds) {
@@ -121,14 +135,12 @@ Task<Answer> PushTransport::send(Attempt attempt, StopToken stop) const {
 }
 
 Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallTime now) const {
-  Answer answer{.verdict = Verdict::refused, .status = response.status};
-  answer.is_too_large = response.status == 413;
-  bool is_retried = false;
+  Answer answer = outgoing::answer_for_status(response.status);
+  bool is_retried = answer.verdict == Verdict::try_again;
   if (is_ingest) {
     if (response.status == 200) return {.verdict = Verdict::delivered, .status = 200};
     answer.error = fmt::format("server returned HTTP status {}", response.status_line);
-    is_retried = response.status == 408 || response.status >= 500 ||
-                 (response.status == 429 && retry_on_429);
+    is_retried = response.status == 429 ? retry_on_429 : is_retried || response.status == 408;
   } else {
     const std::string_view type = response.headers.get("Content-Type");
     if (response.status == 200 && type.starts_with(push_type))
@@ -139,12 +151,12 @@ Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallT
           fmt::format("invalid content-type: \"{}\"; expecting \"{}\"", type, push_type);
     answer.error = error.to_string();
     // As in Grafana Alloy, the setting is about what Pyroscope itself says.
-    is_retried = may_pass(error.code) && (error.code != "resource_exhausted" || retry_on_429);
+    is_retried =
+        error.code == "resource_exhausted" ? retry_on_429 : is_retried || may_pass(error.code);
     // A proxy's 413 has no code of Connect. The same request would never get through.
     if (response.status == 413) is_retried = false;
   }
-  if (!is_retried) return answer;
-  answer.verdict = Verdict::try_again;
+  answer.verdict = is_retried ? Verdict::try_again : Verdict::refused;
   answer.wait = net::parse_retry_after(response.headers.get("Retry-After"), now);
   return answer;
 }

@@ -23,6 +23,7 @@ class EndpointObserver final : public outgoing::SendObserver {
 
   std::vector<queue::Record> halve(const queue::Record& record,
                                    const std::shared_ptr<void>& progress) const override;
+  std::string example(const queue::Record& record) const override;
   void on_attempt(const queue::Record& record, int status, double seconds) override;
   void on_sent(const queue::Record& record) override;
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;

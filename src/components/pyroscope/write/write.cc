@@ -20,8 +20,6 @@
 namespace alloy::pyroscope::write {
 namespace {
 
-// The maximum age of unsent profiles.
-constexpr Duration age_max = 24h;
 // About as long as the default number of attempts takes.
 constexpr Duration trial_max = 5min;
 
@@ -44,7 +42,7 @@ struct EndpointPlan {
   Duration upload_timeout;
 };
 
-struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, Outbox> {
+struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, ProfileBatch, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
 };
 using EndpointSet = outgoing::EndpointSet<Endpoint>;
@@ -94,6 +92,7 @@ class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
       const bool is_full =
           std::ranges::any_of(outboxes, [](const auto& o) { return o->is_full(); });
       if (is_full) return fail("the queue of " + name() + " is full", ErrorKind::full);
+      TRY(admit(batch, outgoing::DurableQueue::Source::can_wait));
       for (const auto& outbox : outboxes) TRY(outbox->receive(batch));
       received_.add(static_cast<double>(batch.profiles.size()));
       return {};
@@ -116,8 +115,7 @@ class Write final : public ComponentWith<Arguments, Exports>,
         writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
                                                     this->options().metrics)),
         sending_(profiles_executor(this->options().services, this->options().executor).any()),
-        endpoint_set_(*this, writer_input_->outboxes(), this->options(), sending_) {}
-  ~Write() override { writer_input_->close(); }
+        endpoint_set_(*this, *writer_input_, this->options(), sending_, finish_nothing) {}
 
   Result<> update(Arguments arguments) override;
   Task<> run(StopToken stop) override { return endpoint_set_.run(std::move(stop)); }
@@ -192,12 +190,6 @@ Result<> Write::update(Arguments arguments) {
     next.identity.copy = outgoing::count_copies(plans, next.identity);
     plans.push_back(std::move(next));
   }
-  TRY(endpoint_set_.open_store({.folder = options().data_path + "/queue",
-                                .age_max = age_max,
-                                .clock = clock(),
-                                .logger = logger(),
-                                .finish = finish_nothing}));
-  show_pending();
   std::optional<DebugInfoEndpoint> first;
   if (!plans.empty()) {
     const PushTransport& transport = *plans.front().destination;
@@ -208,6 +200,7 @@ Result<> Write::update(Arguments arguments) {
   }
   writer_input_->set_debug_info_endpoint(std::move(first));
   TRY(endpoint_set_.update(std::move(plans)));
+  show_pending();
   set_exports({.receiver = writer_input_});
   return {};
 }
@@ -215,7 +208,8 @@ Result<> Write::update(Arguments arguments) {
 Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
                                  const Arguments& arguments) const {
   TRY(const auto url, net::parse_url(endpoint.url));
-  EndpointPlan plan{.identity = {.name = endpoint.name, .url = endpoint.url},
+  EndpointPlan plan{.identity = outgoing::EndpointIdentity::of(endpoint.name, endpoint.url,
+                                                               endpoint.headers, endpoint.http),
                     .settings = {.external_labels = arguments.external_labels},
                     .destination = std::make_shared<PushTransport>(),
                     .upload_timeout = endpoint.debug_info_upload_timeout};
@@ -234,9 +228,8 @@ Result<EndpointPlan> Write::plan(const EndpointArguments& endpoint,
   transport.backoff_min = std::max<Duration>(endpoint.min_backoff_period, 1ms);
   transport.backoff_max = std::max(endpoint.max_backoff_period, transport.backoff_min);
   transport.concurrency = {.usual = Outbox::requests_usual, .max = 4 * Outbox::requests_usual};
+  transport.trial_max = trial_max;
   if (endpoint.max_backoff_retries == EndpointArguments::retries_default) {
-    transport.trial_max = trial_max;
-    transport.spares_outages = true;
     if (endpoint.max_backoff_period == EndpointArguments().max_backoff_period)
       transport.backoff_slows_at = 2s;
   } else {
@@ -263,7 +256,7 @@ void Write::adopt(Endpoint& endpoint, EndpointPlan plan) {
 
 void Write::share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) {
   std::vector<std::string> keys;
-  for (const Endpoint* endpoint : endpoints) keys.push_back(endpoint->plan.identity.key());
+  for (const Endpoint* endpoint : endpoints) keys.push_back(endpoint->key);
   outbox.set_endpoints(std::move(keys));
 }
 

@@ -65,7 +65,7 @@ Task<> LeaseCandidate::run(StopToken stop) {
       options_.host.set_health(HealthState::healthy,
                                *won ? "holds the Lease" : "another process holds the Lease");
     } else {
-      options_.host.set_health(HealthState::unhealthy, won.error().message());
+      options_.host.set_outage(won.error().message());
     }
     co_await clock_.sleep(time_left(settings->retry_period), stop);
     if (held_until_ && clock_.steady() >= *held_until_) set_held(std::nullopt);

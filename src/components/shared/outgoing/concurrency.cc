@@ -26,7 +26,7 @@ double Concurrency::Round::rate() const {
 }
 
 void Concurrency::set_range(ConcurrencyRange range) {
-  ASSERT(1 <= range.min && range.min <= range.usual && range.usual <= range.max);
+  ASSERT(1 <= range.usual && range.usual <= range.max);
   if (std::exchange(range_, range) != range) change_to(range.usual);
 }
 
@@ -56,11 +56,8 @@ void Concurrency::end_round(const Round& round, SteadyTime now, uint64_t waiting
     rest_ = last_rest_ = 0;
     const double in_use = seconds_in(round.time);
     const double half = seconds_in(now - round.begun_at) * static_cast<double>(limit_) / 2;
-    if (limit_ < range_->usual) {
-      change_to(std::min(2 * limit_, range_->usual));
-    } else if (limit_ > range_->usual && in_use <= half * load_max) {
+    if (limit_ > range_->usual && in_use <= half * load_max)
       change_to(std::max(limit_ / 2, range_->usual));
-    }
     return;
   }
   const bool has_slowed = round.answer_time() > before * 3 / 2;
@@ -99,8 +96,8 @@ void Concurrency::try_next(const Round& round) {
   const size_t fitting = bytes_max / std::max<size_t>(round.bytes / round.answers, 1);
   const size_t most = std::clamp(fitting, range_->usual, range_->max);
   if (limit_ > most) return change_to(most);
-  const size_t next = tries_more_ ? std::min(2 * limit_, most)
-                                  : std::max(limit_ / 2, std::min(limit_, range_->usual));
+  const size_t next =
+      tries_more_ ? std::min(2 * limit_, most) : std::max(limit_ / 2, range_->usual);
   if (next == limit_) {
     tries_more_ = !tries_more_;
     return rest();
@@ -110,16 +107,14 @@ void Concurrency::try_next(const Round& round) {
   trial_ = before;
 }
 
-void Concurrency::failed(const Attempt& attempt, Failure failure) {
+void Concurrency::failed(const Attempt& attempt) {
   if (attempt.period != period_) return;
-  // Other failures may be about single requests, which must not take the last slots.
-  const size_t least = failure == Failure::rate_limit ? range_->min : range_->usual;
   // If the endpoint fails without having got more, it is down, and its backlog should leave soon.
   const bool was_too_much = trial_ && tries_more_;
   if (!was_too_much) last_rest_ = 0;
   tries_more_ = true;
-  change_to(std::max(limit_ / 2, std::min(limit_, least)));
-  if (was_too_much || failure == Failure::rate_limit) rest();
+  change_to(std::max(limit_ / 2, range_->usual));
+  if (was_too_much) rest();
 }
 
 void Concurrency::rest() {

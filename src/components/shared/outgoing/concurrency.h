@@ -37,9 +37,8 @@ class Concurrency {
   }
   // `waiting` is the number of requests that haven't begun.
   void delivered(const Attempt& attempt, SteadyTime now, uint64_t waiting);
-  // The endpoint has asked for less (429), or has failed in another way that may pass.
-  enum class Failure : unsigned char { rate_limit, other };
-  void failed(const Attempt& attempt, Failure failure);
+  // The endpoint has failed in a way that may pass. A rate limit is left to the Schedule.
+  void failed(const Attempt& attempt);
 
  private:
   // The sums over some deliveries with the same limit.

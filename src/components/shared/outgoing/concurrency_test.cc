@@ -31,8 +31,7 @@ struct EndpointModel {
       const auto answer = answers.extract(answers.begin());
       const auto& [attempt, is_taken] = answer.mapped();
       now = answer.key();
-      is_taken ? concurrency.delivered(attempt, now, waiting)
-               : concurrency.failed(attempt, failure);
+      is_taken ? concurrency.delivered(attempt, now, waiting) : concurrency.failed(attempt);
       ++(is_taken ? period.rate : period.failed_share);
       period.under_way += static_cast<double>(attempt.under_way);
       period.most_under_way = std::max(period.most_under_way, attempt.under_way);
@@ -58,7 +57,6 @@ struct EndpointModel {
   Duration work = 1ms;
   std::vector<SteadyTime> free_at = std::vector<SteadyTime>(100);  // For each worker.
   size_t taken_max = SIZE_MAX;                                     // Further requests fail.
-  Concurrency::Failure failure = Concurrency::Failure::other;
   size_t demand = SIZE_MAX;  // The requests that the sender has at a time.
   uint64_t waiting = 1'000'000;
   size_t bytes = 100'000;
@@ -99,15 +97,12 @@ TEST_CASE("an endpoint that becomes slow gets fewer requests, but enough for its
 }
 
 TEST_CASE("an endpoint that refuses too many requests at once seldom has to") {
-  for (const auto failure : {Concurrency::Failure::rate_limit, Concurrency::Failure::other}) {
-    EndpointModel model(1);
-    model.taken_max = 6;
-    model.failure = failure;
-    model.run(20s);
-    const auto later = model.run(60s);
-    CHECK(later.failed_share < 0.05);
-    CHECK(later.rate > 3 / 0.081);
-  }
+  EndpointModel model(1);
+  model.taken_max = 6;
+  model.run(20s);
+  const auto later = model.run(60s);
+  CHECK(later.failed_share < 0.05);
+  CHECK(later.rate > 3 / 0.081);
 }
 
 TEST_CASE("an endpoint that comes back gets one request at first, and soon many") {
@@ -121,17 +116,10 @@ TEST_CASE("an endpoint that comes back gets one request at first, and soon many"
   CHECK(model.run(2s).most_under_way == 50);
 }
 
-TEST_CASE("only a rate limit lowers the number below the usual one") {
-  EndpointModel model(1, {.min = 2, .usual = 10, .max = 64});
+TEST_CASE("failures never lower the number below the usual one") {
+  EndpointModel model(1, {.usual = 10, .max = 64});
   model.taken_max = 0;
   model.run(2s);
-  CHECK(model.concurrency.limit() == 10);
-  model.failure = Concurrency::Failure::rate_limit;
-  model.run(2s);
-  CHECK(model.concurrency.limit() == 2);
-  model.taken_max = SIZE_MAX;
-  model.waiting = 0;
-  model.run(5s);
   CHECK(model.concurrency.limit() == 10);
 }
 

@@ -19,6 +19,18 @@ std::string first_line(std::string_view body) {
 
 }  // namespace
 
+Answer answer_for_status(int status) {
+  const bool is_about_tenant = status == 401 || status == 403 || status == 404 || status == 429;
+  const bool may_pass = is_about_tenant || status == 407 || status / 100 == 5;
+  // Firewalls answer 403 for what they find in a request, and servers 500 if it makes them fail.
+  return {.verdict = may_pass ? Verdict::try_again : Verdict::refused,
+          .is_limited = status == 429,
+          .status = status,
+          .is_too_large = status == 413,
+          .is_about_tenant = is_about_tenant,
+          .may_be_about_request = status == 403 || status == 500};
+}
+
 Result<> check_not_diverted(const net::Response& response) {
   // A server may also take the data and then redirect to an empty confirmation.
   if (response.body_lost_at == 0 || (response.is_success() && response.body.empty())) return {};
@@ -67,16 +79,11 @@ Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
 
 Answer Destination::judge(const net::Response& response, WallTime now) const {
   if (response.is_success()) return {.verdict = Verdict::delivered, .status = response.status};
-  Answer answer{.verdict = Verdict::refused,
-                .status = response.status,
-                .error = fmt::format("server returned HTTP status {}: {}", response.status_line,
-                                     first_line(response.body))};
-  answer.is_too_large = response.status == 413;
-  answer.is_limited = response.status == 429 && retry_on_429;
-  if (response.status / 100 == 5 || answer.is_limited) {
-    answer.verdict = Verdict::try_again;
-    answer.wait = net::parse_retry_after(response.headers.get("Retry-After"), now);
-  }
+  Answer answer = answer_for_status(response.status);
+  answer.error = fmt::format("server returned HTTP status {}: {}", response.status_line,
+                             first_line(response.body));
+  if (answer.is_limited && !retry_on_429) answer.verdict = Verdict::refused;
+  answer.wait = net::parse_retry_after(response.headers.get("Retry-After"), now);
   return answer;
 }
 

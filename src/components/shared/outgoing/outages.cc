@@ -7,9 +7,11 @@
 namespace alloy::outgoing {
 
 std::shared_ptr<Outages> Outages::of(const Options& component) {
-  const auto report = [&host = component.host](std::string problem) {
-    problem.empty() ? host.set_health(HealthState::healthy, "all endpoints take data")
-                    : host.set_health(HealthState::unhealthy, std::move(problem));
+  const auto report = [&host = component.host](const Report& state) {
+    if (state.problem.empty())
+      return host.set_health(HealthState::healthy, "all endpoints take data");
+    state.is_own_fault ? host.set_health(HealthState::unhealthy, state.problem)
+                       : host.set_outage(state.problem);
   };
   return std::make_shared<Outages>(report, component.logger);
 }
@@ -31,6 +33,7 @@ void Outages::failed(const void* endpoint, std::string_view url, std::string_vie
 
 void Outages::broken(const void* part, std::string problem) {
   const MutexLock lock(mutex_);
+  outages_[part].is_own_fault = true;
   if (std::exchange(outages_[part].problem, problem) == problem) return;
   logger_.error(problem);
   report();
@@ -46,13 +49,14 @@ void Outages::ended(const void* endpoint) {
 }
 
 void Outages::report() {
-  std::string problems;
+  Report all;
   for (const auto& [endpoint, outage] : outages_) {
     if (outage.problem.empty()) continue;
-    if (!problems.empty()) problems += "; ";
-    problems += outage.problem;
+    if (!all.problem.empty()) all.problem += "; ";
+    all.problem += outage.problem;
+    all.is_own_fault |= outage.is_own_fault;
   }
-  report_(std::move(problems));
+  report_(all);
 }
 
 }  // namespace alloy::outgoing

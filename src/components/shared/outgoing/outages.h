@@ -20,15 +20,18 @@ class Outages {
   // Shorter ones are everyday life: restarts, a lost packet, a moment of too much.
   static constexpr Duration report_delay = 1min;
 
-  // `report` gets what is wrong, "" once all endpoints take data again. From any thread, never two
-  // at a time.
-  explicit Outages(std::function<void(std::string problem)> report, Logger logger = {})
+  struct Report {
+    std::string problem;        // Empty once all endpoints take data again.
+    bool is_own_fault = false;  // The cause is inside the program, such as its disk.
+  };
+  // `report` is called from any thread, never twice at a time.
+  explicit Outages(std::function<void(const Report&)> report, Logger logger = {})
       : report_(std::move(report)), logger_(std::move(logger)) {}
   // Reports to the health and the log of a component.
   static std::shared_ptr<Outages> of(const Options& component);
 
-  // An attempt has failed. `endpoint` tells endpoints apart. `waiting` is the amount of data, if it
-  // is known: "12 spans".
+  // The endpoint takes nothing. `endpoint` tells endpoints apart. `waiting` is the amount of data,
+  // if it is known: "12 spans".
   void failed(const void* endpoint, std::string_view url, std::string_view error, SteadyTime now,
               std::string_view waiting = {});
   // Reports at once a problem that won't pass by itself, until ended() is called.
@@ -41,10 +44,11 @@ class Outages {
     SteadyTime begin;
     std::string problem;  // Empty while it is short.
     std::string waiting = {};
+    bool is_own_fault = false;
   };
   void report() REQUIRES(mutex_);
 
-  const std::function<void(std::string problem)> report_;
+  const std::function<void(const Report&)> report_;
   const Logger logger_;
   Mutex mutex_;
   std::map<const void*, Outage> outages_ GUARDED_BY(mutex_);

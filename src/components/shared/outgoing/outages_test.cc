@@ -9,7 +9,7 @@ namespace {
 
 TEST_CASE("an endpoint that takes nothing for a minute is told of once, and when it is over") {
   std::vector<std::string> reports;
-  Outages outages([&](std::string problem) { reports.push_back(std::move(problem)); });
+  Outages outages([&](const Outages::Report& report) { reports.push_back(report.problem); });
   const int one = 0;
   const int two = 0;
   const SteadyTime start = SteadyTime() + 1h;
@@ -36,7 +36,7 @@ TEST_CASE("an endpoint that takes nothing for a minute is told of once, and when
 
 TEST_CASE("an outage that ends in time is nobody's business, and the next one begins anew") {
   std::vector<std::string> reports;
-  Outages outages([&](std::string problem) { reports.push_back(std::move(problem)); });
+  Outages outages([&](const Outages::Report& report) { reports.push_back(report.problem); });
   const int one = 0;
   const SteadyTime start = SteadyTime() + 1h;
   outages.failed(&one, "http://one", "refused", start);

@@ -59,6 +59,8 @@ class Outbox {
     }
     full_.work();
     prepare_spare();
+    // The file of an open request may be anything after a loss of power, but a log isn't.
+    if (options_.log->is_synced()) seal();
   }
 
   // All that follows is called within take().

@@ -1,17 +1,16 @@
 // A record on its way to an endpoint, from the moment that a sender has read it.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "base/error.h"
+#include "components/shared/outgoing/retries.h"
 #include "queue/reader.h"
 
 namespace alloy::outgoing {
 
-// One of the queues that a sender reads. Guarded by the sender's mutex.
+// One of the logs that a sender reads. Guarded by the sender's mutex.
 struct SentQueue {
   std::shared_ptr<queue::Log> log;
   std::shared_ptr<queue::Reader> reader;  // Null until it is read.
@@ -19,52 +18,47 @@ struct SentQueue {
   std::array<queue::Counts, queue::drop_reasons> counted_drops = {};
 };
 
-// While it waits, it belongs to RequestOrder; from then on, to the task that sends it.
+// While it waits, it belongs to the Schedule; during an attempt, to the task that makes it.
 class Request {
  public:
-  enum class State : unsigned char {
-    waiting,    // For the requests before it, and then for a slot.
-    sending,    // An attempt is under way.
-    pausing,    // Between two attempts, in its slot.
-    set_aside,  // Between two attempts, while others use its slot.
-    settled,    // Delivered or given up, and counted.
-  };
-
-  State state() const { return state_; }
-  bool has_slot() const { return state_ == State::sending || state_ == State::pausing; }
-  void become(State next) {
-    ASSERT(state_ != State::settled && next != State::waiting);
-    ASSERT(next == State::sending || has_slot());
-    state_ = next;
-  }
-  // Frees the payload, unless the queue doesn't have it in this form. It is read again.
+  // Frees the payload, unless the log doesn't have it in this form. It is read again.
   void unload() {
-    if (!source || is_halved) return;
+    if (!source || is_changed) return;
     std::string().swap(record.payload);  // An assignment would keep the buffer.
     record.shared = {};
     record.memory.reset();
     is_loaded = false;
   }
 
-  std::shared_ptr<SentQueue> source;  // Null if it is in no queue.
+  uint64_t number = 0;                // Older requests have lower ones.
+  std::shared_ptr<SentQueue> source;  // Null if it is in no log.
   std::shared_ptr<queue::Reader> reader;
-  queue::Record record;  // The part that is sent next, if it was halved.
-  std::deque<queue::Record> later_parts;
-  bool is_halved = false;
+  queue::Record record;                    // The part that is sent next, if it was halved.
+  std::vector<queue::Record> later_parts;  // The next one is the last.
+  bool is_changed = false;                 // It was halved, or the transport has rewritten it.
   bool is_loaded = true;
+  queue::Counts unqueued_counts = {};  // Those of the whole, if it is in no log.
   std::string tenant;
   bool is_ordered = false;
   std::vector<uint64_t> order_keys;  // See SendObserver::order_keys().
-  bool is_in_line = false;           // Later requests may have to wait for it.
-  bool is_repeated = false;          // It has failed after later ones were let through.
-  std::shared_ptr<void> progress;    // See Transport::Attempt.
+  bool is_in_order = false;          // Later requests may have to wait for it.
+
+  // The following are about the present part.
+  Retries retries;
+  uint64_t attempts = 0;
+  int limits = 0;                                 // The answers in a row that named a rate limit.
+  std::shared_ptr<void> progress;                 // See Transport::Attempt.
+  std::weak_ptr<const Transport> last_transport;  // The one that `progress` belongs to.
 
  private:
   friend class RequestOrder;
-  bool is_read_ahead_ = false;       // It waits in the line of a tenant that isn't limited.
-  size_t awaited_ = 0;               // The number of things that it waits for in its line.
-  std::vector<Request*> followers_;  // Those that wait for it; their line owns them.
-  State state_ = State::waiting;
+  friend class Schedule;
+  size_t awaited_ = 0;               // The number of things that it waits for in the order.
+  std::vector<Request*> followers_;  // Those that wait for it; the order owns them.
+  SteadyTime retry_at_;
+  uint64_t deliveries_seen_ = 0;  // Those of its tenant, when it failed the last time.
+  bool is_pause_binding_ = false;
+  bool is_probe_ = false;
 };
 using RequestPointer = std::shared_ptr<Request>;
 

@@ -3,35 +3,57 @@
 #include <doctest/doctest.h>
 
 namespace alloy::outgoing {
+namespace {
 
-TEST_CASE("a record is given up only after the endpoint took others for long enough") {
-  const RetryPolicy policy{
-      .backoff_min = 10s, .backoff_max = 10s, .trial_max = 1min, .spares_outages = true};
-  SteadyTime now = SteadyTime() + 1h;
-  SteadyTime delivered_at = SteadyTime();
-  Retries retries(now);
-  const auto fail_for = [&](Duration time) {
+struct RetriesFixture {
+  // Returns false if the request is given up within this time.
+  bool survives(Duration time, Retries::Others others, const Answer& answer = {}) {
     for (const SteadyTime end = now + time; now < end;) {
       now += 10s;
-      if (!retries.next({}, policy, now, delivered_at)) return false;
+      if (!retries.next(answer, policy, now, others)) return false;
     }
     return true;
-  };
-  CHECK(fail_for(1h));
+  }
+
+  RetryPolicy policy{.backoff_min = 10s, .backoff_max = 10s, .trial_max = 1min};
+  SteadyTime now = SteadyTime() + 1h;
+  Retries retries;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(RetriesFixture,
+                  "a record is given up only after the endpoint took others for long enough") {
+  CHECK(survives(1h, {.were_taken = false}));
   // The outage is over, which isn't yet a reason to give up.
-  delivered_at = now + 1s;
-  CHECK(fail_for(40s));
-  delivered_at = now + 1h;
-  CHECK_FALSE(fail_for(1min));
+  CHECK(survives(40s, {.were_taken = true}));
+  CHECK_FALSE(survives(1min, {.were_taken = true}));
 }
 
-TEST_CASE("pauses that grow slowly stay short beside the outage") {
-  const RetryPolicy policy{.backoff_min = 500ms, .backoff_max = 5min, .backoff_slows_at = 2s};
-  const SteadyTime begin = SteadyTime() + 1h;
-  Retries retries(begin);
+TEST_CASE_FIXTURE(RetriesFixture,
+                  "an endpoint that fails at random takes longer to blame a record") {
+  CHECK(survives(10min, {.were_taken = true, .failure_share = 0.9}));
+  CHECK_FALSE(survives(1h, {.were_taken = true, .failure_share = 0.9}));
+}
+
+TEST_CASE_FIXTURE(RetriesFixture, "a rate limit is never the fault of a record") {
+  CHECK(survives(24h, {.were_taken = true}, {.is_limited = true}));
+}
+
+TEST_CASE_FIXTURE(RetriesFixture, "a client that waits is told when its time is over") {
+  policy.has_waiting_client = true;
+  CHECK_FALSE(survives(70s, {.were_taken = false}));
+}
+
+TEST_CASE_FIXTURE(RetriesFixture, "an endpoint can't ask for an endless pause") {
+  CHECK(retries.next({.wait = 1000h}, policy, now, {}) == Retries::asked_pause_max);
+}
+
+TEST_CASE_FIXTURE(RetriesFixture, "pauses that grow slowly stay short beside the outage") {
+  policy = {.backoff_min = 500ms, .backoff_max = 5min, .backoff_slows_at = 2s};
   Duration pause = 0s;
   for (Duration outage = 0s; outage < 2h; outage += pause) {
-    pause = retries.next({}, policy, begin + outage, SteadyTime()).value_or(2h);
+    pause = retries.next({}, policy, now + outage, {}).value_or(2h);
     CHECK(pause <= std::max<Duration>(outage / 6, 4s));
   }
   CHECK(pause == 5min);

@@ -1,32 +1,43 @@
-// The durable sender of all signals: sends the records in an endpoint's queues, and only lets go of
+// The durable sender of all signals: sends the records in an endpoint's logs, and only lets go of
 // one when the endpoint has answered.
 //
-// It reads the queues and starts requests. RequestOrder decides which may be under way together,
-// and Concurrency how many; each has one of the RequestSlots, and a RequestRetrier makes its
-// attempts. The EndpointHealth knows whether the endpoint works.
+// It reads the logs and makes the attempts. The Schedule decides which request goes next and when,
+// Concurrency how many may be under way, and EndpointHealth tells whether the endpoint works.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
+#include "components/shared/outgoing/concurrency.h"
+#include "components/shared/outgoing/endpoint_health.h"
 #include "components/shared/outgoing/grace_period.h"
-#include "components/shared/outgoing/queue_store.h"
-#include "components/shared/outgoing/request_order.h"
-#include "components/shared/outgoing/request_retrier.h"
+#include "components/shared/outgoing/schedule.h"
 
 namespace alloy::outgoing {
 
 // From any thread.
-class Sender final : private Traffic {
+class Sender final {
  public:
   struct Options {
     Clock& clock;
     Logger logger;
     AnyExecutor executor;
-    std::shared_ptr<Outages> outages;  // Gets to know how attempts end; may be null.
+    // All the following may be null.
+    std::shared_ptr<Outages> outages = nullptr;
     const GracePeriod* grace = nullptr;
+    MemoryBudget* memory = nullptr;
+    // Is called when the reader has sent all of a log that takes no more records.
+    std::function<void(const std::shared_ptr<queue::Log>&, const std::string& key)> finish =
+        nullptr;
+    // Gets each record of a log that is given up, before the log lets go of it.
+    std::function<void(const queue::Record&, const Answer&, const Transport&,
+                       const std::string& key)>
+        set_aside = nullptr;
   };
   static constexpr Duration drain_time_default = 5s;
 
@@ -35,16 +46,14 @@ class Sender final : private Traffic {
 
   // Sets how to reach the endpoint, before run(). Requests that pause go on with it at once.
   void set_destination(std::shared_ptr<const Transport> destination);
-  // Gets to know when a queue that takes no more records has been sent.
-  void set_store(std::shared_ptr<QueueStore> store);
-  // Sets the queues to send, the oldest first. Only the last one still gets new records.
+  // Sets the logs to send, the oldest first. Only the last one still gets new records.
   void set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues);
   // The name of its readers has become this.
   void set_key(std::string key);
-  // Sends a record that is in no queue, at once. It is refused if the run ends first.
+  // Sends a record that is in no log, at once. It is refused if the run ends first.
   void send_unqueued(queue::Record record);
 
-  // Sends until asked to stop. What is left then stays in the queues.
+  // Sends until asked to stop. What is left then stays in the logs.
   static Task<> run(std::shared_ptr<Sender> self, StopToken stop);
   // Called before run() is asked to stop: waits for at most this time while the endpoint takes what
   // is left, or throughout the grace period. Logs what stays behind.
@@ -53,52 +62,71 @@ class Sender final : private Traffic {
   size_t requests_allowed() const;
   // See Concurrency::answer_time().
   std::optional<Duration> answer_time() const;
-  size_t requests_under_way() const { return slots_.taken(); }
-  // Waiting or on their way.
-  queue::Counts pending() const { return stats().pending; }
+  size_t requests_under_way() const;
+  // Returns what waits in its logs, or is on its way from there.
+  queue::ReaderStats queued() const;
+  // The same with the records that are in no log.
+  queue::ReaderStats stats() const;
   uint64_t records_pending() const { return stats().records_pending; }
+  // Tells whether data has waited for some seconds and the endpoint has taken nothing.
+  bool is_stalled() const { return health_.is_stalled(); }
+  // Tells whether a request of a log waits for another attempt.
+  bool is_failing() const;
 
  private:
   using QueuePointer = std::shared_ptr<SentQueue>;
+  // The bytes of a request that count towards the limit for all, and towards the program's memory.
+  struct Room {
+    size_t bytes = 0;
+    size_t reserved = 0;
+  };
 
-  Concurrency::Attempt begin_attempt(const Request& request) override;
-  void end_attempt(const Concurrency::Attempt& attempt, const Answer& answer) override;
-  void let_pass(Request& request) override;
-  void hold_back_for(Request& request) override;
-  bool limit_tenant(const Request& request, Duration wait) override;
-
-  queue::ReaderStats stats() const;
-  // The records that wait for tenants which the endpoint currently limits.
-  uint64_t records_set_aside() const;
-  bool is_drained(bool waits_for_tenants) const;
+  std::shared_ptr<const Transport> transport() const;
   Task<> dispatch(StopToken stop);
-  void start_ready(const StopToken& stop);
+  SteadyTime start_ready(const StopToken& stop);
+  std::optional<Room> find_room(const Request& request) REQUIRES(mutex_);
+  SteadyTime look_after_health();
+  Task<> wake_at(SteadyTime time, StopToken stop);
   Result<bool> read_next();
   Result<bool> read_from(const QueuePointer& source);
-  bool place_parked();
+  bool place_next();
   void count_drops();
   void finish_if_sent(const QueuePointer& source);
-  Task<> deliver(RequestPointer request, StopToken stop);
-  void settle(Request& request);
-  void abandon_unqueued(Request& request);
+  bool is_drained();
   void end_run();
 
+  // These are in sender_attempts.cc.
+  enum class Outcome : unsigned char { settled, retried, stopped };
+  Task<> deliver(RequestPointer request, Room room, StopToken stop);
+  Task<Outcome> send_parts(RequestPointer request, StopToken stop);
+  Task<Answer> attempt(Request* request, const Transport* transport, StopToken stop);
+  static Result<bool> load(Request& request);
+  bool halve(Request& request, const Answer& answer, const Transport& transport);
+  bool retry(const RequestPointer& request, const Answer& answer, const Transport& transport);
+  void conclude_part(Request& request, Answer answer, const Transport& transport);
+  void settle(Request& request);
+  void abandon_unqueued(Request& request);
+
   const Options options_;
-  EndpointHealth endpoint_health_;
+  EndpointHealth health_;
   TaskGroup tasks_;
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();  // There may be work.
   Event request_ended_;
-  RequestSlots slots_{*changed_};
-  std::string scratch_;  // Only the task that reads uses it.
+  // Only the task that reads uses these two.
+  std::string scratch_;
+  std::optional<SteadyTime> next_look_;
   mutable Mutex mutex_;
+  std::shared_ptr<const Transport> transport_ GUARDED_BY(mutex_);
   std::string key_ GUARDED_BY(mutex_);
-  std::shared_ptr<QueueStore> store_ GUARDED_BY(mutex_);
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
-  RequestOrder order_ GUARDED_BY(mutex_);
+  Schedule schedule_ GUARDED_BY(mutex_);
   Concurrency concurrency_ GUARDED_BY(mutex_);
-  std::vector<RequestPointer> unqueued_ GUARDED_BY(mutex_);  // Those that haven't begun.
-  queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);     // Those that aren't settled.
-  size_t repeated_ GUARDED_BY(mutex_) = 0;                   // See Request::is_repeated.
+  size_t under_way_ GUARDED_BY(mutex_) = 0;
+  size_t bytes_under_way_ GUARDED_BY(mutex_) = 0;
+  size_t in_schedule_ GUARDED_BY(mutex_) = 0;             // The requests that aren't settled.
+  queue::ReaderStats unqueued_stats_ GUARDED_BY(mutex_);  // Those that aren't settled.
+  std::set<SteadyTime> alarms_ GUARDED_BY(mutex_);        // See wake_at().
+  SteadyTime attempts_until_ GUARDED_BY(mutex_) = SteadyTime::max();
 };
 
 }  // namespace alloy::outgoing

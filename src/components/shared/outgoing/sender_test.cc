@@ -16,19 +16,21 @@ namespace {
 class DistantTransport final : public Transport, private SendObserver {
  public:
   Task<Answer> send(Attempt attempt, StopToken stop) const override {
-    if (delay > 0s && co_await attempt.clock->sleep(delay, stop) == Wake::stopped)
-      co_return Answer{.verdict = Answer::Verdict::stopped};
+    const SteadyTime end = attempt.clock->steady() + delay;
+    ++sleepers;
+    const Wake wake = delay > 0s ? co_await attempt.clock->sleep_until(end, stop) : Wake::elapsed;
+    --sleepers;
+    if (wake == Wake::stopped) co_return Answer{.verdict = Answer::Verdict::stopped};
     ++answers;
     if (!is_down) co_return Answer{.verdict = Answer::Verdict::delivered};
-    co_return Answer{.is_limited = is_limiting,
-                     .wait = attempt.record->payload == "first" ? 1s : 0s};
+    co_return Answer{.wait = attempt.record->payload == "first" ? 1s : 0s};
   }
   SendObserver& listener() const override { return *observer_; }
 
   Duration delay = 0s;
   std::atomic<bool> is_down = false;
-  std::atomic<bool> is_limiting = false;
   mutable std::atomic<size_t> answers = 0;
+  mutable std::atomic<size_t> sleepers = 0;
 
  private:
   void on_attempt(const queue::Record&, int, double) override {}
@@ -75,14 +77,14 @@ struct SenderFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and a rate limit fewer") {
+TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and an outage fewer") {
   transport->delay = 100ms;
   transport->concurrency = {.max = 8};
   start();
   // Time only passes while the sender waits, so the speed of this machine doesn't matter.
   const auto is_waiting = [&] {
     const size_t under_way = sender->requests_under_way();
-    return under_way >= sender->requests_allowed() && clock.sleepers() == under_way;
+    return under_way >= sender->requests_allowed() && transport->sleepers == under_way;
   };
   size_t most = 0;
   for (int round_trip = 0; round_trip < 60; ++round_trip) {
@@ -90,14 +92,14 @@ TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and a rate limit
     REQUIRE(eventually(0s, is_waiting));
     most = std::max(most, sender->requests_under_way());
     const size_t answers = transport->answers;
-    const size_t due = clock.sleepers();
+    const size_t due = transport->sleepers;
     clock.advance(transport->delay);
     REQUIRE(eventually(0s, [&] { return transport->answers >= answers + due; }));
   }
   CHECK(most == 8);
-  transport->is_limiting = true;
   transport->is_down = true;
-  CHECK(eventually(50ms, [&] { return sender->requests_allowed() == 1; }));
+  CHECK(eventually(50ms, [&] { return sender->requests_allowed() < 8; }));
+  CHECK(eventually(50ms, [&] { return sender->requests_under_way() <= 1; }));
 }
 
 TEST_CASE_FIXTURE(SenderFixture, "the end of an outage ends the pauses of the other requests") {
@@ -106,8 +108,8 @@ TEST_CASE_FIXTURE(SenderFixture, "the end of an outage ends the pauses of the ot
   transport->is_down = true;
   for (const std::string_view payload : {"first", "second", "third"}) log->append({}, payload);
   start();
-  // Besides the three requests, the watch over the health sleeps.
-  REQUIRE(eventually(0s, [&] { return clock.sleepers() == 4; }));
+  REQUIRE(
+      eventually(0s, [&] { return transport->answers >= 3 && sender->requests_under_way() == 0; }));
   transport->is_down = false;
   CHECK(eventually(1s, [&] { return sender->records_pending() == 0; }));
 }

@@ -25,13 +25,21 @@ struct Answer {
     stopped,
   };
   Verdict verdict = Verdict::try_again;
-  bool is_limited = false;  // The endpoint limits the tenant of the record.
+  bool is_limited = false;  // The endpoint wants fewer requests.
   int status = -1;          // As in SendObserver::on_attempt().
   Duration wait = 0s;       // The delay that the endpoint requests; 0 means none.
   std::string error;
   bool is_too_large = false;                 // It was refused, but its halves may be taken.
   std::shared_ptr<void> progress = nullptr;  // For on_refused(); see Transport::Attempt.
+  // These two say more about a failure that may pass.
+  bool is_about_tenant = false;       // Records of other tenants may well be taken.
+  bool may_be_about_request = false;  // Later records of the same tenant may be taken, too.
+  bool has_ended_program = false;     // The record wasn't sent; see Reader::take_in_hand().
 };
+
+// Judges an HTTP status that is no success. Statuses that are about the endpoint, its credentials
+// or its limits say nothing about the data, which waits. Every other status refuses the data.
+Answer answer_for_status(int status);
 
 // Follows the records of one endpoint: its metrics and logs, and what may happen to records before
 // they are sent. Called from any thread, several at a time.
@@ -39,9 +47,10 @@ class SendObserver {
  public:
   virtual ~SendObserver() = default;
 
-  // The tenant of the record, if the endpoint limits each tenant separately. Other tenants' records
-  // are then sent meanwhile. Empty if there is none.
-  virtual std::string_view tenant(const queue::Record&) const { return {}; }
+  // The tenant of the record, or an empty text. While one tenant fails, others are sent.
+  virtual std::string tenant(const queue::Record&) const { return {}; }
+  // Returns the beginning of the record's data as text, for people who look at refused records.
+  virtual std::string example(const queue::Record&) const { return {}; }
   // The hashes of the series in the record, so that records without a common one can be under way
   // together. If there are none, the record's lane decides. `scratch` is memory to work in.
   virtual std::vector<uint64_t> order_keys(const queue::Record&, std::string& /*scratch*/) const {
@@ -59,14 +68,15 @@ class SendObserver {
   // An attempt was answered, with a status of the protocol, or failed (-1).
   virtual void on_attempt(const queue::Record& record, int status, double seconds) = 0;
   virtual void on_sent(const queue::Record& record) = 0;
-  // The endpoint refused it, or all attempts failed: it is lost. To be logged.
+  // The endpoint refused it, or it was given up: it won't arrive. To be logged.
   virtual void on_refused(const queue::Record& record, const Answer& answer) = 0;
   // It failed in a way that may pass.
   virtual void on_retry(const queue::Record& record) = 0;
   // The queue had to let go of these before they could be sent.
   virtual void on_dropped(queue::DropReason reason, const queue::Counts& counts) = 0;
-  // All parts of the record are sent or lost, and the queue has let go of it.
-  virtual void on_settled(uint64_t /*sequence*/) {}
+  // All parts of the record are sent or lost, and the queue has let go of it. Only its header
+  // and its log are still valid.
+  virtual void on_settled(const queue::Record&) {}
 };
 
 // Limits for retrying a failed record.
@@ -80,16 +90,15 @@ struct RetryPolicy {
   // From this length on, pauses grow slowly, so that they stay short beside the outage so far.
   Duration backoff_slows_at = Duration::max();
   uint64_t attempts_max = 0;  // A record that failed so often is given up; 0: never.
-  Duration trial_max = 0s;    // The maximum time for retries; 0 means no limit.
-  // Applies the limit only if the endpoint has accepted other records meanwhile, so that an outage
-  // loses nothing.
-  bool spares_outages = false;
+  // A record that fails for this long while the endpoint takes others is given up; 0: never.
+  Duration trial_max = 1min;
+  // A client can't wait for the end of an outage, so all time counts towards that limit.
+  bool has_waiting_client = false;
   bool keeps_backoff = false;  // The endpoint can ask for a longer pause, but not a shorter one.
 };
 
 // The number of requests that may be under way at a time; see Concurrency.
 struct ConcurrencyRange {
-  size_t min = 1;    // Only a rate limit lowers it below the usual number.
   size_t usual = 1;  // At the start, and without a backlog.
   size_t max = 50;
 
@@ -113,12 +122,11 @@ class Transport : public RetryPolicy {
   // One attempt. Tells the observer when it has been answered.
   virtual Task<Answer> send(Attempt attempt, StopToken stop) const = 0;
   virtual SendObserver& listener() const = 0;
+  virtual RetryPolicy policy_for(const queue::Record&) const { return *this; }
 
   std::string shown_url;  // Without a password.
   ConcurrencyRange concurrency;
   bool keeps_order = true;  // Otherwise, the lanes of records are ignored.
-  // A failed record that isn't in a lane lets others have its slot, but only after this time.
-  Duration keeps_slot_for = 0s;
   // These are literals for messages. The name is that of the first count in a record.
   std::string_view items_name = "items";
   std::string_view retry_message = "Failed to send batch, retrying";

@@ -248,7 +248,7 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
       logger().error("failed to pull logs", {{"err", pulled.error()},
                                              {"start", format_rfc3339(window.start)},
                                              {"end", format_rfc3339(window.end)}});
-      report_unhealthy(pulled.error().message());
+      report_outage(pulled.error().message());
       co_await clock().sleep(backoff.next(), stop);
       continue;
     }

@@ -110,7 +110,7 @@ class Kafka final : public ComponentWith<Arguments> {
           if (state == HealthState::healthy) {
             report_healthy(std::move(message));
           } else if (state == HealthState::unhealthy) {
-            report_unhealthy(std::move(message));
+            report_outage(std::move(message));
           }
         }) {}
   Result<> update(Arguments arguments) override;

@@ -111,6 +111,14 @@ class Handler final : public AuthHandler {
   }
   bool needs_transport_security() const override { return true; }
 
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    const auto& client = arguments_.client_auth;
+    destination.add_account(!client ? arguments_.username
+                            : client->username_file.empty()
+                                ? client->username
+                                : content_of(client->username_file).value_or(""));
+  }
+
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken) override {
     std::string username = arguments_.username;
     std::string password = arguments_.password.value;

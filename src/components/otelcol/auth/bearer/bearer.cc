@@ -36,6 +36,9 @@ class Handler final : public AuthHandler {
   bool serves_servers() const override { return true; }
   bool needs_transport_security() const override { return true; }
 
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    destination.add_secret(value_);
+  }
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken) override {
     headers.set(header_, value_);
     co_return Result<>();

@@ -112,6 +112,11 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
     return keys;
   }
 
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    for (const HeaderRule& rule : arguments_.headers)
+      if (rule.value) destination.add_header(rule.key, value_of(rule, nullptr));
+  }
+
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest request, StopToken) override {
     for (const HeaderRule& rule : arguments_.headers) {
       const bool is_there = headers.contains(rule.key);

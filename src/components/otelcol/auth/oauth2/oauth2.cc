@@ -99,12 +99,16 @@ class Handler final : public AuthHandler {
           net::OAuth2Details details, Duration timeout)
       : strand_(executor.strand()),
         token_url_(options.token_url),
+        client_id_(options.client_id),
         timeout_(timeout),
         tokens_(executor.any(), std::move(options), std::move(user_agent), std::move(details)) {}
 
   bool serves_clients() const override { return true; }
   bool needs_transport_security() const override { return true; }
 
+  void identify(outgoing::DestinationIdentity& destination) const override {
+    destination.add_account(client_id_);
+  }
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest, StopToken stop) override {
     auto authorization = co_await boost::asio::co_spawn(
         strand_, tokens_.authorization(timeout_, std::move(stop)), boost::asio::use_awaitable);
@@ -123,6 +127,7 @@ class Handler final : public AuthHandler {
  private:
   const AnyExecutor strand_;
   const std::string token_url_;
+  const std::string client_id_;
   const Duration timeout_;
   net::OAuth2TokenSource tokens_;  // Used on the strand only.
 };

@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include "base/ascii.h"
-#include "components/otelcol/shared/queue_hint.h"
 
 namespace alloy::otelcol::connector_failover {
 namespace {
@@ -26,7 +25,7 @@ otlp::Batch batch_of(const ExportRequest& request) {
                     .memory = request.memory};
   if (request.client != nullptr)
     batch.client = std::make_shared<const otlp::ClientContext>(*request.client);
-  return with_hint(std::move(batch), QueueHint::bypass);
+  return batch;
 }
 
 }  // namespace
@@ -75,7 +74,7 @@ Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop)
   for (const size_t level : order) {
     Offer& offer = offers[level];
     if (offer.is_rejected()) continue;
-    offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept);
+    offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept, Admit::unstored);
     if (!offer.refusal) {
       note_delivery({level, request.signal}, request.items);
       co_return std::nullopt;

@@ -7,7 +7,6 @@
 
 #include "components/otelcol/shared/branch_number.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
-#include "components/otelcol/shared/queue_hint.h"
 
 namespace alloy::otelcol::connector_routing {
 namespace {
@@ -59,6 +58,14 @@ otlp::ClientKeys RouteTable::client_keys() const {
   return keys;
 }
 
+outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
+  outgoing::OutputIdentity all;
+  for (const auto& route : routes_)
+    if (route->outputs.has(signal))
+      std::ranges::move(route->outputs.destinations(signal), std::back_inserter(all));
+  return all;
+}
+
 Result<> RouteTable::receive(const otlp::Batch& batch) {
   // If a condition fails, no route gets anything.
   TRY(const std::vector<Part> parts, divide(batch));
@@ -90,6 +97,8 @@ Result<std::vector<RouteTable::Part>> RouteTable::divide(const otlp::Batch& batc
 
 // This is what a Fanout does, but with another batch for each receiver.
 Result<> RouteTable::hand_out(const std::vector<Part>& parts, const DeliveryPointer& delivery) {
+  if (parts.size() > 1 && delivery->is_stored() && delivery->admit() != Admit::unstored)
+    delivery->mark_shared();
   Result<> result;
   std::vector<std::shared_ptr<Route>> takers;
   for (const Part& part : parts) {
@@ -121,10 +130,12 @@ Result<> RouteTable::offer(Route& route, const otlp::Batch& part) {
   }
   counts_.add_outgoing(part);
   auto taken = route.outputs.receive(part);
-  if (taken || taken.error().kind() != ErrorKind::full || count_routes(part.signal) < 2)
+  if (taken || taken.error().kind() != ErrorKind::full || count_routes(part.signal) < 2 ||
+      part.delivery->admit() != Admit::within_size)
     return taken;
   // A sender that is refused waits, and with it the data that it has for the other routes.
-  return route.outputs.receive(with_hint(part, QueueHint::overflow));
+  part.delivery->set_admit(Admit::beyond_size);
+  return route.outputs.receive(part);
 }
 
 }  // namespace alloy::otelcol::connector_routing

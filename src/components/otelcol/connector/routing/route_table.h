@@ -26,6 +26,7 @@ class RouteTable {
 
   bool has(otlp::Signal signal) const { return count_routes(signal) > 0; }
   otlp::ClientKeys client_keys() const;
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const;
   Result<> receive(const otlp::Batch& batch);
 
  private:

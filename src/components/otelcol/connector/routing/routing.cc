@@ -1,6 +1,7 @@
 // otelcol.connector.routing sends each item to the outputs of the first route that matches it.
 #include "components/otelcol/connector/routing/route_table.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::otelcol::connector_routing {
 namespace {
@@ -67,11 +68,16 @@ class Router final : public Processor<Arguments> {
     table->add_rest(arguments.output);
     const MutexLock lock(mutex_);
     table_.swap(table);
+    if (auto* const stored = options().services.find<outgoing::StoredData>())
+      stored->note_new_destinations();
     return {};
   }
   void set_outputs(const OutputArguments& /*output*/) override {}
   bool accepts(otlp::Signal signal) const override { return table()->has(signal); }
   otlp::ClientKeys client_keys() const override { return table()->client_keys(); }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return table()->destinations(signal);
+  }
 
  private:
   Result<> take(const otlp::Batch& batch) override { return table()->receive(batch); }

@@ -24,7 +24,7 @@ namespace alloy::otelcol::exporter_datadog {
 namespace {
 
 // Sending the same request again would get the same answer, so these aren't retried.
-constexpr std::array permanent_answers = {400, 403, 404, 405, 413};
+constexpr std::array permanent_answers = {400, 405, 413};
 constexpr Duration metadata_interval = 30min;
 // The maximum number of requests that are retried at once, which is usually more than the number of
 // consumers.

@@ -75,7 +75,7 @@ class GoogleSender final : public PieceWriter {
       const auto response = co_await parts_.clients.of(request.signal)
                                 .call(next.method, next.message, call_timeout, stop);
       std::optional<Refusal> refusal;
-      if (!response.status.is_ok()) refusal = google_refusal_of(next.method, response.status);
+      if (!response.status.is_ok()) refusal = refusal_of(response.status);
       const size_t refused = refusal ? refused_items(response.status, next.items) : 0;
       if (!request.is_done_with_part(refusal ? refused : next.items, refusal)) co_return refusal;
       if (refused > 0 && refused < next.items) {

@@ -157,7 +157,7 @@ class PubSubSender final : public RequestSender {
     const auto response =
         co_await client_->call(method, *message, arguments_.timeout, std::move(stop));
     if (response.status.is_ok()) co_return std::nullopt;
-    co_return google_refusal_of(method, response.status);
+    co_return refusal_of(response.status);
   }
 
   WallTime time_of(otlp::Signal signal, std::string_view encoded) const {

@@ -286,6 +286,7 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
             note_outcome(*known, options_.clock.steady() - begun, is_success);
           is_success ? parts->add_taken(key) : whole->fail(settlement.refusal);
         });
+    delivery->set_admit(request.admit);
     const auto taken = backend.input->receive({.signal = request.signal,
                                                .encoded = part.encoded,
                                                .items = part.items,

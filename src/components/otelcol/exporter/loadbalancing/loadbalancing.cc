@@ -61,6 +61,12 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
             .sender = std::move(sender)};
   }
 
+  outgoing::DestinationIdentity destination_of(const Arguments& arguments) const override {
+    outgoing::DestinationIdentity destination;
+    arguments.protocol.otlp.client.identify(destination);
+    return destination;
+  }
+
   Task<> support(StopToken stop) override {
     TaskGroup balancing(options().strand, TaskGroup::Strands::shared);
     balancing.spawn(balancer_->run(stop));

@@ -107,6 +107,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
       if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
     });
+    if (whole->is_stored()) part->mark_stored();
+    part->set_admit(whole->admit());
     TRY(fanout_.receive(builder.batch(std::move(part), now)));
     if (mark != nullptr) whole->mark_taken_by(mark, nullptr);
     return {};

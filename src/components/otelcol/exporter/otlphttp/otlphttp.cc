@@ -84,8 +84,7 @@ class HttpSender final : public RequestSender {
     const auto response = co_await poster_->send(std::move(post), std::move(stop));
     if (!response) co_return refusal_of(response.error());
     if (!response->is_success()) co_return refusal_of(*response, url, clock_.wall());
-    note_partial_success(request.signal, *response, logger_);
-    co_return std::nullopt;
+    co_return judge_partial_success(request, *response, logger_);
   }
 
   otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }

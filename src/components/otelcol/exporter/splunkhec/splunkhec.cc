@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view path_usual = "/services/collector";
 // Statuses for requests that would be refused again: invalid events, and an invalid token.
-constexpr std::array<int, 2> permanent_statuses = {400, 401};
+constexpr std::array permanent_statuses = {400};
 constexpr Duration health_pause = 10s;
 
 EventSettings event_settings_of(const Arguments& arguments) {
@@ -242,7 +242,7 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
         if (was_unhealthy) report_healthy("the collector is healthy");
         co_return;
       }
-      report_unhealthy(healthy.error().message());
+      report_outage(healthy.error().message());
       if (co_await clock().sleep(health_pause, stop) == Wake::stopped) co_return;
     }
   }

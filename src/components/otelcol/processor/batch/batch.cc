@@ -1,18 +1,14 @@
 // otelcol.processor.batch joins telemetry into fewer, larger requests. What it was given survives
 // the process: senders are answered at once, and nothing is lost that waits for its batch to fill.
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/otelcol/shared/processing/flow_signal.h"
 #include "components/otelcol/shared/processing/processor.h"
+#include "components/otelcol/shared/processing/queued_outputs.h"
 #include "components/otelcol/shared/receiving/joining_consumer.h"
-#include "components/shared/outgoing/grace_period.h"
-#include "components/shared/outgoing/outages.h"
-#include "components/shared/outgoing/sync_demand.h"
 
 namespace alloy::otelcol::processor_batch {
 namespace {
@@ -54,47 +50,7 @@ struct Arguments {
 
 // The limit for requests that wait in an unsent batch. Beyond it, senders are asked to retry.
 constexpr int64_t requests_max = 10'000;
-// More than an exporter sends side by side by default: its queue gets what is beyond.
-constexpr int64_t sends_at_once = 16;
 constexpr size_t groups_counted_max = 100'000;
-
-// Sends by passing on to one of the next components.
-class OutputSender final : public RequestSender {
- public:
-  explicit OutputSender(ConsumerPointer next) : next_(std::move(next)) {}
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    std::shared_ptr<const otlp::ClientContext> client;
-    if (request.client != nullptr) {
-      client = std::make_shared<const otlp::ClientContext>(*request.client);
-    }
-    return deliver(next_,
-                   otlp::Batch{.signal = request.signal,
-                               .encoded = request.encoded,
-                               .items = request.items,
-                               .delivery = nullptr,
-                               .client = std::move(client),
-                               .is_stored = true,
-                               .memory = request.memory},
-                   std::move(stop), request.kept, std::move(request.taken));
-  }
-
- private:
-  const ConsumerPointer next_;
-};
-
-// An output that is listed twice gets everything twice, so it needs two names.
-std::vector<SignalQueue::Output> outputs_of(const std::vector<ConsumerPointer>& consumers) {
-  std::vector<SignalQueue::Output> outputs;
-  std::map<std::string, int> seen;
-  for (const ConsumerPointer& consumer : consumers) {
-    if (!consumer) continue;
-    std::string name = consumer->capsule_display();
-    if (const int count = ++seen[name]; count > 1 || name.empty())
-      name += fmt::format("#{}", count);
-    outputs.push_back({std::move(name), std::make_shared<OutputSender>(consumer)});
-  }
-  return outputs;
-}
 
 // The processor's own metrics, under the names of Grafana Alloy.
 class BatchMetrics final : public SendingObserver {
@@ -193,38 +149,25 @@ class BatchProcessor final : public Processor<Arguments> {
   explicit BatchProcessor(const Options& options)
       : Processor(options), metrics_(options.metrics, "batch/" + options.id, outputs()) {
     const std::string folder = options.data_path + "/batch";
-    const auto outages = outgoing::Outages::of(options);
+    const auto context = outgoing::QueueContext::of(options, options.executor.any());
     for (size_t i = 0; i < queues_.size(); ++i) {
       const auto signal = static_cast<otlp::Signal>(i);
       queues_[i] = std::make_unique<SignalQueue>(
           SignalQueue::Options{.signal = signal,
-                               .folder = fmt::format("{}/{}", folder, otlp::name_of(signal)),
-                               .storage_name = "",
-                               .clock = options.clock,
-                               .logger = options.logger,
-                               .executor = options.executor.any(),
-                               .observer = metrics_,
-                               .former_folders = folders_of_groups(folder, signal),
-                               .host = &options.host,
-                               .outages = outages,
-                               .grace = options.services.find<outgoing::GracePeriod>(),
-                               .sync_demand = options.services.find<outgoing::SyncDemand>()});
+                               .place = {.component = options.data_path,
+                                         .inner = fmt::format("batch/{}", otlp::name_of(signal)),
+                                         .former = folders_of_groups(folder, signal)},
+                               .context = context,
+                               .observer = metrics_});
     }
   }
 
   Result<> configure(const Arguments& arguments) override {
-    SignalQueue::Settings settings{
-        .queue = {.num_consumers = sends_at_once,
-                  .queue_size = requests_max,
-                  .batch = QueueBatchArguments{.flush_timeout = arguments.timeout,
-                                               .min_size = arguments.send_batch_size,
-                                               .max_size = arguments.send_batch_max_size}},
-        .retry = {.initial_interval = 20ms, .max_interval = 1s, .max_elapsed_time = 0s},
-        .sender = nullptr};
-    for (const std::string& key : arguments.metadata_keys) settings.client_keys.add_header(key);
+    otlp::ClientKeys keys;
+    for (const std::string& key : arguments.metadata_keys) keys.add_header(key);
     {
       const MutexLock lock(mutex_);
-      if (std::exchange(keys_, settings.client_keys) != keys_) groups_.clear();
+      if (std::exchange(keys_, keys) != keys_) groups_.clear();
       groups_max_ = arguments.metadata_cardinality_limit;
       has_groups_ = !keys_.headers.empty();
       metrics_.set_cardinality(has_groups_ ? groups_.size() : 1);
@@ -233,8 +176,13 @@ class BatchProcessor final : public Processor<Arguments> {
     const OutputArguments& output = arguments.output;
     const std::array consumers = {&output.traces, &output.metrics, &output.logs};
     for (size_t i = 0; i < queues_.size(); ++i) {
-      settings.outputs = outputs_of(*consumers[i]);
-      queues_[i]->configure(settings);
+      SignalQueue::Settings settings = settings_for_outputs(*consumers[i]);
+      settings.queue.queue_size = requests_max;
+      settings.queue.batch = {.flush_timeout = arguments.timeout,
+                              .min_size = arguments.send_batch_size,
+                              .max_size = arguments.send_batch_max_size};
+      settings.client_keys = keys;
+      queues_[i]->configure(std::move(settings));
     }
     return {};
   }
@@ -293,13 +241,17 @@ namespace alloy::otelcol {
 // Also tells receivers that they may join what they pass on.
 template <>
 class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningConsumer,
-                                                              public otlp::ReadsClient {
+                                                              public otlp::ReadsClient,
+                                                              public LeadsToDestinations {
  public:
   explicit ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor)
       : processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
   otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
   bool joins_all() const override { return processor_->joins_all(); }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return processor_->destinations(signal);
+  }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }
 

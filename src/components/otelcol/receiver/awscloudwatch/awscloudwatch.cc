@@ -77,7 +77,7 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
         report_healthy("reading");
       } else {
         logger().error("there was an error during the poll", {{"err", polled.error().message()}});
-        report_unhealthy(polled.error().message());
+        report_outage(polled.error().message());
       }
     } while (co_await clock().sleep(arguments->logs.poll_interval, stop) != Wake::stopped);
   }

@@ -51,7 +51,7 @@ class EcsReceiver final : public FetchingReceiver<Arguments> {
         report_healthy("reading");
       } else {
         logger().error("Failed to collect stats", {{"err", passed.error().message()}});
-        report_unhealthy(passed.error().message());
+        report_outage(passed.error().message());
       }
     } while (co_await clock().sleep(arguments->collection_interval, stop) != Wake::stopped);
   }

@@ -132,7 +132,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
 
   Task<> pause(std::string what, std::string name, Error error, StopToken stop) {
     logger().error(what, {{"name", name}, {"err", error.message()}});
-    report_unhealthy(fmt::format("{}: {}", what, error.message()));
+    report_outage(fmt::format("{}: {}", what, error.message()));
     if (co_await clock().sleep(pause_after_failure, std::move(stop)) == Wake::elapsed) {
       report_healthy("trying again");
     }

@@ -195,7 +195,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
       const bool was_open = has_received || clock().steady() - begun >= pause_max;
       if (was_open) backoff.reset();
       logger().debug("the connection to Pub/Sub has ended", {{"err", problem}});
-      if (!was_open) report_unhealthy(problem);
+      if (!was_open) report_outage(problem);
       co_await clock().sleep(backoff.next(), stop);
     }
   }

@@ -107,7 +107,7 @@ Task<> ClusterReceiver::lead(const Arguments* arguments, StopToken stop) {
     if (stop.stop_requested()) co_return;
     if (plan) co_return co_await follow(arguments, &catalog, *std::move(plan), stop);
     logger().error("the cluster can't be reached", {{"err", plan.error()}});
-    report_unhealthy("the cluster can't be reached: " + plan.error().message());
+    report_outage("the cluster can't be reached: " + plan.error().message());
     if (co_await clock().sleep(backoff.next(), stop) == Wake::stopped) co_return;
   }
 }
@@ -145,7 +145,7 @@ Task<Result<Plan>> ClusterReceiver::make_plan(const Arguments* arguments,
 Task<> ClusterReceiver::follow(const Arguments* arguments, const ClusterCatalog* catalog, Plan plan,
                                StopToken stop) {
   kubernetes::ApiHealth health([this, good_news = plan.good_news()](const std::string& problem) {
-    problem.empty() ? report_healthy(good_news) : report_unhealthy(problem);
+    problem.empty() ? report_healthy(good_news) : report_outage(problem);
   });
   for (const std::string_view plural : plan.lacking)
     logger().warn("the API server doesn't have this kind of object", {{"resource", plural}});

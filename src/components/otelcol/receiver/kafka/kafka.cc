@@ -66,7 +66,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
       if (state == HealthState::healthy) {
         report_healthy(std::move(message));
       } else if (state == HealthState::unhealthy) {
-        report_unhealthy(std::move(message));
+        report_outage(std::move(message));
       }
     });
     if (group.update(std::move(settings.group))) co_await group.run(std::move(stop));

@@ -316,8 +316,9 @@ Task<> TelemetryGatherer::pass_on(const Item* item, StopToken stop, StopToken ab
     --unsettled_;
     co_return;
   }
-  const SteadyTime begin = options_.clock.steady();
-  outgoing::Retries retries(begin);
+  outgoing::Retries retries;
+  outgoing::RetryPolicy policy = settings_.retries;
+  policy.has_waiting_client = true;  // All of the time counts, since no other message is tried.
   std::shared_ptr<void> kept;
   for (;;) {
     const auto refusal = co_await offer(item, &kept, abandon);
@@ -329,8 +330,8 @@ Task<> TelemetryGatherer::pass_on(const Item* item, StopToken stop, StopToken ab
     if (stop.stop_requested()) co_return;
     std::optional<Duration> pause;
     if (!refusal->is_permanent) {
-      pause = retries.next({.wait = refusal->retry_after.value_or(0s)}, settings_.retries,
-                           options_.clock.steady(), begin);
+      pause = retries.next({.wait = refusal->retry_after.value_or(0s)}, policy,
+                           options_.clock.steady(), {});
     }
     options_.logger.warn("the next component refuses telemetry",
                          {{"err", refusal->message},

@@ -66,10 +66,12 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
       }
     }
     if (written.points == 0) return {};
+    // Remote write is answered when this call returns, so nobody would learn of a later failure.
+    const bool is_awaited = batch.delivery && !batch.delivery->is_stored();
     return outputs_.receive({.signal = otlp::Signal::metrics,
                              .encoded = written.encoded,
                              .items = written.points,
-                             .delivery = batch.delivery,
+                             .delivery = is_awaited ? batch.delivery : nullptr,
                              .client = nullptr});
   }
 

@@ -174,7 +174,7 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
       const Error end = co_await serve(&*link, arguments, stop);
       if (stop.stop_requested()) co_return;
       logger().warn("the connection to the broker has ended", {{"err", end.message()}});
-      report_unhealthy(end.message());
+      report_outage(end.message());
       if (end.kind() == ErrorKind::not_found) {
         count("need_upgrade", "Whether the receiver is too old for the broker.");
         co_return;

@@ -49,7 +49,7 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
         continue;
       }
       logger().error("Error scraping metrics", {{"err", done.error().message()}});
-      report_unhealthy(done.error().message());
+      report_outage(done.error().message());
     }
     if (is_logged_in) co_await log_out(server->get());
   }

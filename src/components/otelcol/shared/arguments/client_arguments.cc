@@ -86,6 +86,17 @@ Result<std::string> HttpClientArguments::content_encoding() const {
   return compression.text;
 }
 
+void GrpcClientSettings::identify(outgoing::DestinationIdentity& destination) const {
+  for (const auto& [name, value] : headers) destination.add_header(name, value);
+  if (auth) auth->identify(destination);
+}
+
+void HttpClientArguments::identify(outgoing::DestinationIdentity& destination) const {
+  destination.set_url(endpoint);
+  for (const auto& [name, value] : headers) destination.add_header(name, value);
+  if (auth) auth->identify(destination);
+}
+
 Result<net::HttpClientOptions> HttpClientArguments::options(const Identity& identity) const {
   if (auth && !auth->serves_clients()) return fail("auth: not a client authenticator");
   net::HttpClientOptions options;

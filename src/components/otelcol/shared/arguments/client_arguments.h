@@ -92,6 +92,7 @@ struct GrpcClientSettings {
   }
   bool operator==(const GrpcClientSettings&) const = default;
 
+  void identify(outgoing::DestinationIdentity& destination) const;
   Result<net::grpc::ClientOptions> options(std::string_view endpoint,
                                            const Identity& identity) const;
 };
@@ -109,6 +110,11 @@ struct GrpcClientArguments {
         inlined<&T::settings>());
   }
   bool operator==(const GrpcClientArguments&) const = default;
+
+  void identify(outgoing::DestinationIdentity& destination) const {
+    destination.address = endpoint;
+    settings.identify(destination);
+  }
 };
 
 struct CompressionParameters {
@@ -193,6 +199,7 @@ struct HttpClientArguments {
   }
   bool operator==(const HttpClientArguments&) const = default;
 
+  void identify(outgoing::DestinationIdentity& destination) const;
   Result<net::HttpClientOptions> options(const Identity& identity) const;
   // Returns the name for Content-Encoding, or an empty text for none. Fails for an unknown
   // compression.

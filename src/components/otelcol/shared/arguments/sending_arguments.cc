@@ -60,7 +60,6 @@ outgoing::RetryPolicy RetryArguments::policy() const {
           .backoff_jitter = std::min(randomization_factor, 1.0),
           .attempts_max = enabled ? 0U : 1U,
           .trial_max = std::max<Duration>(max_elapsed_time, 0s),
-          .spares_outages = max_elapsed_time == max_elapsed_time_default,
           .keeps_backoff = true};
 }
 

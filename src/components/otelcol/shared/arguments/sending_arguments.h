@@ -72,14 +72,12 @@ struct SendingQueueArguments {
 };
 
 struct RetryArguments {
-  static constexpr Duration max_elapsed_time_default = 5min;
-
   bool enabled = true;
   Duration initial_interval = 5s;
   double randomization_factor = 0.5;
   double multiplier = 1.5;
   Duration max_interval = 30s;
-  Duration max_elapsed_time = max_elapsed_time_default;
+  Duration max_elapsed_time = 5min;
 
   static constexpr auto schema() {
     using T = RetryArguments;
@@ -92,8 +90,8 @@ struct RetryArguments {
         optional<&T::max_interval>("max_interval", "Maximum delay."),
         optional<&T::max_elapsed_time>(
             "max_elapsed_time",
-            "Time after which a request is dropped; 0 means never. The default only counts while "
-            "the backend accepts other requests, so an outage loses nothing."));
+            "Time after which a failing request is given up; 0 means never. In a queue, it only "
+            "counts while the backend accepts other requests, so an outage loses nothing."));
   }
   Result<> validate() const;
   bool operator==(const RetryArguments&) const = default;

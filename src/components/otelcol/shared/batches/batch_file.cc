@@ -135,23 +135,20 @@ void BatchFiles::release() {
   for (const auto& file : std::exchange(spare_, {})) file->remove();
 }
 
-void recover_batch_files(queue::Log& log, queue::FileSystem& files, otlp::Signal signal,
-                         const Logger& logger) {
-  queue::recover_open_batches(
-      log, files, logger,
-      [signal](std::span<const char> bytes, queue::RecordInfo& info, std::string& payload) {
-        if (bytes.size() <= head_bytes + info.kind) return false;
-        const std::string_view all(bytes.data() + head_bytes, bytes.size() - head_bytes);
-        const QueueRecord content{all.substr(0, info.kind), all.substr(info.kind)};
-        // The end of the machine may have left anything.
-        const auto items = otlp::check_and_count(signal, content.encoded);
-        if (!items) return false;
-        const size_t joined = std::min<size_t>(info.counts[record_joined_count], *items);
-        info = queue_record_info(*items, content.encoded.size(), joined + 1);
-        payload = queue_record_head(content);
-        payload += content.encoded;
-        return true;
-      });
+queue::FinishBatch finish_batch_file(otlp::Signal signal) {
+  return [signal](std::span<const char> bytes, queue::RecordInfo& info, std::string& payload) {
+    if (bytes.size() <= head_bytes + info.kind) return false;
+    const std::string_view all(bytes.data() + head_bytes, bytes.size() - head_bytes);
+    const QueueRecord content{all.substr(0, info.kind), all.substr(info.kind)};
+    // The end of the machine may have left anything.
+    const auto items = otlp::check_and_count(signal, content.encoded);
+    if (!items) return false;
+    const size_t joined = std::min<size_t>(info.counts[record_joined_count], *items);
+    info = queue_record_info(*items, content.encoded.size(), joined + 1);
+    payload = queue_record_head(content);
+    payload += content.encoded;
+    return true;
+  };
 }
 
 std::shared_ptr<std::string> memory_of(std::shared_ptr<BatchFile> file) {

@@ -72,7 +72,7 @@ class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
   BatchFiles& operator=(const BatchFiles&) = delete;
 
   // Returns a file to start, which comes back by itself. Unless it is settled by then, it stays on
-  // the disk for recover_batch_files().
+  // the disk for the next process.
   std::shared_ptr<BatchFile> take(size_t bytes);
   // Removes the files that nobody uses.
   void release();
@@ -85,9 +85,8 @@ class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
   std::vector<std::unique_ptr<BatchFile>> spare_ GUARDED_BY(mutex_);
 };
 
-// Adds the batches that an earlier process left in the folder of this log to the log.
-void recover_batch_files(queue::Log& log, queue::FileSystem& files, otlp::Signal signal,
-                         const Logger& logger);
+// Returns what makes records of the batches that an earlier process has left open.
+queue::FinishBatch finish_batch_file(otlp::Signal signal);
 
 // The memory of a file in the form in which batches pass it on: as an owner, without a text.
 std::shared_ptr<std::string> memory_of(std::shared_ptr<BatchFile> file);

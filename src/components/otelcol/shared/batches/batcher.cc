@@ -31,14 +31,16 @@ size_t Batcher::size_of(size_t items, size_t bytes) const {
   return rules_.batch.sizer == "items" ? items : bytes;
 }
 
-void Batcher::add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery) {
+void Batcher::add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery,
+                  Waits waits) {
   const auto size_max = static_cast<size_t>(rules_.batch.max_size);
   const size_t size = size_of(items, content.encoded.size());
   auto batch = open_.find(content.client);
   const size_t gathered = batch == open_.end() ? 0
                                                : size_of(batch->second.file->items(),
                                                          batch->second.file->bytes().size());
-  if (size_max == 0 || gathered + size <= size_max) return add_part(content, items, delivery);
+  if (size_max == 0 || gathered + size <= size_max)
+    return add_part(content, items, delivery, waits);
   // The first part fills the open batch. In bytes, all items are taken to be of the same size.
   const size_t item_size = std::max<size_t>(1, size / std::max<size_t>(1, items));
   const size_t items_max = std::max<size_t>(1, size_max / item_size);
@@ -47,13 +49,14 @@ void Batcher::add(const QueueRecord& content, size_t items, const DeliveryPointe
   const std::vector<otlp::Part> parts =
       otlp::split(options_.signal, content.encoded, room > 0 ? room : items_max, items_max);
   for (const otlp::Part& part : parts) {
-    add_part({content.client, part.encoded}, part.items, delivery);
+    add_part({content.client, part.encoded}, part.items, delivery, waits);
     batch = open_.find(content.client);
     if (&part != &parts.back() && batch != open_.end()) close(batch);
   }
 }
 
-void Batcher::add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery) {
+void Batcher::add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery,
+                       Waits waits) {
   auto batch = open_.find(content.client);
   const bool is_added =
       batch != open_.end() &&
@@ -68,7 +71,7 @@ void Batcher::add_part(const QueueRecord& content, size_t items, const DeliveryP
   gathered_.pending = gathered_.pending + queue::Counts{items, content.encoded.size()};
   ++gathered_.records_pending;
   const BatchFile& file = *batch->second.file;
-  if (delivery && rules_.waits_for_result) {
+  if (delivery && waits == Waits::until_sent) {
     batch->second.waiting.push_back(delivery);
   } else if (delivery && !file.is_safe()) {
     batch->second.unsafe.push_back(delivery);

@@ -31,7 +31,6 @@ class Batcher {
   struct Rules {
     QueueBatchArguments batch;
     size_t unwritten_max = 1;  // This many batches may be sent from their files at a time.
-    bool waits_for_result = false;
     BatchFile::Safety safety = BatchFile::Safety::from_kill;
   };
 
@@ -39,8 +38,9 @@ class Batcher {
       : options_(std::move(options)), files_(std::make_shared<BatchFiles>(options_.place)) {}
 
   void set_rules(Rules rules) { rules_ = std::move(rules); }
-  // Keeps the delivery only if the telemetry isn't safe when this returns.
-  void add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery);
+  // Tells how long the delivery is kept. The telemetry is usually safe when add() returns.
+  enum class Waits : unsigned char { until_safe, until_sent };
+  void add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery, Waits waits);
   // Closes the batches whose time is over. Returns when the next one is, if any is open.
   std::optional<SteadyTime> close_due();
   void close_all();
@@ -61,7 +61,8 @@ class Batcher {
   using OpenBatches = std::map<std::string, Open, std::less<>>;  // The key is the client.
 
   size_t size_of(size_t items, size_t bytes) const;
-  void add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery);
+  void add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery,
+                Waits waits);
   OpenBatches::iterator open(const QueueRecord& first);
   void close(OpenBatches::iterator batch);
 

@@ -5,14 +5,13 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/processing/data_error.h"
-#include "components/shared/outgoing/grace_period.h"
-#include "components/shared/outgoing/outages.h"
 
 namespace alloy::otelcol {
 
 ExporterInput::ExporterInput(const Options& options, std::string_view type,
                              std::shared_ptr<outgoing::Outages> outages)
     : ExportedReceiver(options.global_id() + ".input"),
+      id_(options.global_id()),
       executor_(options.executor.any()),
       outages_(outages ? std::move(outages) : outgoing::Outages::of(options)),
       channel_(options.services.find<LiveDebugging>(), options.global_id()),
@@ -21,19 +20,16 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type,
     const auto signal = static_cast<otlp::Signal>(i);
     queues_[i] = std::make_unique<SignalQueue>(SignalQueue::Options{
         .signal = signal,
-        .folder = fmt::format("{}/queue/{}", options.data_path, otlp::name_of(signal)),
-        .storage_name = fmt::format("exporter_{}_{}_{}", type, options.id, otlp::name_of(signal)),
-        .clock = options.clock,
-        .logger = options.logger,
-        .executor = executor_,
+        .place = {options.data_path, fmt::format("queue/{}", otlp::name_of(signal))},
+        .context = outgoing::QueueContext::of(options, executor_, outages_),
         .observer = metrics_,
-        .module_path = options.module_path,
-        .outages = outages_,
-        .grace = options.services.find<outgoing::GracePeriod>()});
+        .storage_name = fmt::format("exporter_{}_{}_{}", type, options.id, otlp::name_of(signal)),
+        .module_path = options.module_path});
   }
 }
 
-void ExporterInput::configure(const SignalQueue::Settings& settings) {
+void ExporterInput::configure(SignalQueue::Settings settings) {
+  settings.destination.name = id_;
   for (const auto& queue : queues_) queue->configure(settings);
   is_configured_ = true;
 }

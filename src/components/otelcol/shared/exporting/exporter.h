@@ -16,7 +16,9 @@
 namespace alloy::otelcol {
 
 // The `input` that a component exports. It passes batches to the queue of their signal.
-class ExporterInput final : public ExportedReceiver<otlp::Batch>, public otlp::ReadsClient {
+class ExporterInput final : public ExportedReceiver<otlp::Batch>,
+                            public otlp::ReadsClient,
+                            public LeadsToDestinations {
  public:
   // `type` is what Grafana Alloy calls this kind of exporter in its metrics: "otlp_grpc". A
   // component with several inputs gives them the same `outages`.
@@ -24,10 +26,14 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>, public otlp::R
                 std::shared_ptr<outgoing::Outages> outages = nullptr);
 
   otlp::ClientKeys client_keys() const override { return queues_.front()->client_keys(); }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return {queues_[static_cast<size_t>(signal)]->destination()};
+  }
   const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
   ExporterMetrics& metrics() { return metrics_; }
-  void configure(const SignalQueue::Settings& settings);
+  // The destination gets the component's name.
+  void configure(SignalQueue::Settings settings);
   // Refuses all others from now on, and has no metrics of their queues; at first all are taken.
   void take_only(std::initializer_list<otlp::Signal> signals);
   Task<> run(StopToken stop);
@@ -41,6 +47,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>, public otlp::R
   Result<> take(const otlp::Batch& batch) override;
 
   std::atomic<bool> is_configured_ = false;  // Nothing is taken before that.
+  const std::string id_;
   AnyExecutor executor_;
   std::shared_ptr<outgoing::Outages> outages_;
   LiveDebugging::Channel channel_;
@@ -71,7 +78,8 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
         if (!arguments.client.endpoint.empty())
           settings.endpoint = shown_url(arguments.client.endpoint);
       }
-      input_->configure(settings);
+      settings.destination = destination_of(arguments);
+      input_->configure(std::move(settings));
     }
     this->set_exports({.input = input_});
     return {};
@@ -110,6 +118,13 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
     return {.queue = arguments.sending_queue.value_or(SendingQueueArguments()),
             .retry = retry,
             .sender = std::move(sender)};
+  }
+  // Says whose backend this is, so that a backlog never goes to another tenant or account.
+  virtual outgoing::DestinationIdentity destination_of(const Arguments& arguments) const {
+    outgoing::DestinationIdentity destination;
+    if constexpr (requires { arguments.client.identify(destination); })
+      arguments.client.identify(destination);
+    return destination;
   }
   ExporterMetrics& exporter_metrics() { return input_->metrics(); }
   ExporterInput& input() { return *input_; }

@@ -90,16 +90,6 @@ Task<net::grpc::Response> GoogleClient::call(std::string method, std::string_vie
                                    std::move(stop));
 }
 
-Refusal google_refusal_of(std::string_view method, const net::grpc::Status& status) {
-  using net::grpc::Code;
-  const bool is_publishing = method.ends_with("/Publish");
-  const bool is_temporary =
-      status.code == Code::resource_exhausted || (status.code == Code::unknown && is_publishing) ||
-      (status.code == Code::internal && (is_publishing || method.ends_with("/WriteLogEntries")));
-  if (!is_temporary) return refusal_of(status);
-  return {.code = status.code, .message = status.to_string(), .retry_after = status.retry_delay};
-}
-
 Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               StopToken stop) {
   for (const char* name : {"GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT"}) {

@@ -44,10 +44,6 @@ class GoogleClient {
   std::string quota_project_;
 };
 
-// Tells whether a failed call is to be repeated. Google's clients repeat some methods after errors
-// that OTLP calls permanent, and a quota that is used up fills again.
-Refusal google_refusal_of(std::string_view method, const net::grpc::Status& status);
-
 // The project of the credentials: as GOOGLE_CLOUD_PROJECT says, the file that
 // GOOGLE_APPLICATION_CREDENTIALS names, or the machine if it is Google's.
 Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::CloudContext> cloud_context,

@@ -63,7 +63,7 @@ class GrpcSender final : public RequestSender {
         co_await client_->call(method, std::move(message), std::move(options), stop);
     calls_->observe(method, server_labels_, response.status, real_clock().steady() - begun);
     if (!response.status.is_ok()) co_return refusal_of(response.status);
-    if (is_otlp) note_partial_success(request.signal, response.message, logger_);
+    if (is_otlp) co_return judge_partial_success(request, response.message, logger_);
     co_return std::nullopt;
   }
 

@@ -5,19 +5,26 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "components/shared/outgoing/transport.h"
 #include "net/http/client/retry_after.h"
 #include "text/json_document.h"
 
 namespace alloy::otelcol {
 namespace {
 
-void log_partial_success(otlp::Signal signal, std::string_view message, uint64_t dropped,
-                         const Logger& logger) {
-  if (message.empty() && dropped == 0) return;
+std::optional<Refusal> judge_rejected(const ExportRequest& request, std::string_view message,
+                                      uint64_t dropped, const Logger& logger) {
+  if (message.empty() && dropped == 0) return std::nullopt;
+  const otlp::Signal signal = request.signal;
   const std::string_view name = signal == otlp::Signal::traces    ? "dropped_spans"
                                 : signal == otlp::Signal::metrics ? "dropped_data_points"
                                                                   : "dropped_log_records";
   logger.warn("Partial success response", {{"message", message}, {name, dropped}});
+  LeftOut own;
+  LeftOut& left_out =
+      request.left_out != nullptr && dropped < request.items ? *request.left_out : own;
+  left_out.add(dropped, fmt::format("the backend has rejected {} items: {}", dropped, message));
+  return dropped > 0 && dropped >= request.items ? std::optional(own.why) : std::nullopt;
 }
 
 // gRPC has no code for this. These are the words of its libraries, and of a proxy's 413.
@@ -33,7 +40,8 @@ bool says_too_large(const net::grpc::Status& status) {
 
 }  // namespace
 
-void note_partial_success(otlp::Signal signal, std::string_view response, const Logger& logger) {
+std::optional<Refusal> judge_partial_success(const ExportRequest& request,
+                                             std::string_view response, const Logger& logger) {
   std::string_view partial;
   for (ProtobufReader fields(response); fields.next();) {
     if (fields.field() == 1) partial = fields.bytes();
@@ -44,17 +52,18 @@ void note_partial_success(otlp::Signal signal, std::string_view response, const 
     if (fields.field() == 1) dropped = fields.number();
     if (fields.field() == 2) message = fields.bytes();
   }
-  log_partial_success(signal, message, dropped, logger);
+  return judge_rejected(request, message, dropped, logger);
 }
 
-void note_partial_success(otlp::Signal signal, const net::Response& response,
-                          const Logger& logger) {
+std::optional<Refusal> judge_partial_success(const ExportRequest& request,
+                                             const net::Response& response, const Logger& logger) {
   const std::string_view type = response.headers.get("Content-Type");
   if (type.starts_with("application/x-protobuf"))
-    return note_partial_success(signal, response.body, logger);
-  if (!type.starts_with("application/json") || !response.body.contains("partial")) return;
+    return judge_partial_success(request, response.body, logger);
+  if (!type.starts_with("application/json") || !response.body.contains("partial"))
+    return std::nullopt;
   const auto document = JsonDocument::parse(response.body);
-  if (!document) return;
+  if (!document) return std::nullopt;
   // Protobuf's JSON has two spellings of each name, and writes a 64-bit number with quotes or
   // without.
   const auto either = [](const JsonNode& node, std::string_view one, std::string_view other) {
@@ -66,79 +75,61 @@ void note_partial_success(otlp::Signal signal, const net::Response& response,
     const std::string text = name.starts_with("rejected") ? value.scalar_text() : "";
     std::from_chars(text.data(), text.data() + text.size(), dropped);
   }
-  log_partial_success(signal, either(partial, "errorMessage", "error_message").text(), dropped,
-                      logger);
+  return judge_rejected(request, either(partial, "errorMessage", "error_message").text(), dropped,
+                        logger);
 }
 
 Refusal refusal_of(const net::grpc::Status& status) {
-  Refusal refusal{.code = status.code,
-                  .message = status.message,
-                  .retry_after = status.retry_delay,
-                  .is_permanent = false,
-                  .is_too_large = says_too_large(status)};
-  switch (status.code) {
-    case StatusCode::cancelled:
-    case StatusCode::deadline_exceeded:
-    case StatusCode::aborted:
-    case StatusCode::out_of_range:
-    case StatusCode::unavailable:
-    case StatusCode::data_loss:
-      return refusal;
-    case StatusCode::resource_exhausted:
-      if (status.retry_delay) return refusal;
-      break;
+  using enum StatusCode;
+  const bool is_too_large = says_too_large(status);
+  const bool is_permanent = status.code == invalid_argument || status.code == failed_precondition ||
+                            status.code == already_exists ||
+                            (is_too_large && status.code != out_of_range && !status.retry_delay);
+  const bool is_usual =
+      status.code == unavailable || status.code == deadline_exceeded || status.retry_delay;
+  return {.code = status.code,
+          .message = is_permanent ? "Permanent error: " + status.to_string()
+                     : is_usual   ? status.message
+                                  : status.to_string(),
+          .retry_after = status.retry_delay,
+          .is_permanent = is_permanent,
+          .is_too_large = is_too_large};
+}
+
+StatusCode code_of_status(int status) {
+  switch (status) {
+    case 400:
+      return StatusCode::invalid_argument;
+    case 401:
+      return StatusCode::unauthenticated;
+    case 403:
+      return StatusCode::permission_denied;
+    case 404:
+      return StatusCode::unimplemented;
+    case 429:
+      return StatusCode::resource_exhausted;
     default:
-      break;
+      // With those from 520 on, Cloudflare says that it can't reach the backend.
+      const bool is_away =
+          (status >= 502 && status <= 504) || (status >= 520 && status <= 527) || status == 530;
+      return is_away ? StatusCode::unavailable : StatusCode::unknown;
   }
-  refusal.is_permanent = true;
-  refusal.message = "Permanent error: " + status.to_string();
-  return refusal;
 }
 
 Refusal refusal_of(const net::Response& response, std::string_view url, WallTime now) {
-  Refusal refusal{.code = StatusCode::unknown,
+  Refusal refusal{.code = code_of_status(response.status),
                   .message = fmt::format("error exporting items, request to {} responded with HTTP "
                                          "Status Code {}",
                                          url, response.status),
                   .retry_after = std::nullopt,
-                  .is_permanent = true,
+                  .is_permanent = outgoing::answer_for_status(response.status).verdict ==
+                                  outgoing::Answer::Verdict::refused,
                   .is_too_large = response.status == 413};
   // A google.rpc.Status, if the backend has something to say.
   if (response.headers.get("Content-Type").starts_with("application/x-protobuf")) {
     for (ProtobufReader fields(response.body); fields.next();) {
       if (fields.field() == 2) refusal.message += fmt::format(", Message={}", fields.bytes());
     }
-  }
-  switch (response.status) {
-    case 400:
-      refusal.code = StatusCode::invalid_argument;
-      break;
-    case 401:
-      refusal.code = StatusCode::unauthenticated;
-      break;
-    case 403:
-      refusal.code = StatusCode::permission_denied;
-      break;
-    case 404:
-      refusal.code = StatusCode::unimplemented;
-      break;
-    case 429:
-      refusal.code = StatusCode::resource_exhausted;
-      refusal.is_permanent = false;
-      break;
-    case 502:
-    case 503:
-    case 504:
-      refusal.code = StatusCode::unavailable;
-      refusal.is_permanent = false;
-      break;
-    default:
-      // Cloudflare says with these that it can't reach the backend.
-      if ((response.status >= 520 && response.status <= 527) || response.status == 530) {
-        refusal.code = StatusCode::unavailable;
-        refusal.is_permanent = false;
-      }
-      break;
   }
   if (!refusal.is_permanent) {
     const Duration wait = net::parse_retry_after(response.headers.get("Retry-After"), now);

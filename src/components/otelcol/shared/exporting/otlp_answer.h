@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/log.h"
+#include "components/otelcol/shared/exporting/request_sender.h"
 #include "net/grpc/client.h"
 #include "net/http/client/http_client.h"
 #include "signals/delivery.h"
@@ -12,15 +13,19 @@
 
 namespace alloy::otelcol {
 
-// Logs what an ExportResponse says of items that the backend left out: they count as sent.
-void note_partial_success(otlp::Signal signal, std::string_view response, const Logger& logger);
+// Counts the items that an ExportResponse rejects as left out. Returns a refusal if these are all.
+std::optional<Refusal> judge_partial_success(const ExportRequest& request,
+                                             std::string_view response, const Logger& logger);
 // The same for an answer over HTTP, in protobuf or JSON.
-void note_partial_success(otlp::Signal signal, const net::Response& response, const Logger& logger);
+std::optional<Refusal> judge_partial_success(const ExportRequest& request,
+                                             const net::Response& response, const Logger& logger);
 
-// Returns the reason of a failed call, and whether to retry it.
+// Returns the reason of a failed call. It is only permanent if it is about the data.
 Refusal refusal_of(const net::grpc::Status& status);
 
 // The same for an answer over HTTP whose status is no success.
 Refusal refusal_of(const net::Response& response, std::string_view url, WallTime now);
+// Returns the code that OTLP has for a status of HTTP.
+StatusCode code_of_status(int status);
 
 }  // namespace alloy::otelcol

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "components/otelcol/shared/queue_hint.h"
-
 namespace alloy::otelcol {
 namespace {
 
@@ -33,7 +31,7 @@ std::vector<otlp::Batch> cut_bypassing(const otlp::Batch& batch, size_t items_ma
 }  // namespace
 
 bool bypasses_queues(const otlp::Batch& batch) {
-  return batch.delivery && has_hint(batch.client.get(), QueueHint::bypass);
+  return batch.delivery && batch.delivery->admit() == Admit::unstored;
 }
 
 std::vector<BypassingPart> cut_for_bypass(const otlp::Batch& batch,

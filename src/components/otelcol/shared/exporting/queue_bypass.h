@@ -1,4 +1,4 @@
-// Prepares a batch that bypasses a queue (QueueHint::bypass) for the queue's outputs.
+// Prepares a batch that bypasses a queue (Admit::unstored) for the queue's outputs.
 #pragma once
 
 #include <string_view>

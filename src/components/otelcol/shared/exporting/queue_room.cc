@@ -6,7 +6,6 @@
 
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
-#include "components/otelcol/shared/queue_hint.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -15,12 +14,6 @@ namespace {
 constexpr uint64_t queue_memory_bytes_max = uint64_t{32} << 20;
 // The rest of a record is for the sender's identity.
 constexpr size_t telemetry_bytes_max = queue::record_payload_bytes_max - (size_t{4} << 20);
-
-// An estimate that includes the headers of the records.
-uint64_t bytes_on_disk(const queue::ReaderStats& waiting) {
-  return waiting.pending[record_bytes_count] +
-         waiting.records_pending * 2 * queue::record_header_bytes;
-}
 
 Result<> add_queue_parts(otlp::Signal signal, otlp::Part whole, std::vector<otlp::Part>& parts) {
   TRY(auto smaller, cut_for_queue(signal, whole.encoded));
@@ -48,33 +41,20 @@ uint64_t queue_size_of(const SendingQueueArguments& queue, const queue::ReaderSt
                                  : waiting.records_pending;
 }
 
-queue::LogLimits limits_without_loss() {
-  constexpr uint64_t never = uint64_t{1} << 50;
-  return {.bytes_max = never, .age_max = 24h * 365 * 100, .memory_bytes_max = never};
-}
-
-Result<> QueueLoad::check_room(const SendingQueueArguments& queue, const otlp::Batch& batch) const {
-  const size_t bytes = batch.encoded.size();
-  if (bytes_in_memory > 0 && bytes_in_memory + bytes > queue_memory_bytes_max)
-    return fail("the disk takes no more of the sending queue", ErrorKind::full);
-  if (shortest.records_pending == 0) return {};
+Result<> check_size(const SendingQueueArguments& queue, const queue::ReaderStats& waiting,
+                    const otlp::Batch& batch) {
   const uint64_t size =
-      queue_size_of(queue, {.pending = {batch.items, bytes}, .records_pending = 1});
-  if (std::cmp_greater(queue_size_of(queue, shortest) + size, queue.queue_size) &&
-      !has_hint(batch.client.get(), QueueHint::overflow)) {
-    return fail("sending queue is full", ErrorKind::full);
-  }
-  if (bytes_on_disk(shortest) + bytes > disk_bytes_max)
-    return fail("the sending queue has filled its share of the disk", ErrorKind::full);
-  return {};
+      queue_size_of(queue, {.pending = {batch.items, batch.encoded.size()}, .records_pending = 1});
+  if (waiting.records_pending == 0 ||
+      std::cmp_less_equal(queue_size_of(queue, waiting) + size, queue.queue_size))
+    return {};
+  return fail("sending queue is full", ErrorKind::full);
 }
 
-// The log drops whole segments, and the batches that are open now have to fit as well.
-queue::LogLimits QueueLoad::limits_beside_shortest(const otlp::Batch& batch) const {
-  queue::LogLimits limits = limits_without_loss();
-  const uint64_t needed = bytes_on_disk(shortest) + batch.encoded.size();
-  limits.bytes_max = std::max(disk_bytes_max, 2 * needed + 2 * limits.segment_bytes);
-  return limits;
+Result<> check_memory(const queue::Log& log, size_t bytes) {
+  const uint64_t unwritten = log.bytes_in_memory();
+  if (unwritten == 0 || unwritten + bytes <= queue_memory_bytes_max) return {};
+  return fail("the disk takes no more of the sending queue", ErrorKind::full);
 }
 
 }  // namespace alloy::otelcol

@@ -1,5 +1,5 @@
-// The limits of a sending queue: its configured size, the disk, and the memory that stands in for a
-// disk that refuses. Beyond them, senders are refused; acknowledged data doesn't make room.
+// The limits of a sending queue that only OTLP has: its configured size, the memory that stands in
+// for a disk that refuses, and the size of a record. Beyond them, senders are refused.
 #pragma once
 
 #include <vector>
@@ -18,18 +18,10 @@ Result<std::vector<otlp::Part>> cut_for_queue(otlp::Signal signal, std::string_v
 
 // Returns the size of what waits, in the unit of `queue_size`.
 uint64_t queue_size_of(const SendingQueueArguments& queue, const queue::ReaderStats& waiting);
-// Returns limits that a log never reaches.
-queue::LogLimits limits_without_loss();
 
-struct QueueLoad {
-  queue::ReaderStats shortest;  // What waits for the output that is furthest ahead.
-  uint64_t bytes_in_memory = 0;
-  uint64_t disk_bytes_max = 0;
-
-  // Fails (full) and names the limit. An empty queue takes a request of any size.
-  Result<> check_room(const SendingQueueArguments& queue, const otlp::Batch& batch) const;
-  // Returns limits at which the log drops only what other outputs are waiting for.
-  queue::LogLimits limits_beside_shortest(const otlp::Batch& batch) const;
-};
+// These fail (full) and name the limit. An empty queue takes a request of any size.
+Result<> check_size(const SendingQueueArguments& queue, const queue::ReaderStats& waiting,
+                    const otlp::Batch& batch);
+Result<> check_memory(const queue::Log& log, size_t bytes);
 
 }  // namespace alloy::otelcol

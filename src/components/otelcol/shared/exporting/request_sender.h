@@ -55,6 +55,7 @@ struct ExportRequest {
   std::shared_ptr<void>* kept = nullptr;  // The same for whatever else a sender has to remember.
   // A sender that passes requests on in order calls this, if it is set, when the next may follow.
   std::function<void()> taken = nullptr;
+  Admit admit = Admit::within_size;  // Such a sender gives this to the queues behind it.
 
   // Tells whether to continue with the next part after the backend's response for a part with this
   // many items. An error in one part must not delay the others.

@@ -2,18 +2,40 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include "base/protobuf.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
-#include "components/otelcol/shared/queue_hint.h"
+#include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
 namespace {
 
-// The source of a batch that bypasses the queue has other backends, and can wait. So only a refusal
-// that is about the data is final; any other, such as 401 or 500, says that this backend is down.
-void judge_for_bypass(Refusal& refusal) {
-  if (refusal.is_too_large) refusal.code = StatusCode::invalid_argument;
-  refusal.is_permanent = refusal.code == StatusCode::invalid_argument;
+// OTLP tells clients not to retry these, but they say nothing about the data.
+bool is_about_tenant(StatusCode code) {
+  using enum StatusCode;
+  return code == unauthenticated || code == permission_denied || code == not_found ||
+         code == unimplemented;
+}
+bool is_server_error(StatusCode code) {
+  return code == StatusCode::unknown || code == StatusCode::internal;
+}
+
+// Decides whether the source of a record should hear the refusal as a final one.
+void judge_for(Waiter waiter, Refusal& refusal) {
+  if (waiter == Waiter::client)
+    refusal.is_permanent |= is_about_tenant(refusal.code) || is_server_error(refusal.code);
+  if (waiter == Waiter::failover && refusal.is_too_large)
+    refusal.code = StatusCode::invalid_argument;
+  if (waiter == Waiter::failover)
+    refusal.is_permanent = refusal.code == StatusCode::invalid_argument;
+}
+
+// Calls `take` with the content of each field that has this number.
+void for_each_field(std::string_view message, uint32_t field, const auto& take) {
+  for (ProtobufReader fields(message); fields.next();)
+    if (fields.field() == field) take(fields.bytes());
 }
 
 }  // namespace
@@ -34,21 +56,26 @@ RequestTransport::RequestTransport(Options options) : options_(std::move(options
 
 Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) const {
   using Verdict = outgoing::Answer::Verdict;
+  options_.results.follow_destinations();
+  if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped};
+  const Waiter waiter = options_.results.waiter_of(*attempt.record);
   if (!*attempt.progress) *attempt.progress = std::make_shared<Progress>();
   Progress& progress = *static_cast<Progress*>(attempt.progress->get());
   const QueueRecord content = decode_queue_record(*attempt.record);
   const auto client = otlp::decode_client(content.client);
   const size_t items = attempt.record->header.info.counts[record_items_count];
-  auto refusal = co_await options_.sender->send({.signal = options_.signal,
-                                                 .encoded = content.encoded,
-                                                 .items = items,
-                                                 .client = client.get(),
-                                                 .memory = attempt.record->memory,
-                                                 .parts_sent = &progress.parts_sent,
-                                                 .left_out = &progress.left_out,
-                                                 .kept = &progress.kept,
-                                                 .taken = std::move(attempt.taken)},
-                                                stop);
+  auto refusal = co_await options_.sender->send(
+      {.signal = options_.signal,
+       .encoded = content.encoded,
+       .items = items,
+       .client = client.get(),
+       .memory = attempt.record->memory,
+       .parts_sent = &progress.parts_sent,
+       .left_out = &progress.left_out,
+       .kept = &progress.kept,
+       .taken = std::move(attempt.taken),
+       .admit = waiter == Waiter::failover ? Admit::unstored : Admit::within_size},
+      stop);
   if (!refusal && progress.left_out.is_all()) refusal = progress.left_out.why;
   if (!refusal) {
     const size_t lost = std::min(items, progress.left_out.items);
@@ -57,22 +84,68 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
     co_return outgoing::Answer{.verdict = Verdict::delivered, .error = {}};
   }
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
-  if (has_hint(client.get(), QueueHint::bypass)) {
-    judge_for_bypass(*refusal);
-    if (!refusal->is_permanent) {
-      // The source decides about further attempts and answers for the health, so the request ends.
-      options_.results.refused(attempt.record->header.sequence, *refusal);
-      co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
-    }
+  judge_for(waiter, *refusal);
+  if (waiter == Waiter::failover && !refusal->is_permanent) {
+    // The source decides about further attempts and answers for the health, so the request ends.
+    options_.results.refused(*attempt.record, *refusal);
+    co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   }
   progress.refusal = *refusal;
+  const StatusCode code = refusal->code;
   co_return outgoing::Answer{
       .verdict = refusal->is_permanent ? Verdict::refused : Verdict::try_again,
-      .is_limited = refusal->code == StatusCode::resource_exhausted,
-      .status = refusal->code == StatusCode::invalid_argument ? 400 : -1,
+      .is_limited = code == StatusCode::resource_exhausted,
       .wait = refusal->retry_after.value_or(0s),
       .error = std::move(refusal->message),
-      .is_too_large = refusal->is_too_large};
+      .is_too_large = refusal->is_too_large,
+      .is_about_tenant = is_about_tenant(code) || code == StatusCode::resource_exhausted,
+      .may_be_about_request = is_server_error(code) || code == StatusCode::permission_denied};
+}
+
+outgoing::RetryPolicy RequestTransport::policy_for(const queue::Record& record) const {
+  outgoing::RetryPolicy policy = *this;
+  policy.has_waiting_client =
+      record.log == nullptr || options_.results.waiter_of(record) != Waiter::nobody;
+  // This record was stored so that other outputs could go on. Its source would have kept trying.
+  if (options_.has_waiting_sources && !policy.has_waiting_client) policy.attempts_max = 0;
+  return policy;
+}
+
+// The identity of a client may have its credentials.
+std::string RequestTransport::tenant(const queue::Record& record) const {
+  const std::string_view client = decode_queue_record(record).client;
+  return client.empty() ? "" : fmt::format("{:016x}", queue::checksum(client));
+}
+
+std::string RequestTransport::example(const queue::Record& record) const {
+  const std::string_view encoded = decode_queue_record(record).encoded;
+  const size_t items = record.header.info.counts[record_items_count];
+  const auto parts =
+      items > 1 ? otlp::split(options_.signal, encoded, 1, items) : std::vector<otlp::Part>();
+  std::string json;
+  wire::append_otlp_json(options_.signal, parts.empty() ? encoded : parts.front().encoded, json);
+  return json;
+}
+
+// A key stands for all series of one metric of one resource, whatever the order of its attributes.
+std::vector<uint64_t> RequestTransport::order_keys(const queue::Record& record,
+                                                   std::string&) const {
+  std::vector<uint64_t> keys;
+  if (options_.signal != otlp::Signal::metrics || !options_.is_exporter) return keys;
+  for_each_field(decode_queue_record(record).encoded, 1, [&](std::string_view resource_metrics) {
+    uint64_t resource = 0;
+    for_each_field(resource_metrics, 1, [&](std::string_view message) {
+      for_each_field(message, 1, [&](std::string_view pair) { resource += queue::checksum(pair); });
+    });
+    for_each_field(resource_metrics, 2, [&](std::string_view scope_metrics) {
+      for_each_field(scope_metrics, 2, [&](std::string_view metric) {
+        std::string_view name;
+        for_each_field(metric, 1, [&](std::string_view text) { name = text; });
+        keys.push_back(resource ^ queue::checksum(name));
+      });
+    });
+  });
+  return keys;
 }
 
 std::vector<queue::Record> RequestTransport::halve(const queue::Record& record,
@@ -96,7 +169,7 @@ void RequestTransport::on_refused(const queue::Record& record, const outgoing::A
       answer.progress ? *static_cast<const Progress*>(answer.progress.get()) : none;
   Refusal refusal = progress.refusal;
   refusal.is_too_large = false;  // Halving it once more further up wouldn't help.
-  if (options_.results.refused(record.header.sequence, refusal)) return;
+  if (options_.results.refused(record, refusal)) return;
   // Backends that get a request in parts may have some of them.
   const size_t items = record.header.info.counts[record_items_count];
   const size_t taken = std::min(progress.left_out.taken_items, items - std::min<size_t>(items, 1));

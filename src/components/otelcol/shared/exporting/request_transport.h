@@ -2,7 +2,6 @@
 // telemetry.
 #pragma once
 
-#include <atomic>
 #include <memory>
 
 #include "base/log.h"
@@ -11,13 +10,25 @@
 
 namespace alloy::otelcol {
 
-// Hears of each record of a queue, for the clients that wait for it. From any thread.
+// Says who waits for the backend's answer to a record.
+enum class Waiter : unsigned char {
+  nobody,
+  client,  // It decides for itself what to do about a refusal.
+  queue,   // It has the record on disk, and sends it again unless the data is refused.
+  // The same, but it has other backends, so there is only one attempt (Admit::unstored).
+  failover,
+};
+
+// Hears of each record of a queue, for the sources that wait for it. From any thread.
 class RecordResults {
  public:
   virtual ~RecordResults() = default;
+  // Is called before each attempt, which is left out if this asks the sender to stop.
+  virtual void follow_destinations() = 0;
+  virtual Waiter waiter_of(const queue::Record& record) const = 0;
   // The record, or a part of it, is given up. Returns true if its source has it and tries again.
-  virtual bool refused(uint64_t sequence, const Refusal& refusal) = 0;
-  virtual void settled(uint64_t sequence) = 0;
+  virtual bool refused(const queue::Record& record, const Refusal& refusal) = 0;
+  virtual void settled(const queue::Record& record) = 0;
   // The queue has lost some records.
   virtual void dropped() = 0;
 };
@@ -30,15 +41,23 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     SendingObserver& observer;
     RecordResults& results;
     Logger logger;
+    bool is_exporter = true;  // Otherwise, the next component gets all records in order.
+    // The user wants sources to wait for the backend, so the limits of retries are meant for them.
+    bool has_waiting_sources = false;
   };
   explicit RequestTransport(Options options);
 
   Task<outgoing::Answer> send(Attempt attempt, StopToken stop) const override;
   outgoing::SendObserver& listener() const override { return listener_; }
+  outgoing::RetryPolicy policy_for(const queue::Record& record) const override;
 
  private:
   struct Progress;
 
+  std::string tenant(const queue::Record& record) const override;
+  std::string example(const queue::Record& record) const override;
+  std::vector<uint64_t> order_keys(const queue::Record& record,
+                                   std::string& scratch) const override;
   std::vector<queue::Record> halve(const queue::Record& record,
                                    const std::shared_ptr<void>& progress) const override;
   void on_attempt(const queue::Record&, int, double) override {}
@@ -46,7 +65,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;
   void on_retry(const queue::Record&) override {}
   void on_dropped(queue::DropReason reason, const queue::Counts& counts) override;
-  void on_settled(uint64_t sequence) override { options_.results.settled(sequence); }
+  void on_settled(const queue::Record& record) override { options_.results.settled(record); }
   void count_lost(size_t items, const Refusal& refusal) const;
 
   const Options options_;

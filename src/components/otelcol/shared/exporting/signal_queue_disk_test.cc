@@ -10,7 +10,6 @@
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
-#include "components/shared/outgoing/sync_demand.h"
 #include "queue/memory_file_system.h"
 
 namespace alloy::otelcol {
@@ -53,6 +52,13 @@ class NotingBackend final : public RequestSender {
 
 using Notes = std::vector<std::string>;
 
+SignalQueue::Output output_to(std::string name, std::shared_ptr<NotingBackend> backend,
+                              std::string_view address) {
+  return {std::move(name), std::move(backend), [address](otlp::Signal) {
+            return outgoing::OutputIdentity{{.address = std::string(address)}};
+          }};
+}
+
 // One life of a queue, on the files that an earlier one has left.
 struct QueueLife final : SendingObserver {
   explicit QueueLife(queue::MemoryFileSystem left = {}, unsigned threads = 2)
@@ -60,15 +66,16 @@ struct QueueLife final : SendingObserver {
   ~QueueLife() override { stop(); }
 
   void start() {
-    queue = std::make_unique<SignalQueue>(SignalQueue::Options{.signal = otlp::Signal::logs,
-                                                               .folder = "data/logs",
-                                                               .storage_name = "",
-                                                               .clock = clock,
-                                                               .logger = {},
-                                                               .executor = executor.any(),
-                                                               .observer = *this,
-                                                               .sync_demand = &sync_demand,
-                                                               .files = &files});
+    queue = std::make_unique<SignalQueue>(
+        SignalQueue::Options{.signal = otlp::Signal::logs,
+                             .place = {"data/otelcol.exporter.a", "logs"},
+                             .context = {.component_id = "exporter",
+                                         .clock = clock,
+                                         .logger = {},
+                                         .executor = executor.any(),
+                                         .stored = &stored,
+                                         .files = &files},
+                             .observer = *this});
     queue->configure(settings);
     tasks.spawn(queue->run(over.get_token()));
   }
@@ -111,12 +118,12 @@ struct QueueLife final : SendingObserver {
 
   std::atomic<size_t> taken_in = 0;
   queue::MemoryFileSystem files;
-  outgoing::SyncDemand sync_demand;
   std::shared_ptr<NotingBackend> backend = std::make_shared<NotingBackend>();
   SignalQueue::Settings settings{.queue = {.num_consumers = 1}, .retry = {}, .sender = backend};
   std::atomic<int> acknowledged = 0;
   std::atomic<size_t> lost = 0;
   ManualClock clock;
+  outgoing::StoredData stored{{.path = "/dev/null"}, clock};  // It keeps nothing that is refused.
   Executor executor;
   std::unique_ptr<SignalQueue> queue;
   StopSource over;
@@ -145,7 +152,7 @@ TEST_CASE("with fsync, all that was acknowledged survives a loss of power") {
   QueueLife first;
   SUBCASE("request by request") {}
   SUBCASE("in batches") { first.settings.queue.batch = {.flush_timeout = 1h, .min_size = 3}; }
-  first.sync_demand.add();
+  first.stored.add_sync_demand();
   first.backend->is_away = true;
   first.start();
   std::string expected;
@@ -171,7 +178,7 @@ TEST_CASE("with fsync, all that was acknowledged survives a loss of power") {
 TEST_CASE("with fsync, batches that were under way keep their order through a loss of power") {
   QueueLife first;
   first.settings.queue = {.num_consumers = 100, .batch = QueueBatchArguments{.min_size = 1}};
-  first.sync_demand.add();
+  first.stored.add_sync_demand();
   first.backend->is_holding = true;
   first.start();
   Notes expected;
@@ -225,7 +232,7 @@ TEST_CASE("each output has its own position, and a renamed one keeps it") {
   const auto dead = std::make_shared<NotingBackend>();
   dead->is_away = true;
   first.settings.sender = nullptr;
-  first.settings.outputs = {{"working", first.backend}, {"dead", dead}};
+  first.settings.outputs = {output_to("working", first.backend, "a"), output_to("dead", dead, "b")};
   first.start();
   for (const char* text : {"1", "2"}) first.send(text);
   REQUIRE(wait_until([&] { return first.backend->notes().size() == 2; }));
@@ -233,7 +240,8 @@ TEST_CASE("each output has its own position, and a renamed one keeps it") {
   QueueLife second(first.files.snapshot());
   const auto renamed = std::make_shared<NotingBackend>();
   second.settings.sender = nullptr;
-  second.settings.outputs = {{"working", second.backend}, {"renamed", renamed}};
+  second.settings.outputs = {output_to("renamed", renamed, "b"),
+                             output_to("working", second.backend, "a")};
   second.start();
   second.finish();
   CHECK(second.backend->notes().empty());
@@ -244,12 +252,12 @@ TEST_CASE("what is under way to an output when it is renamed isn't sent again") 
   QueueLife life;
   life.backend->is_holding = true;
   life.settings.sender = nullptr;
-  life.settings.outputs = {{"former", life.backend}};
+  life.settings.outputs = {output_to("former", life.backend, "a")};
   life.start();
   for (const char* text : {"1", "2"}) life.send(text);
   REQUIRE(wait_until([&] { return life.backend->attempts == 1; }));
   const auto renamed = std::make_shared<NotingBackend>();
-  life.settings.outputs = {{"renamed", renamed}};
+  life.settings.outputs = {output_to("renamed", renamed, "a")};
   life.queue->configure(life.settings);
   life.backend->is_holding = false;
   life.finish();
@@ -317,14 +325,39 @@ TEST_CASE("a request that is too large for one record is stored in parts") {
   CHECK((*parts)[0].encoded.size() + (*parts)[1].encoded.size() == encoded.size());
 }
 
-TEST_CASE("a sending queue refuses before it fills the disk, and never drops for its only output") {
-  const QueueLoad load{.shortest = {.pending = {1, 900}, .records_pending = 1},
-                       .disk_bytes_max = 2000};
-  const std::string small(100, 'x');
-  const std::string large(1000, 'x');
-  CHECK(load.check_room({}, {.encoded = small, .items = 1}));
-  CHECK(load.check_room({}, {.encoded = large, .items = 1}).error().kind() == ErrorKind::full);
-  CHECK(load.limits_beside_shortest({.encoded = large}).bytes_max > 2000);
+TEST_CASE("the backlog of one tenant never goes to the next, and waits for its return") {
+  QueueLife life;
+  life.backend->is_away = true;
+  life.settings.destination = {.address = "backend", .tenant = "a"};
+  life.start();
+  life.send("1");
+  const auto other = std::make_shared<NotingBackend>();
+  life.queue->configure({.queue = {},
+                         .retry = {},
+                         .sender = other,
+                         .destination = {.address = "backend", .tenant = "b"}});
+  life.send("2");
+  life.finish();
+  CHECK(other->notes() == Notes{"2"});
+  life.backend->is_away = false;
+  life.queue->configure(life.settings);
+  life.finish();
+  CHECK(life.backend->notes() == Notes{"1"});
+}
+
+TEST_CASE("a sending queue that has its share of the disk refuses, and deletes nothing") {
+  QueueLife life;
+  life.files.bytes_max = uint64_t{100} << 20;
+  life.backend->is_away = true;
+  life.start();
+  const std::string request = encode_log("[[x]" + std::string(4 << 20, 'x'));
+  size_t taken = 0;
+  while (taken < 25 && life.queue->take({otlp::Signal::logs, request, 1})) ++taken;
+  CHECK(taken < 25);
+  life.backend->is_away = false;
+  life.finish();
+  CHECK(life.backend->notes().size() == taken);
+  CHECK(life.lost == 0);
 }
 
 }  // namespace alloy::otelcol

@@ -114,13 +114,12 @@ class QueueFixture {
   ~QueueFixture() { stop(); }
 
   void start() {
-    queue = std::make_unique<SignalQueue>(SignalQueue::Options{.signal = otlp::Signal::logs,
-                                                               .folder = folder.path + "/logs",
-                                                               .storage_name = "exporter",
-                                                               .clock = clock,
-                                                               .logger = {},
-                                                               .executor = executor.any(),
-                                                               .observer = observer});
+    queue = std::make_unique<SignalQueue>(
+        SignalQueue::Options{.signal = otlp::Signal::logs,
+                             .place = {folder.path, "logs"},
+                             .context = {"exporter", clock, {}, executor.any()},
+                             .observer = observer,
+                             .storage_name = "exporter"});
     queue->configure(
         {.queue = {.batch = batch_, .storage = storage}, .retry = {}, .sender = backend});
     stop_ = StopSource();
@@ -155,7 +154,7 @@ class QueueFixture {
   }
   uint64_t bytes_on_disk() const {
     uint64_t bytes = 0;
-    for (const auto& file : std::filesystem::directory_iterator(folder.path + "/logs")) {
+    for (const auto& file : std::filesystem::recursive_directory_iterator(folder.path + "/logs")) {
       const auto kind = file.path().extension();
       if (kind == ".segment" || kind == ".batch") bytes += file.file_size();
     }
@@ -267,7 +266,7 @@ TEST_CASE("a request that was stored is sent from memory while nothing else wait
   // Nobody waits for this one, so it goes to the disk first.
   REQUIRE(f.queue->take({.signal = otlp::Signal::logs, .encoded = "one", .items = 1}));
   CHECK(f.bytes_on_disk() > 0);
-  for (const auto& file : std::filesystem::directory_iterator(f.folder.path + "/logs"))
+  for (const auto& file : std::filesystem::recursive_directory_iterator(f.folder.path + "/logs"))
     if (file.path().extension() == ".segment") std::filesystem::resize_file(file.path(), 0);
   f.backend->is_open = true;
   REQUIRE(wait_until([&] { return f.queue->is_empty(); }));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/retry_after.h"
 
@@ -27,12 +28,14 @@ Refusal refusal_of(const Error& error) {
 }
 
 Refusal refusal_of(const net::Response& response, std::span<const int> permanent, WallTime now) {
-  Refusal refusal{.code = StatusCode::unavailable,
-                  .message = fmt::format("the server answered {}: {}", response.status_line,
-                                         abridged(trim(response.body))),
-                  .retry_after = std::nullopt,
-                  .is_permanent = std::ranges::find(permanent, response.status) != permanent.end(),
-                  .is_too_large = response.status == 413};
+  const bool is_about_tenant = outgoing::answer_for_status(response.status).is_about_tenant;
+  Refusal refusal{
+      .code = is_about_tenant ? code_of_status(response.status) : StatusCode::unavailable,
+      .message = fmt::format("the server answered {}: {}", response.status_line,
+                             abridged(trim(response.body))),
+      .retry_after = std::nullopt,
+      .is_permanent = std::ranges::find(permanent, response.status) != permanent.end(),
+      .is_too_large = response.status == 413};
   // What a login page answers says nothing about the data.
   if (const auto arrived = outgoing::check_not_diverted(response); !arrived)
     return refusal_of(arrived.error());

@@ -5,40 +5,53 @@
 
 #include <doctest/doctest.h>
 
+#include "base/protobuf.h"
+#include "base/testing/wait_until.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "signals/otlp/client_keys.h"
+#include "signals/otlp/digest.h"
 
 namespace alloy::otelcol {
 namespace {
 
 // Keeps the last character of each batch, which is its name in these tests.
-class NamedOutput final : public Consumer {
+class NamedOutput final : public Consumer, public LeadsToDestinations {
  public:
-  explicit NamedOutput(std::string name) : name_(std::move(name)) {}
+  NamedOutput(std::string name, std::string address)
+      : name_(std::move(name)), address_(std::move(address)) {}
   Result<> receive(const otlp::Batch& batch) override {
-    if (refusal) return fail("no room", *refusal);
-    got += batch.encoded.back();
-    client = batch.client;
-    if (keeps_deliveries) deliveries.push_back(batch.delivery);
+    if (is_full) return fail("no room", ErrorKind::full);
+    if (is_picky) return fail("no good", ErrorKind::invalid);
+    if (fails_next.exchange(false)) batch.delivery->fail();
+    const MutexLock lock(mutex_);
+    got_ += batch.encoded.back();
+    if (batch.client) got_ += batch.client->find("tenant")->front();
     return {};
   }
   std::string capsule_display() const override { return name_; }
+  outgoing::OutputIdentity destinations(otlp::Signal) const override {
+    return {{.address = address_}};
+  }
+  std::string got() const {
+    const MutexLock lock(mutex_);
+    return got_;
+  }
 
-  std::optional<ErrorKind> refusal;
-  bool keeps_deliveries = false;
-  std::vector<DeliveryPointer> deliveries;
-  std::shared_ptr<const otlp::ClientContext> client;
-  std::string got;
+  std::atomic<bool> is_full = false;
+  std::atomic<bool> is_picky = false;
+  std::atomic<bool> fails_next = false;
 
  private:
   const std::string name_;
+  const std::string address_;
+  mutable Mutex mutex_;
+  std::string got_ GUARDED_BY(mutex_);
 };
 
 struct HeldFixture : ComponentHost {
-  HeldFixture() { restart(); }
   ~HeldFixture() override {
-    held.reset();
-    std::filesystem::remove_all(options.data_path);
+    stop();
+    std::filesystem::remove_all(storage);
   }
   void set_exports(std::shared_ptr<const void>) override {}
   void set_health(HealthState state, std::string) override { health = state; }
@@ -47,9 +60,22 @@ struct HeldFixture : ComponentHost {
     return mkdtemp(name);
   }
 
-  // This is like killing the program and starting it again.
-  void restart(HeldOutput::Limits limits = {}) {
-    held.emplace(options, otlp::Signal::logs, limits);
+  void start(const std::vector<ConsumerPointer>& consumers) {
+    held.emplace(options, otlp::Signal::logs);
+    held->set_consumers(consumers);
+    over = StopSource();
+    tasks.spawn(held->run(over.get_token()));
+  }
+  void stop() {
+    over.request_stop();
+    executor.run(tasks.join());
+    held.reset();
+  }
+  bool eventually(const std::function<bool()>& condition) {
+    return wait_until([&] {
+      clock.advance(1s);
+      return condition();
+    });
   }
   void send(std::string_view names, const std::string& sender = {}) {
     for (const char name : names) {
@@ -64,15 +90,15 @@ struct HeldFixture : ComponentHost {
     return sum;
   }
   double lost() const { return total("otelcol_processor_refused_log_records_total"); }
-  bool has_files() const { return std::filesystem::exists(options.data_path + "/unsent"); }
 
-  HealthState health = HealthState::unknown;
+  const std::string storage = make_folder();
+  std::atomic<HealthState> health = HealthState::unknown;
   MetricRegistry metrics;
   Executor executor{1};
   ManualClock clock;
   Services services;
   Options options{.id = "p",
-                  .data_path = make_folder(),
+                  .data_path = storage + "/otelcol.processor.p",
                   .metrics = metrics,
                   .executor = executor,
                   .strand = executor.strand(),
@@ -80,122 +106,99 @@ struct HeldFixture : ComponentHost {
                   .services = services,
                   .stability_min = Stability::experimental,
                   .host = *this};
-  std::shared_ptr<NamedOutput> a = std::make_shared<NamedOutput>("a");
-  std::shared_ptr<NamedOutput> b = std::make_shared<NamedOutput>("b");
+  std::shared_ptr<NamedOutput> a = std::make_shared<NamedOutput>("a", "one");
+  std::shared_ptr<NamedOutput> b = std::make_shared<NamedOutput>("b", "two");
   std::optional<HeldOutput> held;
+  StopSource over;
+  TaskGroup tasks{executor.any()};
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(HeldFixture, "a held output keeps what is refused, in order, and blocks") {
-  held->set_consumers({a});
+  start({a});
   send("1");
-  CHECK(!has_files());
-  a->refusal = ErrorKind::full;
-  send("2");
+  REQUIRE(eventually([&] { return a->got() == "1"; }));
+  a->is_full = true;
+  send("234");
+  REQUIRE(eventually([&] { return held->is_blocked() && health == HealthState::unhealthy; }));
   CHECK(held->check_room().error().kind() == ErrorKind::full);
-  clock.advance(5s);
-  CHECK(held->retry());
-  CHECK(health == HealthState::unhealthy);
-  a->refusal.reset();
-  send("34");
-  CHECK(a->got == "1");
-  CHECK(total("otelcol_processor_unsent_items") == 3);
-  CHECK(!held->retry());
-  CHECK(a->got == "1234");
-  CHECK(held->check_room());
-  CHECK(health == HealthState::healthy);
-  CHECK(total("otelcol_processor_unsent_items") == 0);
-  CHECK(!has_files());
+  CHECK(eventually([&] { return total("otelcol_processor_unsent_items") == 3; }));
+  a->is_full = false;
+  CHECK(eventually([&] { return a->got() == "1234"; }));
+  CHECK(eventually([&] { return held->check_room() && health == HealthState::healthy; }));
+  CHECK(eventually([&] { return total("otelcol_processor_unsent_items") == 0; }));
 }
 
 TEST_CASE_FIXTURE(HeldFixture, "a held output repeats only for the output that needs it") {
-  held->set_consumers({a, b});
-  b->refusal = ErrorKind::full;
+  start({a, b});
+  b->is_full = true;
   auto client = otlp::ClientContext{.metadata = {{"tenant", {"red"}}}};
   send("12", otlp::encode_client(&client, {.headers = {"tenant"}}));
+  REQUIRE(eventually([&] { return a->got() == "1red2red"; }));
   CHECK(held->check_room());
-  SUBCASE("while it runs") { b->refusal.reset(); }
-  SUBCASE("after a kill") {
-    b->refusal.reset();
-    restart();
-    held->set_consumers({a, b});
+  SUBCASE("while it runs") { b->is_full = false; }
+  SUBCASE("after a restart") {
+    stop();
+    b->is_full = false;
+    start({a, b});
   }
-  SUBCASE("after it was renamed, and the program killed") {
-    b = std::make_shared<NamedOutput>("c");
+  SUBCASE("after it was renamed") {
+    b = std::make_shared<NamedOutput>("c", "two");
     held->set_consumers({b, a});
-    restart();
-    held->set_consumers({a, b});
   }
   SUBCASE("after it was renamed while the program was down") {
-    b = std::make_shared<NamedOutput>("c");
-    restart();
-    held->set_consumers({a, b});
+    stop();
+    b = std::make_shared<NamedOutput>("c", "two");
+    start({a, b});
   }
-  CHECK(!held->retry());
-  CHECK(a->got == "12");
-  CHECK(b->got == "12");
-  CHECK(b->client->find("tenant")->front() == "red");
+  CHECK(eventually([&] { return b->got() == "1red2red"; }));
+  CHECK(a->got() == "1red2red");
   CHECK(lost() == 0);
-  CHECK(!has_files());
 }
 
 TEST_CASE_FIXTURE(HeldFixture, "a held output sends again what fails after it was taken") {
-  held->set_consumers({a, b});
-  b->keeps_deliveries = true;
-  send("12");
-  b->deliveries.front()->fail();
-  b->deliveries.clear();
-  b->keeps_deliveries = false;
-  held->retry();
-  CHECK(!held->retry());
-  CHECK(a->got == "12");
-  CHECK(b->got == "121");
-}
-
-TEST_CASE_FIXTURE(HeldFixture, "a dead output loses its oldest batches while another one works") {
-  restart({.backlog_bytes = 2 * encode_log("1").size()});
-  held->set_consumers({a, b});
-  b->refusal = ErrorKind::full;
-  send("123");
-  CHECK(held->is_blocked());
-  clock.advance(1min);
-  held->retry();
-  CHECK(!held->is_blocked());
-  send("4");
-  b->refusal.reset();
-  held->retry();
-  CHECK(a->got == "1234");
-  CHECK(b->got == "34");
-  CHECK(lost() == 2);
+  start({a, b});
+  b->fails_next = true;
+  send("1");
+  CHECK(eventually([&] { return b->got() == "11" && a->got() == "1"; }));
 }
 
 TEST_CASE_FIXTURE(HeldFixture, "a held output counts what can't arrive any more") {
-  held->set_consumers({a, b});
-  b->refusal = ErrorKind::full;
+  start({a, b});
+  b->is_full = true;
   send("12");
-  SUBCASE("because it is refused for good") { b->refusal = ErrorKind::invalid; }
-  SUBCASE("because the output was removed") { held->set_consumers({a}); }
-  SUBCASE("because the files are damaged") {
-    for (const auto& file : std::filesystem::directory_iterator(options.data_path + "/unsent")) {
-      std::fstream(file.path(), std::ios::in | std::ios::out).seekp(20).put('?');
-    }
-    restart();
-    held->set_consumers({a, b});
+  SUBCASE("because it is refused for good") {
+    b->is_picky = true;
+    b->is_full = false;
   }
-  CHECK(!held->retry());
-  CHECK(lost() + total("otelcol_processor_unsent_files_damaged_total") == 2);
-  CHECK(!has_files());
+  SUBCASE("because the output was removed") { held->set_consumers({a}); }
+  CHECK(eventually([&] { return lost() == 2 && a->got() == "12"; }));
 }
 
 TEST_CASE_FIXTURE(HeldFixture, "a held output keeps batches in memory if the disk refuses") {
-  std::ofstream(options.data_path + "/unsent") << "a file in the way";
-  held->set_consumers({a});
-  a->refusal = ErrorKind::full;
+  std::ofstream(options.data_path) << "a file in the way";
+  start({a});
+  a->is_full = true;
   send("12");
-  a->refusal.reset();
-  CHECK(!held->retry());
-  CHECK(a->got == "12");
+  a->is_full = false;
+  CHECK(eventually([&] { return a->got() == "12"; }));
+}
+
+TEST_CASE_FIXTURE(HeldFixture, "a held output sends the unsent files of format 3") {
+  std::string file;
+  protobuf::append_bytes_field(file, 1, "b");
+  for (const char* output : {"a", "b"}) protobuf::append_bytes_field(file, 2, output);
+  protobuf::append_bytes_field(file, 4, encode_log("1"));
+  protobuf::append_varint_field(file, 5, otlp::Digest().add(file).hash());
+  std::filesystem::create_directories(options.data_path + "/unsent");
+  std::ofstream(options.data_path + "/unsent/1.batch") << file;
+  std::ofstream(options.data_path + "/unsent/2.batch") << file.substr(1);
+  start({a, b});
+  CHECK(eventually([&] { return b->got() == "1"; }));
+  CHECK(a->got().empty());
+  CHECK(total("otelcol_processor_unsent_files_damaged_total") == 1);
+  CHECK_FALSE(std::filesystem::exists(options.data_path + "/unsent"));
 }
 
 }  // namespace alloy::otelcol

@@ -17,7 +17,7 @@ class HoldingProcessor : public Processor<Arguments> {
  public:
   // It makes telemetry of this signal, traces or metrics.
   HoldingProcessor(const Options& options, otlp::Signal made)
-      : Processor<Arguments>(options), made_(made), held_(this->options(), made, {}) {}
+      : Processor<Arguments>(options), made_(made), held_(this->options(), made) {}
 
   void set_outputs(const OutputArguments& output) final {
     Processor<Arguments>::set_outputs(output);
@@ -26,18 +26,18 @@ class HoldingProcessor : public Processor<Arguments> {
 
   Task<> run(StopToken stop) final {
     StopSource over;
-    TaskGroup retrying(this->options().strand, TaskGroup::Strands::shared);
-    retrying.spawn(held_.run(over.get_token()));
+    TaskGroup sending(this->options().strand, TaskGroup::Strands::shared);
+    sending.spawn(held_.run(over.get_token()));
     const Result<> worked = co_await work(std::move(stop));
+    if (worked) {
+      // Input that came after the last batch would be lost.
+      this->close();
+      send_rest();
+    }
     over.request_stop();
-    co_await retrying.join();
+    co_await sending.join();
     // This is how a component tells the runtime why it has exited. A reload runs it again.
     if (!worked) throw std::runtime_error(worked.error().message());
-    // Input that came after the last batch would be lost.
-    this->close();
-    held_.begin_end();
-    send_rest();
-    co_await held_.finish();
   }
 
  protected:

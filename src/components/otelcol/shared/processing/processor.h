@@ -59,6 +59,10 @@ class Processor : public ExportedReceiver<otlp::Batch> {
     keys.add(outputs_.client_keys(otlp::Signal::logs));
     return keys;
   }
+  // See LeadsToDestinations.
+  virtual outgoing::OutputIdentity destinations(otlp::Signal signal) const {
+    return outputs_.destinations(signal);
+  }
   Outputs& outputs() { return outputs_; }
 
  protected:
@@ -132,12 +136,15 @@ Result<> Processor<ArgumentsType>::pass(const otlp::Batch& batch) {
 
 // A processor exports this consumer, which passes telemetry to it.
 template <class ProcessorType>
-class ProcessorInput final : public Consumer, public otlp::ReadsClient {
+class ProcessorInput final : public Consumer, public otlp::ReadsClient, public LeadsToDestinations {
  public:
   explicit ProcessorInput(std::shared_ptr<ProcessorType> processor)
       : processor_(std::move(processor)) {}
   Result<> receive(const otlp::Batch& batch) override { return processor_->receive_input(batch); }
   otlp::ClientKeys client_keys() const override { return processor_->client_keys(); }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return processor_->destinations(signal);
+  }
   std::string_view capsule_type_name() const override { return processor_->capsule_type_name(); }
   std::string capsule_display() const override { return processor_->capsule_display(); }
 

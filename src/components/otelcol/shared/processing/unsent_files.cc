@@ -1,15 +1,9 @@
 #include "components/otelcol/shared/processing/unsent_files.h"
 
-#include <algorithm>
-#include <charconv>
-#include <filesystem>
-#include <unistd.h>
-
-#include <fmt/format.h>
-
 #include "base/file.h"
 #include "base/protobuf.h"
-#include "base/system/private_storage.h"
+#include "components/otelcol/shared/exporting/queue_record.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 #include "signals/otlp/digest.h"
 
 namespace alloy::otelcol {
@@ -23,19 +17,6 @@ struct UnsentField {
 };
 
 }  // namespace
-
-std::string encode_unsent(const UnsentBatch& batch) {
-  std::string content;
-  protobuf::append_bytes_field(content, UnsentField::output, batch.output);
-  for (const std::string& name : batch.outputs) {
-    protobuf::append_bytes_field(content, UnsentField::outputs, name);
-  }
-  protobuf::append_bytes_field(content, UnsentField::sender, batch.sender);
-  protobuf::append_bytes_field(content, UnsentField::telemetry, batch.encoded);
-  protobuf::append_fixed64_field(content, UnsentField::checksum,
-                                 otlp::Digest().add(content).hash());
-  return content;
-}
 
 Result<UnsentBatch> decode_unsent(std::string_view content) {
   UnsentBatch batch;
@@ -52,42 +33,41 @@ Result<UnsentBatch> decode_unsent(std::string_view content) {
   return fail("the file is damaged", ErrorKind::invalid);
 }
 
-std::string UnsentFiles::path_of(uint64_t number) const {
-  return fmt::format("{}/{:012}{}", folder_, number, unsent_suffix);
-}
-
-std::vector<uint64_t> UnsentFiles::list() const {
-  std::vector<uint64_t> numbers;
-  std::error_code failed;
-  for (std::filesystem::directory_iterator each(folder_, failed), end; !failed && each != end;
-       each.increment(failed)) {
-    const std::string name = each->path().filename();
-    uint64_t number = 0;
-    const char* rest = std::from_chars(name.data(), name.data() + name.size(), number).ptr;
-    if (number > 0 && rest == unsent_suffix) numbers.push_back(number);
+// Each output gets a log of its own, with a reader of the output's name.
+size_t move_unsent_files(const outgoing::QueuePlace& place, otlp::Signal signal,
+                         const Options& component) {
+  queue::FileSystem& files = queue::real_file_system();
+  const std::string folder = place.component + "/unsent";
+  outgoing::QueueStore store(
+      {.folder = place.path(), .clock = component.clock, .logger = component.logger});
+  const auto log_of = [&](const std::string& output) {
+    auto log = store.assign(queue::checksum(output), {output});
+    log->set_synced(true);
+    return log;
+  };
+  size_t damaged = 0;
+  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
+    const std::string path = folder + "/" + name;
+    const auto content = read_file(path, INT32_MAX);
+    const auto batch = content ? decode_unsent(*content) : std::unexpected(content.error());
+    if (batch && name.ends_with(unsent_suffix)) {
+      for (const std::string& output : batch->outputs) log_of(output);
+      const auto log = log_of(batch->output);
+      const auto info =
+          queue_record_info(otlp::count_items(signal, batch->encoded), batch->encoded.size());
+      const std::string payload =
+          queue_record_head({batch->sender, batch->encoded}) + batch->encoded;
+      if (!log->has(log->append(info, payload))) break;  // The next start tries again.
+    } else if (name.ends_with(unsent_suffix)) {
+      component.logger.error("an unsent batch can't be read",
+                             {{"file", path}, {"err", batch.error()}});
+      if (batch.error().kind() != ErrorKind::invalid) continue;
+      ++damaged;
+    }
+    (void)files.remove(path);
   }
-  std::ranges::sort(numbers);
-  return numbers;
-}
-
-Result<> UnsentFiles::write(uint64_t number, const UnsentBatch& batch) const {
-  const std::string path = path_of(number);
-  auto written = replace_private_file(path, encode_unsent(batch));
-  if (!written) ::unlink((path + ".new").c_str());  // A part of it would fill the disk for good.
-  return written;
-}
-
-Result<UnsentBatch> UnsentFiles::read(uint64_t number) const {
-  const std::string path = path_of(number);
-  TRY(const std::string content, read_file(path, INT32_MAX));
-  auto batch = decode_unsent(content);
-  if (!batch) return std::unexpected(std::move(batch).error().with_context(path));
-  return batch;
-}
-
-void UnsentFiles::remove(uint64_t number) const {
-  ::unlink(path_of(number).c_str());
-  ::rmdir(folder_.c_str());  // It fails unless the folder is empty.
+  (void)files.remove(folder);
+  return damaged;
 }
 
 }  // namespace alloy::otelcol

@@ -106,7 +106,7 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
       if (scraped.problem.empty()) {
         this->report_healthy("the last collection succeeded");
       } else {
-        this->report_unhealthy(scraped.problem);
+        this->report_outage(scraped.problem);
         failed_.add(static_cast<double>(scraped.failures));
         this->logger().error("Error scraping metrics",
                              {{"scraper", Scraper::type}, {"error", scraped.problem}});

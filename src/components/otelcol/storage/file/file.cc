@@ -5,8 +5,8 @@
 
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
-#include "components/shared/outgoing/sync_demand.h"
-#include "queue/inspect.h"
+#include "components/shared/outgoing/storage/queue_store.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::storage_file {
@@ -170,7 +170,7 @@ class File final : public ComponentWith<Arguments, Exports> {
          files.list(handler_->folder()).value_or(std::vector<std::string>())) {
       const std::string path = fmt::format("{}/{}", handler_->folder(), name);
       if (!name.starts_with("exporter_") || claimed_.contains(path)) continue;
-      const uint64_t items = queue::count_waiting_items(files, path).value_or(0);
+      const uint64_t items = outgoing::QueueStore::peek_items(files, path);
       if (items == 0) continue;
       logger().warn(
           "no exporter of this storage sends the data in this queue; give the exporter its former "
@@ -181,9 +181,9 @@ class File final : public ComponentWith<Arguments, Exports> {
   }
 
   void demand_sync(bool demands) {
-    auto* const demand = options().services.find<outgoing::SyncDemand>();
-    if (demand == nullptr || std::exchange(demands_sync_, demands) == demands) return;
-    demands ? demand->add() : demand->remove();
+    auto* const stored = options().services.find<outgoing::StoredData>();
+    if (stored == nullptr || std::exchange(demands_sync_, demands) == demands) return;
+    demands ? stored->add_sync_demand() : stored->remove_sync_demand();
   }
 
   StorageHandlerPointer handler_;

@@ -6,7 +6,7 @@ namespace alloy::kubernetes {
 
 ApiHealth::ApiHealth(ComponentHost& host)
     : report_([&host](const std::string& problem) {
-        host.set_health(problem.empty() ? HealthState::healthy : HealthState::unhealthy, problem);
+        problem.empty() ? host.set_health(HealthState::healthy, "") : host.set_outage(problem);
       }) {}
 
 void ApiHealth::fail(const void* reader, std::string problem) {

@@ -1,0 +1,261 @@
+// What a signal's queue does with a batch, and with the source that waits for it.
+#include <algorithm>
+#include <utility>
+
+#include "components/otelcol/shared/batches/batcher.h"
+#include "components/otelcol/shared/exporting/queue_bypass.h"
+#include "components/otelcol/shared/exporting/queue_room.h"
+#include "components/otelcol/shared/exporting/signal_queue.h"
+#include "components/shared/outgoing/write_behind.h"
+
+namespace alloy::otelcol {
+namespace {
+
+using Source = outgoing::DurableQueue::Source;
+
+// Senders that would wait with more data than this are refused, whatever the settings say.
+constexpr size_t blocked_bytes_max = size_t{64} << 20;
+// A processor that holds data stops making more when so much waits for each of its outputs.
+constexpr uint64_t held_bytes_max = uint64_t{256} << 20;
+// The numbers of requests that are in no log begin here.
+constexpr uint64_t first_unqueued = uint64_t{1} << 63;
+
+Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
+
+bool is_from_store(const otlp::Batch& batch) {
+  return batch.is_stored || (batch.delivery && batch.delivery->is_stored());
+}
+
+// A source that follows the branches of a delivery does so for its next attempt.
+Waiter waiter_for(const otlp::Batch& batch) {
+  if (bypasses_queues(batch)) return Waiter::failover;
+  return is_from_store(batch) || batch.delivery->follows_branches() ? Waiter::queue
+                                                                    : Waiter::client;
+}
+
+}  // namespace
+
+Result<> SignalQueue::take(const otlp::Batch& batch) {
+  follow_destinations();
+  const MutexLock lock(mutex_);
+  if (has_ended_) return fail(context_.component_id + " has exited", ErrorKind::stopped);
+  const bool is_shared = batch.delivery && batch.delivery->is_shared();
+  if (bypasses_queues(batch)) {
+    for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
+      send_unqueued(part.batch, part.output);
+  } else if (settings_.queue.enabled || is_shared) {
+    TRY(admit(batch));
+    options_.observer.accepted(options_.signal, batch.items);
+  } else {
+    send_unqueued(batch, 0);
+  }
+  measure();
+  return {};
+}
+
+Result<> SignalQueue::admit(const otlp::Batch& batch) {
+  if (!log_) open_log();
+  if (!log_) return fail(context_.component_id + " has no output at present");
+  was_used_ = true;
+  const auto parts = cut_for_queue(batch.signal, batch.encoded);
+  Result<> room = parts ? check_room(batch) : std::unexpected(parts.error());
+  // A source with its own disk waits there. Here it couldn't take the batch back when it stops.
+  const bool blocks =
+      !room && room.error().kind() == ErrorKind::full && settings_.queue.block_on_overflow;
+  if (blocks && is_from_store(batch)) return room;
+  if (blocks && blocked_bytes_ + batch.encoded.size() <= blocked_bytes_max) {
+    static_assert(blocked_bytes_max <= queue_part_bytes_max, "A blocked request is one record.");
+    Blocked& blocked = blocked_.emplace_back(std::make_shared<std::string>(batch.encoded), batch);
+    blocked.batch.encoded = *(blocked.batch.memory = blocked.encoded);
+    blocked_bytes_ += batch.encoded.size();
+    return {};
+  }
+  if (!room) {
+    options_.observer.not_queued(options_.signal, batch.items);
+    return blocks ? fail("too many wait for the sending queue", ErrorKind::full) : room;
+  }
+  const std::string client = client_of(batch);
+  if (parts->empty()) add(batch, client);
+  for (const otlp::Part& part : *parts)
+    add({batch.signal, part.encoded, part.items, batch.delivery}, client);
+  return {};
+}
+
+Result<> SignalQueue::check_room(const otlp::Batch& batch) {
+  const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
+  const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
+  if (!is_first_in_line && !is_beyond_size) return fail("sending queue is full", ErrorKind::full);
+  TRY(check_memory(*log_, batch.encoded.size()));
+  if (!is_beyond_size) TRY(check_size(settings_.queue, measure(), batch));
+  TRY(queue_.admit(batch.delivery.get(), Source::can_wait));
+  if (queue_.is_synced() != is_synced_) {
+    batcher_->close_all();
+    apply_rules();
+  }
+  return {};
+}
+
+Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
+                           std::string_view client) {
+  follow_destinations();
+  TRY(std::vector<otlp::Part> parts, cut_for_queue(options_.signal, *encoded));
+  const MutexLock lock(mutex_);
+  if (outlets_.empty()) return {};
+  if (!log_) open_log();
+  TRY(queue_.admit(nullptr, Source::cannot_wait));
+  if (parts.empty())
+    add({options_.signal, *encoded, items, nullptr, nullptr, true, encoded}, client);
+  for (const otlp::Part& part : parts) add({options_.signal, part.encoded, part.items}, client);
+  measure();
+  return {};
+}
+
+bool SignalQueue::is_backed_up() {
+  const MutexLock lock(mutex_);
+  if (!log_) return false;
+  return !check_memory(*log_, 0) || std::ranges::all_of(outlets_, [](const auto& outlet) {
+    return outlet.sender->is_failing() ||
+           outlet.sender->queued().pending[record_bytes_count] > held_bytes_max;
+  });
+}
+
+std::string SignalQueue::client_of(const otlp::Batch& batch) const {
+  return otlp::encode_client(batch.client.get(), settings_.client_keys);
+}
+
+// One of several outputs of stored data must not make the others wait for its backend.
+bool SignalQueue::waits_for_result(const otlp::Batch& batch) const {
+  return settings_.queue.wait_for_result && batch.delivery && !batch.delivery->is_shared();
+}
+
+void SignalQueue::add(const otlp::Batch& batch, std::string_view client) {
+  const QueueRecord content{client, batch.encoded};
+  const bool is_awaited = waits_for_result(batch);
+  if (settings_.queue.batch) {
+    const bool had_open = batcher_->has_open();
+    batcher_->add(content, batch.items, batch.delivery,
+                  is_awaited ? Batcher::Waits::until_sent : Batcher::Waits::until_safe);
+    if (is_stopping_) batcher_->close_all();
+    if (!had_open && batcher_->has_open()) batch_opened_.notify();
+    return;
+  }
+  using enum outgoing::WriteBehind::Wait;
+  const DeliveryPointer delivery = is_awaited ? nullptr : batch.delivery;
+  const bool may_stay_in_memory =
+      !is_awaited && (delivery || (batch.is_stored && !queue_.is_synced()));
+  const uint64_t sequence =
+      write_behind_->add({.info = queue_record_info(batch.items, batch.encoded.size()),
+                          .head = queue_record_head(content),
+                          .body = {&batch.encoded, 1},
+                          .memory = has_own_memory(batch) ? batch.memory : nullptr,
+                          .delivery = delivery,
+                          .wait = !may_stay_in_memory ? not_at_all
+                                  : batch.is_stored   ? longer
+                                                      : briefly});
+  otlp::Batch noted = batch;
+  if (!is_awaited) noted.delivery = nullptr;
+  note_record(sequence, noted);
+}
+
+// The delivery of the batch waits for the backend's answer. The record can't be settled before the
+// lock is given up.
+void SignalQueue::note_record(uint64_t sequence, const otlp::Batch& batch) {
+  if (batch.delivery) awaited_.emplace(sequence, Awaited{batch.delivery, waiter_for(batch)});
+  options_.observer.sending(options_.signal, batch.items, batch.encoded.size());
+  options_.observer.show(batch);
+}
+
+void SignalQueue::send_unqueued(const otlp::Batch& batch, size_t output) {
+  queue::Record record{.header = {.sequence = first_unqueued + unqueued_++,
+                                  .info = queue_record_info(batch.items, batch.encoded.size())},
+                       .payload = queue_record_head({client_of(batch), batch.encoded})};
+  const bool is_shared = has_own_memory(batch);
+  record.memory = is_shared ? batch.memory : std::make_shared<std::string>(batch.encoded);
+  record.shared = is_shared ? batch.encoded : *record.memory;
+  note_record(record.header.sequence, batch);
+  if (batch.delivery && waiter_for(batch) != Waiter::client) {
+    awaited_.at(record.header.sequence).uncounted_items = batch.items;
+  } else {
+    options_.observer.accepted(options_.signal, batch.items);
+  }
+  outlets_[output].sender->send_unqueued(std::move(record));
+}
+
+void SignalQueue::admit_blocked() {
+  while (log_ && !blocked_.empty() && check_room(blocked_.front().batch)) {
+    blocked_bytes_ -= blocked_.front().encoded->size();
+    add(blocked_.front().batch, client_of(blocked_.front().batch));
+    blocked_.pop_front();
+  }
+  measure();
+}
+
+// The records of older logs have the same numbers as those of the present one.
+std::map<uint64_t, SignalQueue::Awaited>::iterator SignalQueue::find_awaited(
+    const queue::Record& record) const {
+  const bool is_own = record.log == nullptr || record.log == log_.get();
+  return is_own ? awaited_.find(record.header.sequence) : awaited_.end();
+}
+
+Waiter SignalQueue::waiter_of(const queue::Record& record) const {
+  const MutexLock lock(mutex_);
+  const auto found = find_awaited(record);
+  return found != awaited_.end() ? found->second.waiter : Waiter::nobody;
+}
+
+bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
+  const MutexLock lock(mutex_);
+  const auto found = find_awaited(record);
+  if (found == awaited_.end()) return false;
+  Awaited& awaited = found->second;
+  awaited.delivery->fail(refusal);
+  const bool is_given_back = awaited.waiter == Waiter::failover ||
+                             (awaited.waiter == Waiter::queue && !refusal.is_permanent);
+  if (is_given_back) awaited.uncounted_items = 0;
+  return is_given_back;
+}
+
+void SignalQueue::settled(const queue::Record& record) {
+  decltype(awaited_)::node_type done;  // Let go of without the lock: its source goes on from there.
+  const MutexLock lock(mutex_);
+  if (const auto found = find_awaited(record); found != awaited_.end())
+    done = awaited_.extract(found);
+  if (done && done.mapped().uncounted_items > 0)
+    options_.observer.accepted(options_.signal, done.mapped().uncounted_items);
+  admit_blocked();
+}
+
+void SignalQueue::dropped() {
+  const MutexLock lock(mutex_);
+  fail_lost_records();
+  admit_blocked();
+}
+
+void SignalQueue::fail_lost_records() {
+  std::erase_if(awaited_, [this](const auto& each) {
+    mutex_.assume_held();
+    if (each.first >= first_unqueued || (log_ && !log_->is_finished(each.first))) return false;
+    each.second.delivery->fail({.message = "the sending queue has lost the request"});
+    return true;
+  });
+}
+
+// Called when the queue ends. Whoever holds a delivery keeps the telemetry and sends it again; the
+// rest goes to the disk, even beyond the limit.
+void SignalQueue::give_back() {
+  std::deque<Blocked> blocked;  // Both are let go of without the lock.
+  std::map<uint64_t, Awaited> awaited;
+  const MutexLock lock(mutex_);
+  blocked.swap(blocked_);
+  blocked_bytes_ = 0;
+  for (const Blocked& each : blocked) {
+    if (each.batch.delivery) each.batch.delivery->fail(stop_refusal());
+    if (!each.batch.delivery && log_) add(each.batch, client_of(each.batch));
+  }
+  if (batcher_) batcher_->close_all();
+  if (log_) log_->write_borrowed();
+  awaited.swap(awaited_);
+  for (const auto& [sequence, each] : awaited) each.delivery->fail(stop_refusal());
+}
+
+}  // namespace alloy::otelcol

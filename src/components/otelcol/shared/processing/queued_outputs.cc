@@ -1,0 +1,58 @@
+#include "components/otelcol/shared/processing/queued_outputs.h"
+
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace alloy::otelcol {
+namespace {
+
+// This is more than an exporter sends side by side by default. Its queue gets what is beyond.
+constexpr int64_t sends_at_once = 16;
+
+// Sends by passing on to one of the next components.
+class OutputSender final : public RequestSender {
+ public:
+  explicit OutputSender(ConsumerPointer next) : next_(std::move(next)) {}
+  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
+    std::shared_ptr<const otlp::ClientContext> client;
+    if (request.client != nullptr)
+      client = std::make_shared<const otlp::ClientContext>(*request.client);
+    return deliver(next_,
+                   otlp::Batch{.signal = request.signal,
+                               .encoded = request.encoded,
+                               .items = request.items,
+                               .delivery = nullptr,
+                               .client = std::move(client),
+                               .is_stored = true,
+                               .memory = request.memory},
+                   std::move(stop), request.kept, std::move(request.taken), request.admit);
+  }
+
+ private:
+  const ConsumerPointer next_;
+};
+
+}  // namespace
+
+SignalQueue::Settings settings_for_outputs(const std::vector<ConsumerPointer>& consumers) {
+  SignalQueue::Settings settings{
+      .queue = {.num_consumers = sends_at_once},
+      .retry = {.initial_interval = 20ms, .max_interval = 1s, .max_elapsed_time = 0s},
+      .sender = nullptr};
+  // An output that is listed twice gets everything twice, so it needs two names.
+  std::map<std::string, int> seen;
+  for (const ConsumerPointer& consumer : consumers) {
+    if (!consumer) continue;
+    std::string name = consumer->capsule_display();
+    if (const int count = ++seen[name]; count > 1 || name.empty())
+      name += fmt::format("#{}", count);
+    settings.outputs.push_back(
+        {std::move(name), std::make_shared<OutputSender>(consumer),
+         [consumer](otlp::Signal signal) { return destinations_of(*consumer, signal); }});
+  }
+  return settings;
+}
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,27 @@
+#include "components/shared/outgoing/endpoint_identity.h"
+
+#include <utility>
+
+namespace alloy::outgoing {
+
+EndpointIdentity EndpointIdentity::of(std::string name, std::string url,
+                                      const std::map<std::string, std::string>& headers,
+                                      const HttpClientArguments& http) {
+  DestinationIdentity destination{.name = std::move(name)};
+  destination.set_url(url);
+  for (const auto& [header, value] : headers) destination.add_header(header, value);
+  for (const auto& [header, values] : http.http_headers)
+    for (const Secret& value : values) destination.add_header(header, value.value);
+  if (const auto& basic = http.basic_auth) {
+    destination.add_account(basic->username);
+    destination.add_secret(basic->password.value + basic->password_file);
+  }
+  if (const auto& oauth2 = http.oauth2) destination.add_account(oauth2->client_id);
+  if (const auto& other = http.authorization)
+    destination.add_secret(other->credentials.value + other->credentials_file);
+  destination.add_secret(http.bearer_token.value + http.bearer_token_file);
+  if (const auto& tls = http.tls) destination.add_secret(tls->cert_pem + tls->cert_file);
+  return {.destination = std::move(destination), .url = std::move(url)};
+}
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,102 @@
+// Decides which request of an endpoint goes next, and when. A failure belongs to the endpoint until
+// something shows that it doesn't.
+//
+// Each tenant has a line of requests. After a few failures in a row the line is down: it stands
+// still, and only its oldest request probes. Now and then a second one follows a failed probe as a
+// witness. If that is taken, the probe is suspect, holds up nobody, and is given up in the end.
+// Behind a rate limit, a line spaces its requests so that few of them are refused.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "components/shared/outgoing/request_order.h"
+
+namespace alloy::outgoing {
+
+// Not thread-safe, and without I/O.
+class Schedule {
+ public:
+  // Beyond these limits, tenants that are down hold up the others.
+  static constexpr size_t tenants_down_max = 256;
+  static constexpr size_t parked_max = 20'000;
+
+  // Tells whether reading further may find one of `at_once` requests that can go.
+  bool wants_more(size_t at_once) const;
+  // Takes requests in the order of their queue. They are parked until place() is called.
+  void add(RequestPointer request);
+  // Order keys take memory, so a request only needs them when this returns it. Null means none.
+  RequestPointer next_to_place(size_t at_once) const;
+  void place(Request& request);
+
+  struct Next {
+    RequestPointer request;              // Null if none may go now.
+    SteadyTime due = SteadyTime::max();  // When one may go, if nothing else happens.
+  };
+  // Requests that are in no log go whatever the number of others is, so they are asked for apart.
+  Next next_queued(SteadyTime now) const;
+  Next next_unqueued(SteadyTime now) const;
+  // One of these follows for each request that has begun.
+  void begin(Request& request, SteadyTime now);
+  // Returns false if the request is given up. Otherwise, it waits here for its next attempt.
+  bool retry(const RequestPointer& request, const Answer& answer, const RetryPolicy& policy,
+             SteadyTime now);
+  void finish(Request& request);
+  // The endpoint has taken the request, or a part of it.
+  void note_delivery(const Request& request, SteadyTime now);
+  // The requests behind this one may go, although it has no answer yet.
+  void let_pass(Request& request);
+
+  // Lets every failed request go at once, because another transport may have more luck.
+  void end_pauses(SteadyTime now);
+  // The program is ending: pauses are short, and from this time on no attempt follows a failure.
+  void hurry(SteadyTime now, SteadyTime retry_until);
+  // Tells whether nothing that it has will begin any more.
+  bool has_given_up(SteadyTime now) const;
+  bool is_down(const std::string& tenant) const;
+  bool has_failed_request() const;
+  // Returns the waiting requests that are in no log.
+  std::vector<RequestPointer> unqueued() const;
+
+ private:
+  using Requests = std::map<uint64_t, RequestPointer>;  // The key is the number.
+  struct Line {
+    size_t size = 0;  // Also counts the requests under way.
+    std::deque<RequestPointer> parked;
+    RequestOrder order;
+    Requests ready;   // It is their turn, and they haven't been tried.
+    Requests failed;  // They wait for their next attempt.
+    uint64_t deliveries = 0;
+    size_t failures = 0;           // In a row.
+    bool is_about_tenant = false;  // The last failure says nothing about other tenants.
+    bool is_probing = false;       // A probe or a witness is under way.
+    uint64_t all_deliveries_at_failure = 0;
+    SteadyTime witness_until = SteadyTime::min();
+    SteadyTime not_before = SteadyTime::min();
+    Duration spacing = 0s;  // Between the beginnings of two requests.
+    size_t streak = 0;      // The deliveries since the last rate limit.
+
+    bool is_down() const;
+    // Returns the failed request that all others wait for, or null.
+    RequestPointer probe() const;
+  };
+
+  Line& line_of(const Request& request);
+  Next next_of(const Line& line, SteadyTime now) const;
+  static Next earliest_failed(const Line& line, const Request* except = nullptr);
+  Duration slow_down(Line& line, const Request& request, const Answer& answer,
+                     Duration pause) const;
+  void count_failure(Line& line, const Request& request, const Answer& answer);
+  void call_witness(Line& line, const Request& probe, const Answer& answer,
+                    const RetryPolicy& policy, SteadyTime now);
+
+  std::map<std::string, Line> lines_;  // The key is the tenant.
+  Line unqueued_;                      // It is never down, because clients wait for its requests.
+  uint64_t last_number_ = 0;
+  uint64_t deliveries_ = 0;
+  double failure_share_ = 0;  // See Retries::Others.
+  std::optional<SteadyTime> retry_until_;
+};
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,240 @@
+#include "components/shared/outgoing/storage/destination.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/ascii.h"
+#include "base/contains.h"
+#include "base/text.h"
+#include "net/url.h"
+#include "text/base64.h"
+#include "text/digest.h"
+
+namespace alloy::outgoing {
+namespace {
+
+// A key is this mark with the number of the copy, and then a line for each destination.
+constexpr std::string_view key_mark = "destinations ";
+constexpr std::string_view released_digest_mark = " sha256:";  // No URL has a blank.
+
+bool has_any(std::string_view text, std::initializer_list<std::string_view> words) {
+  return std::ranges::any_of(words, [&](std::string_view word) { return text.contains(word); });
+}
+
+void append_to_list(std::string& list, std::string_view item) {
+  if (!list.empty() && !item.empty()) list += ", ";
+  list += item;
+}
+
+std::string without_credentials(net::Url url) {
+  url.has_user = url.has_query = false;
+  url.user.clear();
+  url.password.reset();
+  url.query.clear();
+  return url.to_string();
+}
+
+// A destination in a stored key. Earlier releases didn't store its tenant and account.
+struct KnownDestination : DestinationIdentity {
+  bool is_released = false;
+  auto operator<=>(const KnownDestination&) const = default;
+};
+
+std::vector<KnownDestination> parse_reader_key(std::string_view key) {
+  const std::vector<std::string_view> lines = split(key, '\n');
+  if (!key.starts_with(key_mark) || !key.contains('\t')) {
+    KnownDestination released{.is_released = true};
+    if (lines.size() == 3) released.name = lines[0];
+    const std::string_view url = lines.size() == 3 ? lines[1] : key;
+    released.set_url(url.substr(0, url.find(released_digest_mark)));
+    return {released};
+  }
+  std::vector<KnownDestination> destinations;
+  for (const std::string_view line : std::span(lines).subspan(1)) {
+    KnownDestination& each = destinations.emplace_back();
+    const std::vector<std::string_view> fields = split(line, '\t');
+    const std::array members = {&each.name, &each.address, &each.tenant, &each.account,
+                                &each.secret};
+    for (size_t i = 0; i < std::min(fields.size(), members.size()); ++i)
+      *members[i] = net::unescape_query(fields[i]).value_or("");
+  }
+  return destinations;
+}
+
+// The first release stored whole URLs.
+std::string as_last_released(const std::string& key) {
+  const std::vector<std::string_view> lines = split(key, '\n');
+  if (lines.size() != 3 || key.contains(released_digest_mark)) return key;
+  const std::string first_copy = released_reader_key(lines[0], lines[1], 0);
+  return first_copy.substr(0, first_copy.size() - 1) + std::string(lines[2]);
+}
+
+using Rule = bool (*)(const KnownDestination& former, const KnownDestination& next);
+
+bool has_same_owner(const KnownDestination& former, const KnownDestination& next) {
+  return former.is_released || (former.tenant == next.tenant && former.account == next.account);
+}
+bool has_same_address(const KnownDestination& former, const KnownDestination& next) {
+  return !former.address.empty() && former.address == next.address;
+}
+// Without the name of an account, a token is all that tells one from another.
+bool is_same_destination(const KnownDestination& former, const KnownDestination& next) {
+  return !former.is_released && has_same_address(former, next) && has_same_owner(former, next) &&
+         (former.secret == next.secret || !former.account.empty());
+}
+bool is_unchanged(const KnownDestination& former, const KnownDestination& next) {
+  return former == next;
+}
+bool has_kept_name(const KnownDestination& former, const KnownDestination& next) {
+  return !former.name.empty() && former.name == next.name && has_same_owner(former, next);
+}
+bool has_new_secret(const KnownDestination& former, const KnownDestination& next) {
+  return has_same_address(former, next) && has_same_owner(former, next);
+}
+// The backend has answered 401, and the user has added the credentials that it wants.
+bool has_first_login(const KnownDestination& former, const KnownDestination& next) {
+  return has_same_address(former, next) && former.name == next.name &&
+         former.tenant == next.tenant && former.account.empty() && former.secret.empty();
+}
+bool has_moved(const KnownDestination& former, const KnownDestination& next) {
+  if (former.is_released) return former.name.empty();
+  return former.name.empty() && next.name.empty() && has_same_owner(former, next) &&
+         former.secret == next.secret;
+}
+bool is_anyone(const KnownDestination&, const KnownDestination&) { return true; }
+
+std::span<const Rule> rules_of(Inheritance inheritance) {
+  static constexpr Rule all[] = {is_unchanged,   has_kept_name,   is_same_destination,
+                                 has_new_secret, has_first_login, has_moved,
+                                 is_anyone};
+  static constexpr Rule strict[] = {is_unchanged, is_same_destination};
+  if (inheritance == Inheritance::same_destination) return strict;
+  return std::span(all).first(std::size(all) - (inheritance == Inheritance::by_command ? 0 : 1));
+}
+
+// The outputs that lead to each destination that has no match yet.
+using Unmatched = std::map<KnownDestination, std::vector<size_t>>;
+
+void match_by(Rule rule, Unmatched& former, Unmatched& next,
+              std::vector<std::vector<size_t>>& heirs) {
+  for (auto each = former.begin(); each != former.end();) {
+    const auto suits = [&](const auto& other) { return rule(each->first, other.first); };
+    const auto found = std::ranges::find_if(next, suits);
+    const auto is_rival = [&](const auto& other) { return rule(other.first, found->first); };
+    if (found == next.end() || std::ranges::count_if(next, suits) > 1 ||
+        std::ranges::count_if(former, is_rival) > 1) {
+      ++each;
+      continue;
+    }
+    for (const size_t reader : each->second)
+      for (const size_t output : found->second)
+        if (!contains(heirs[reader], output)) heirs[reader].push_back(output);
+    next.erase(found);
+    each = former.erase(each);
+  }
+}
+
+}  // namespace
+
+void DestinationIdentity::set_url(std::string_view url) {
+  const auto parsed = net::parse_url(url);
+  if (!parsed) {
+    // An address such as 10.0.0.1:4317 is no URL.
+    address = url.contains('@') ? sha256_hex(url).substr(0, 16) : std::string(url);
+    return;
+  }
+  address = without_credentials(*parsed);
+  add_account(parsed->user);
+  add_secret(parsed->password.value_or(""));
+  for (const auto& [parameter, value] : net::parse_query(parsed->query))
+    add_header(parameter, value);
+}
+
+void DestinationIdentity::add_header(std::string_view header, std::string_view value) {
+  if (value.empty()) return;
+  const std::string lower = ascii::lower(header);
+  constexpr std::string_view basic = "Basic ";
+  if (lower == "authorization" && value.starts_with(basic)) {
+    const auto pair = decode_base64(value.substr(basic.size()), Base64Alphabet::standard);
+    if (pair && pair->contains(':')) add_account(pair->substr(0, pair->find(':')));
+  }
+  // A name that is taken for a tenant's by mistake only keeps a backlog on the disk.
+  if (has_any(lower, {"tenant", "org", "account", "project", "team", "dataset", "customer"}) &&
+      !has_any(lower, {"token", "key", "secret", "password"})) {
+    return append_to_list(tenant, value);
+  }
+  add_secret(fmt::format("{}: {}", lower, value));
+}
+
+void DestinationIdentity::add_account(std::string_view user) { append_to_list(account, user); }
+
+// The digest is too short to give the secret away.
+void DestinationIdentity::add_secret(std::string_view text) {
+  if (!text.empty()) secret = sha256_hex(secret + std::string(text)).substr(0, 10);
+}
+
+std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs) {
+  std::vector<std::string> keys;
+  std::map<std::string, size_t> copies;
+  for (const OutputIdentity& output : outputs) {
+    std::string lines;
+    for (const DestinationIdentity& each : std::set(output.begin(), output.end())) {
+      lines += fmt::format("\n{}\t{}\t{}\t{}\t{}", net::escape_query(each.name),
+                           net::escape_query(each.address), net::escape_query(each.tenant),
+                           net::escape_query(each.account), each.secret);
+    }
+    keys.push_back(fmt::format("{}{}{}", key_mark, copies[lines]++, lines));
+  }
+  return keys;
+}
+
+std::string describe_reader(std::string_view key) {
+  std::vector<std::string> texts;
+  for (const KnownDestination& each : parse_reader_key(key)) {
+    std::string& text = texts.emplace_back(each.address.empty() ? each.name : each.address);
+    if (!each.tenant.empty()) text += " for the tenant " + each.tenant;
+    if (!each.account.empty()) text += " as " + each.account;
+  }
+  return fmt::format("{}", fmt::join(texts, " and "));
+}
+
+std::string released_reader_key(std::string_view name, std::string_view url, size_t copy) {
+  const auto parsed = net::parse_url(url);
+  if (parsed && !parsed->has_user && !parsed->has_query)
+    return fmt::format("{}\n{}\n{}", name, url, copy);
+  return fmt::format("{}\n{}{}{}\n{}", name, parsed ? without_credentials(*parsed) : "",
+                     released_digest_mark, sha256_hex(url).substr(0, 16), copy);
+}
+
+std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,
+                                            std::span<const NextOutput> next, Inheritance rule) {
+  std::vector<std::vector<size_t>> heirs(former_keys.size());
+  std::vector<bool> is_taken(next.size());
+  Unmatched former_left;
+  Unmatched next_left;
+  for (size_t reader = 0; reader < former_keys.size(); ++reader) {
+    const std::string& key = former_keys[reader];
+    const std::string released = rule == Inheritance::same_destination ? "" : as_last_released(key);
+    for (size_t output = 0; output < next.size(); ++output) {
+      if (next[output].key != key && !contains(next[output].released_keys, released)) continue;
+      heirs[reader].push_back(output);
+      is_taken[output] = true;
+    }
+    if (!heirs[reader].empty()) continue;
+    for (const KnownDestination& each : parse_reader_key(key)) former_left[each].push_back(reader);
+  }
+  for (size_t output = 0; output < next.size() && !former_left.empty(); ++output) {
+    if (is_taken[output]) continue;
+    for (const KnownDestination& each : parse_reader_key(next[output].key))
+      next_left[each].push_back(output);
+  }
+  for (const Rule each : rules_of(rule)) match_by(each, former_left, next_left, heirs);
+  return heirs;
+}
+
+}  // namespace alloy::outgoing

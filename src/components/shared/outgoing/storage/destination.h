@@ -1,0 +1,62 @@
+// Says whose data a backlog is, and which output goes on with it after a change of the
+// configuration. The identity is stored as the name of the output's reader, so the same rules hold
+// at a reload and at a start.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace alloy::outgoing {
+
+// A backend, as far as the configuration tells it from others. It contains no secret.
+struct DestinationIdentity {
+  std::string name;     // That of the endpoint or the exporter; may be empty.
+  std::string address;  // Without credentials and query; empty if it isn't known.
+  std::string tenant;
+  std::string account;
+  std::string secret;  // A short digest of the other credentials, headers and parameters.
+
+  // Sets the address, and takes the credentials and parameters that the URL has.
+  void set_url(std::string_view url);
+  // Takes a header or a parameter. Its name tells whether it chooses a tenant.
+  void add_header(std::string_view header, std::string_view value);
+  void add_account(std::string_view user);
+  void add_secret(std::string_view text);
+
+  auto operator<=>(const DestinationIdentity&) const = default;
+};
+
+// The destinations that an output leads to: one, unless processors are in between.
+using OutputIdentity = std::vector<DestinationIdentity>;
+
+// Returns the name of the reader for each output. Equal outputs get different names.
+std::vector<std::string> reader_keys_of(std::span<const OutputIdentity> outputs);
+// Returns the destinations of a reader for people to read.
+std::string describe_reader(std::string_view key);
+
+// Releases up to format 3 named the reader of an endpoint like this. `copy` counts the earlier
+// endpoints with the same name and URL.
+std::string released_reader_key(std::string_view name, std::string_view url, size_t copy);
+// They gave this name to the only reader of an exporter.
+inline constexpr const char* released_exporter_key = "exporter";
+
+struct NextOutput {
+  std::string key;
+  std::vector<std::string> released_keys;  // The names that earlier releases had for its reader.
+};
+enum class Inheritance : unsigned char {
+  // The data is in another component's folder, so names mean nothing.
+  same_destination,
+  // A new URL or a new secret keeps the backlog, too. Another tenant or account never does.
+  same_owner,
+  // The user has said where the data is to go.
+  by_command,
+};
+// Returns for each former reader the indices of the outputs that go on with its data. The place in
+// the list never counts, and neither does a match that is ambiguous.
+std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,
+                                            std::span<const NextOutput> next, Inheritance rule);
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,89 @@
+#include "components/shared/outgoing/storage/destination.h"
+
+#include <doctest/doctest.h>
+
+namespace alloy::outgoing {
+namespace {
+
+DestinationIdentity destination_at(std::string_view url, std::string_view tenant = {},
+                                   std::string_view token = {}, std::string name = {}) {
+  DestinationIdentity identity{.name = std::move(name)};
+  identity.set_url(url);
+  identity.add_header("X-Scope-OrgID", tenant);
+  identity.add_secret(token);
+  return identity;
+}
+
+// Returns a word for each former output: the numbers of its heirs, or a dash.
+std::string heirs_of(const std::vector<OutputIdentity>& former,
+                     const std::vector<OutputIdentity>& next,
+                     Inheritance rule = Inheritance::same_owner) {
+  std::vector<NextOutput> outputs;
+  for (const std::string& key : reader_keys_of(next)) outputs.push_back({key, {}});
+  std::string words;
+  for (const std::vector<size_t>& heirs : find_heirs(reader_keys_of(former), outputs, rule)) {
+    words += words.empty() ? "" : " ";
+    words += heirs.empty() ? "-" : "";
+    for (const size_t heir : heirs) words += std::to_string(heir);
+  }
+  return words;
+}
+
+const DestinationIdentity for_a = destination_at("http://mimir/push", "a");
+const DestinationIdentity for_b = destination_at("http://mimir/push", "b");
+
+}  // namespace
+
+TEST_CASE("a backlog follows its tenant, wherever that stands in the list") {
+  CHECK(heirs_of({{for_a}, {for_b}}, {{for_b}, {for_a}}) == "1 0");
+  CHECK(heirs_of({{for_a}, {for_b}}, {{for_b}}) == "- 0");
+  CHECK(heirs_of({{for_a}}, {{for_b}}) == "-");
+}
+
+TEST_CASE("neither a name nor an address gives a backlog to another tenant or account") {
+  CHECK(heirs_of({{destination_at("http://x", "a", "", "n")}},
+                 {{destination_at("http://x", "b", "", "n")}}) == "-");
+  CHECK(heirs_of({{destination_at("http://ann:1@x")}}, {{destination_at("http://bob:1@x")}}) ==
+        "-");
+  CHECK(heirs_of({{destination_at("http://x?tenant=a")}},
+                 {{destination_at("http://x?tenant=b")}}) == "-");
+}
+
+TEST_CASE("a backlog stays with an output whose address or secret is corrected") {
+  CHECK(heirs_of({{for_a}}, {{destination_at("http://new/push", "a")}}) == "0");
+  CHECK(heirs_of({{destination_at("http://ann:old@x")}}, {{destination_at("http://ann:new@x")}}) ==
+        "0");
+  CHECK(heirs_of({{destination_at("http://x")}}, {{destination_at("http://ann:1@x")}}) == "0");
+}
+
+TEST_CASE("an ambiguous match is no match") {
+  CHECK(heirs_of({{for_a}},
+                 {{destination_at("http://x", "a")}, {destination_at("http://y", "a")}}) == "-");
+  CHECK(heirs_of({{destination_at("http://x", "", "1")}, {destination_at("http://x", "", "2")}},
+                 {{destination_at("http://x", "", "3")}}) == "- -");
+}
+
+TEST_CASE("a backlog in another folder only goes to the very same destination") {
+  const Inheritance rule = Inheritance::same_destination;
+  CHECK(heirs_of({{for_a}}, {{destination_at("http://mimir/push", "a", "", "new")}}, rule) == "0");
+  CHECK(heirs_of({{for_a}}, {{destination_at("http://new/push", "a")}}, rule) == "-");
+  CHECK(heirs_of({{for_a}}, {{destination_at("http://mimir/push", "a", "token")}}, rule) == "-");
+}
+
+TEST_CASE("the backlog of a processor follows the destinations behind its outputs") {
+  CHECK(heirs_of({{for_a, for_b}}, {{for_b}, {for_a}}) == "10");
+  CHECK(heirs_of({{for_a}}, {{for_b}, {for_a, destination_at("http://y")}}) == "1");
+}
+
+TEST_CASE("a command gives a backlog to whom the user names") {
+  CHECK(heirs_of({{for_a}}, {{for_b}}, Inheritance::by_command) == "0");
+}
+
+TEST_CASE("no secret is stored or shown") {
+  const OutputIdentity output = {destination_at("http://ann:hush@x/push?key=hush", "a", "hush")};
+  const std::string key = reader_keys_of(std::span(&output, 1)).at(0);
+  CHECK_FALSE(key.contains("hush"));
+  CHECK(describe_reader(key) == "http://x/push for the tenant a as ann");
+}
+
+}  // namespace alloy::outgoing

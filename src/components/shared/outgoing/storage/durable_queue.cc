@@ -1,0 +1,312 @@
+// The outputs of a queue: their senders, and who inherits which backlog.
+#include "components/shared/outgoing/storage/durable_queue.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/contains.h"
+#include "component/tentative_host.h"
+
+namespace alloy::outgoing {
+namespace {
+
+// Texts in the store of refused requests are for people.
+constexpr size_t refused_text_bytes_max = 2 << 10;
+
+std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>& outputs) {
+  std::vector<OutputIdentity> identities;
+  for (const DurableQueue::Output& output : outputs) identities.push_back(output.identity);
+  std::vector<NextOutput> next;
+  for (std::string& key : reader_keys_of(identities))
+    next.push_back({std::move(key), outputs[next.size()].released_keys});
+  return next;
+}
+
+// Returns the former keys of each output that inherits something.
+std::map<std::string, std::vector<std::string>> former_keys_of(
+    const std::vector<std::string>& former, const std::vector<NextOutput>& next,
+    const std::vector<std::vector<size_t>>& heirs) {
+  std::map<std::string, std::vector<std::string>> keys;
+  for (size_t i = 0; i < former.size(); ++i)
+    for (const size_t heir : heirs[i]) keys[next[heir].key].push_back(former[i]);
+  return keys;
+}
+
+RefusedRequest refused_request_of(const queue::Record& record, const Answer& answer,
+                                  const Transport& transport) {
+  return {.url = transport.shown_url,
+          .tenant = transport.listener().tenant(record),
+          .status = answer.status,
+          .answer = answer.error.substr(0, refused_text_bytes_max),
+          .items_name = std::string(transport.items_name),
+          // A record that has ended the program isn't looked into again.
+          .example = answer.has_ended_program
+                         ? ""
+                         : transport.listener().example(record).substr(0, refused_text_bytes_max),
+          .info = record.header.info,
+          .payload = record.payload + std::string(record.shared)};
+}
+
+}  // namespace
+
+QueueContext QueueContext::of(const alloy::Options& component, AnyExecutor executor,
+                              std::shared_ptr<Outages> outages) {
+  return {.component_id = component.global_id(),
+          .clock = component.clock,
+          .logger = component.logger,
+          .executor = std::move(executor),
+          .host = &component.host,
+          .outages = outages ? std::move(outages) : Outages::of(component),
+          .grace = component.services.find<GracePeriod>(),
+          .memory = component.services.find<MemoryBudget>(),
+          .stored = component.services.find<StoredData>()};
+}
+
+DurableQueue::DurableQueue(Options options)
+    : options_(std::move(options)),
+      opened_wall_(context_.clock.wall()),
+      opened_at_(context_.clock.steady()),
+      tasks_(context_.executor) {}
+
+std::shared_ptr<QueueStore> DurableQueue::make_store(std::string folder) const {
+  return std::make_shared<QueueStore>(QueueStore::Options{std::move(folder), context_.clock,
+                                                          context_.logger, options_.finish,
+                                                          options_.limits, context_.files});
+}
+
+Result<> DurableQueue::open(const QueuePlace& place) {
+  if (store_) return {};
+  place_ = place;
+  store_ = make_store(place.path());
+  claim_folder();
+  TRY(store_->open());
+  take_over_former_folders();
+  return {};
+}
+
+void DurableQueue::claim_folder() {
+  MutexLock lock(mutex_);
+  if (context_.stored == nullptr || claim_) return;
+  const auto claim = claim_ = std::make_shared<StoredData::Claim>([this] { sync(); });
+  lock.unlock();
+  context_.stored->claim(place_.own(), claim);
+}
+
+void DurableQueue::release_folder() {
+  MutexLock lock(mutex_);
+  const auto claim = std::exchange(claim_, nullptr);
+  lock.unlock();
+  if (claim) claim->end();
+}
+
+void DurableQueue::discard() {
+  if (!store_) return;
+  store_->destroy();
+  (void)QueuePlace{place_.component, place_.inner}.note_storage(*context_.files);
+  if (context_.outages) context_.outages->ended(this);
+}
+
+// Everything there is this component's own, whichever destination it is for.
+void DurableQueue::take_over_former_folders() {
+  for (const std::string& folder : place_.other_folders(*context_.files)) {
+    const auto former = make_store(folder);
+    Result<> moved = former->open();
+    for (const std::string& key : former->reader_keys())
+      if (moved) moved = former->move_reader(key, *store_);
+    if (!moved) {
+      // The note about the former storage stays, so the next start tries again.
+      return context_.logger.warn("can't send all that waits in the former folder of the queue",
+                                  {{"folder", folder}, {"err", moved.error()}});
+    }
+    former->destroy();
+  }
+  if (const auto noted = place_.note_storage(*context_.files); !noted)
+    context_.logger.warn("can't note where the queue is stored", {{"err", noted.error()}});
+}
+
+void DurableQueue::take_over_siblings() {
+  std::vector<NextOutput> next;
+  for (const Outlet& outlet : outlets()) next.push_back({outlet.key, {}});
+  if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
+  for (const QueuePlace& sibling : place_.siblings(*context_.files)) {
+    context_.stored->if_unclaimed(sibling.own(), [&] {
+      take_over(sibling.own(), next);
+      for (const std::string& folder : sibling.other_folders(*context_.files))
+        take_over(folder, next);
+    });
+  }
+}
+
+// Takes the backlogs of this queue's destinations out of a folder that has no owner.
+void DurableQueue::take_over(const std::string& folder, const std::vector<NextOutput>& next) {
+  const std::vector<std::string> former = QueueStore::peek_reader_keys(*context_.files, folder);
+  auto heirs = find_heirs(former, next, Inheritance::same_destination);
+  if (folder == store_->folder() || std::ranges::all_of(heirs, &std::vector<size_t>::empty)) return;
+  const auto other = make_store(folder);
+  Result<> moved = other->open();
+  for (size_t i = 0; i < former.size(); ++i) {
+    const uint64_t items = other->waiting_for(former[i]).pending[0];
+    if (moved && !heirs[i].empty()) moved = other->move_reader(former[i], *store_);
+    if (!moved) heirs[i].clear();
+    if (heirs[i].empty() || items == 0) continue;
+    context_.logger.info(
+        "going on with the data that waited for the same destination",
+        {{"folder", folder}, {"destination", describe_reader(former[i])}, {"items", items}});
+  }
+  store_->pass_on(former_keys_of(former, next, heirs));
+  if (!moved) {
+    context_.logger.warn("can't take over the data that waits for the same destination",
+                         {{"folder", folder}, {"err", moved.error()}});
+  } else if (other->reader_keys().empty()) {
+    other->destroy();
+  }
+}
+
+void DurableQueue::keep_without_owner(const std::string& key) {
+  const queue::ReaderStats left = store_->waiting_for(key);
+  const QueuePlace place = place_.for_removed(key);
+  if (const auto moved = store_->move_reader(key, *make_store(place.path())); !moved) {
+    return context_.logger.error(
+        "can't set aside the data of a destination that is gone; it stays in the queue's folder",
+        {{"destination", describe_reader(key)}, {"err", moved.error()}});
+  }
+  if (left.records_pending == 0) return;
+  options_.count_removed(left.pending);
+  context_.logger.warn(
+      "a destination is gone, and no other gets the data that waited for it; bring it back, or "
+      "send "
+      "or delete the data with `alloy tools storage`",
+      {{"destination", describe_reader(key)},
+       {"items", left.pending[0]},
+       {"folder", place.component}});
+}
+
+bool DurableQueue::postpones(const std::vector<Output>& outputs) const {
+  const std::vector<NextOutput> next = next_outputs_of(outputs);
+  const bool loses_one = std::ranges::any_of(outlets(), [&](const Outlet& outlet) {
+    return std::ranges::count(next, outlet.key, &NextOutput::key) == 0;
+  });
+  return loses_one && context_.host != nullptr && postpones_loss(*context_.host);
+}
+
+std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
+                                                  const std::string& key) const {
+  Sender::Options options{context_.clock,   output.logger,  context_.executor,
+                          context_.outages, context_.grace, context_.memory};
+  options.finish = [store = store_](const auto& log, const std::string& reader) {
+    store->finish(log, reader);
+  };
+  if (context_.stored == nullptr) return std::make_shared<Sender>(std::move(options), key);
+  options.set_aside = [context = context_, inner = place_.inner](
+                          const queue::Record& record, const Answer& answer,
+                          const Transport& transport, const std::string& reader) {
+    RefusedRequest request = refused_request_of(record, answer, transport);
+    request.queue = inner;
+    request.reader_key = reader;
+    if (const auto kept = context.stored->refused().add(context.component_id, request); !kept)
+      context.logger.warn("can't keep a refused request", {{"err", kept.error()}});
+  };
+  return std::make_shared<Sender>(std::move(options), key);
+}
+
+std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Output>& outputs) {
+  const std::vector<NextOutput> next = next_outputs_of(outputs);
+  std::vector<std::string> former = store_->reader_keys();
+  MutexLock lock(mutex_);
+  for (const Outlet& outlet : outlets_)
+    if (!contains(former, outlet.key)) former.push_back(outlet.key);
+  const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
+  const auto heirs =
+      find_heirs(former, next, is_command ? Inheritance::by_command : Inheritance::same_owner);
+  auto former_keys = former_keys_of(former, next, heirs);
+  store_->pass_on(former_keys);
+  std::vector<RunningOutlet> gone = std::exchange(outlets_, {});
+  bool has_new_one = false;
+  for (size_t i = 0; i < next.size(); ++i) {
+    // A sender stays with its only heir, so that it still learns what becomes of its requests.
+    const auto same = std::ranges::find_if(gone, [&](const Outlet& outlet) {
+      const auto index = std::ranges::find(former, outlet.key) - former.begin();
+      return outlet.key == next[i].key ||
+             (heirs[index] == std::vector{i} && former_keys[next[i].key].size() == 1);
+    });
+    has_new_one |= same == gone.end() || same->key != next[i].key;
+    RunningOutlet& outlet = outlets_.emplace_back();
+    if (same != gone.end()) {
+      outlet = std::move(*same);
+      gone.erase(same);
+    } else {
+      outlet.sender = make_sender(outputs[i], next[i].key);
+    }
+    outlet.key = next[i].key;
+    outlet.encoding = outputs[i].encoding;
+    outlet.sender->set_key(outlet.key);
+  }
+  const bool is_running = is_running_;
+  lock.unlock();
+  for (RunningOutlet& outlet : gone)
+    if (outlet.stop) outlet.stop->request_stop();
+  for (size_t i = 0; i < former.size(); ++i)
+    if (heirs[i].empty()) keep_without_owner(former[i]);
+  if (is_running && has_new_one) take_over_siblings();
+  return outlets();
+}
+
+std::vector<DurableQueue::Outlet> DurableQueue::outlets() const {
+  const MutexLock lock(mutex_);
+  return {outlets_.begin(), outlets_.end()};
+}
+
+std::vector<std::shared_ptr<queue::Log>> DurableQueue::open_logs() {
+  const std::vector<Outlet> all = outlets();
+  std::map<uint64_t, std::vector<std::string>> keys;
+  for (const Outlet& outlet : all) keys[outlet.encoding].push_back(outlet.key);
+  follow_sync_setting();
+  std::map<uint64_t, std::shared_ptr<queue::Log>> assigned;
+  for (const auto& [encoding, readers] : keys)
+    assigned[encoding] = store_->assign(encoding, readers);
+  std::vector<std::shared_ptr<queue::Log>> logs;
+  for (const Outlet& outlet : all) logs.push_back(assigned[outlet.encoding]);
+  store_->set_current(logs);
+  give_logs_to_senders();
+  tidy();
+  return logs;
+}
+
+void DurableQueue::give_logs_to_senders() {
+  for (const Outlet& outlet : outlets()) outlet.sender->set_queues(store_->queues_of(outlet.key));
+}
+
+void DurableQueue::start_senders() {
+  const MutexLock lock(mutex_);
+  for (RunningOutlet& outlet : outlets_)
+    if (is_running_ && !outlet.stop)
+      tasks_.spawn(Sender::run(outlet.sender, outlet.stop.emplace().get_token()));
+}
+
+// Components that the same load has removed have stopped by now, and all new ones are built.
+void DurableQueue::begin_run() {
+  if (store_) {
+    claim_folder();
+    take_over_siblings();
+    give_logs_to_senders();
+  }
+  const MutexLock lock(mutex_);
+  is_running_ = true;
+  if (claim_) claim_->note_settled();
+}
+
+Task<> DurableQueue::end_run(Duration drain_time) {
+  TaskGroup draining(context_.executor);
+  for (const Outlet& outlet : outlets()) draining.spawn(Sender::drain(outlet.sender, drain_time));
+  co_await draining.join();
+  {
+    const MutexLock lock(mutex_);
+    is_running_ = false;
+    for (RunningOutlet& outlet : outlets_)
+      if (outlet.stop) std::exchange(outlet.stop, std::nullopt)->request_stop();
+  }
+  co_await tasks_.join();
+}
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,149 @@
+// The one owner of a component's unsent data. Writers, exporters, the batch processor and
+// processors that hold data only make its records and say how to reach each output.
+//
+// Each output has a sender and a position, which is stored under the output's identity. A backlog
+// follows that identity through reloads, restarts and renames. If it has no heir, it moves to a
+// folder without an owner. A limit refuses new data; only make_room() and tidy() delete any.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "components/shared/outgoing/sender.h"
+#include "components/shared/outgoing/storage/destination.h"
+#include "components/shared/outgoing/storage/queue_place.h"
+#include "components/shared/outgoing/storage/queue_store.h"
+#include "components/shared/outgoing/storage/stored_data.h"
+#include "signals/delivery.h"
+
+namespace alloy::outgoing {
+
+// What a queue needs of the program. The pointers may be null.
+struct QueueContext {
+  // `outages` may be null; then the queue reports to the component by itself.
+  static QueueContext of(const alloy::Options& component, AnyExecutor executor,
+                         std::shared_ptr<Outages> outages = nullptr);
+
+  std::string component_id;
+  Clock& clock;
+  Logger logger;
+  AnyExecutor executor;
+  ComponentHost* host = nullptr;
+  std::shared_ptr<Outages> outages = nullptr;
+  const GracePeriod* grace = nullptr;
+  MemoryBudget* memory = nullptr;
+  StoredData* stored = nullptr;
+  queue::FileSystem* files = &queue::real_file_system();
+};
+
+// Returns the size that a queue may have: half of what its disk could give, within bounds.
+uint64_t queue_bytes_max(uint64_t free_bytes, uint64_t own_bytes);
+
+// From any thread, but only one at a time may change the outputs.
+class DurableQueue {
+ public:
+  struct Options {
+    QueueContext context;
+    queue::FinishBatch finish;  // See QueueStore.
+    queue::LogLimits limits = {};
+    std::function<void()> flush;  // Makes records of what the owner is still gathering.
+    std::function<void(const queue::Counts&)> count_removed;  // Gets backlogs that have no heir.
+  };
+  struct Output {
+    OutputIdentity identity;
+    std::vector<std::string> released_keys = {};  // See NextOutput.
+    uint64_t encoding = 0;                        // Outputs with the same one share a log.
+    Logger logger = {};
+  };
+  struct Outlet {
+    std::string key;
+    uint64_t encoding = 0;
+    std::shared_ptr<Sender> sender;
+  };
+
+  explicit DurableQueue(Options options);
+  ~DurableQueue() { release_folder(); }
+  DurableQueue(const DurableQueue&) = delete;
+  DurableQueue& operator=(const DurableQueue&) = delete;
+
+  // Opens what earlier runs have left; it makes no folder. Only the first call counts.
+  Result<> open(const QueuePlace& place);
+  // Null before that.
+  const std::shared_ptr<QueueStore>& store() const { return store_; }
+
+  // Tells whether these outputs have to wait until a reload is decided, because a present one would
+  // end or lead elsewhere. The component is then updated again.
+  bool postpones(const std::vector<Output>& outputs) const;
+  // Returns an outlet for each output. Its sender needs a destination before start_senders().
+  std::vector<Outlet> set_outputs(const std::vector<Output>& outputs);
+  // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
+  std::vector<std::shared_ptr<queue::Log>> open_logs();
+  void start_senders();
+
+  // The following three make up a run. The first takes over the backlogs of renamed components.
+  void begin_run();
+  void tidy();
+  // Sends for at most this time what can be sent, and stops the senders.
+  Task<> end_run(Duration drain_time);
+  // From now on, another queue may take over what is left. The owner must not hold its lock.
+  void release_folder();
+  // Deletes the queue with whatever is in it. Not while it runs.
+  void discard();
+
+  enum class Source : unsigned char { can_wait, cannot_wait };
+  // Is called before a batch is written. Fails (full) if the source has to offer it again.
+  Result<> admit(Delivery* delivery, Source source);
+  // Data that has waited for longer is dropped while its output is down. Nothing means never.
+  void set_age_max(std::optional<Duration> age_max);
+  // Makes this queue wait for the disk even if the others don't.
+  void set_synced(bool is_synced);
+  bool is_synced() const { return is_synced_; }
+
+ private:
+  struct RunningOutlet : Outlet {
+    std::optional<StopSource> stop = {};  // Set while it runs.
+  };
+
+  std::vector<Outlet> outlets() const;
+  std::shared_ptr<QueueStore> make_store(std::string folder) const;
+  std::shared_ptr<Sender> make_sender(const Output& output, const std::string& key) const;
+  void claim_folder();
+  void take_over_former_folders();
+  void take_over_siblings();
+  void take_over(const std::string& folder, const std::vector<NextOutput>& next);
+  void keep_without_owner(const std::string& key);
+  void give_logs_to_senders();
+  void follow_sync_setting();
+  void sync();
+  Result<> make_room(const Delivery* delivery, Source source);
+  bool is_beyond_share(uint64_t bytes) REQUIRES(mutex_);
+  bool note_stalled() REQUIRES(mutex_);
+
+  const Options options_;
+  const QueueContext& context_ = options_.context;
+  const WallTime opened_wall_;
+  const SteadyTime opened_at_;
+  // Only open() sets these two.
+  QueuePlace place_;
+  std::shared_ptr<QueueStore> store_;
+  TaskGroup tasks_;
+  const std::shared_ptr<std::atomic<bool>> is_stalled_ = std::make_shared<std::atomic<bool>>(false);
+  std::atomic<bool> wants_sync_ = false;
+  std::atomic<bool> is_synced_ = false;
+  mutable Mutex mutex_;
+  std::vector<RunningOutlet> outlets_ GUARDED_BY(mutex_);
+  std::shared_ptr<StoredData::Claim> claim_ GUARDED_BY(mutex_);
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  std::optional<Duration> age_max_ GUARDED_BY(mutex_);
+  uint64_t share_bytes_ GUARDED_BY(mutex_) = 0;  // See queue_bytes_max().
+  std::optional<SteadyTime> share_measured_at_ GUARDED_BY(mutex_);
+  // The size at which it first had to make room. It stays there, even if its share shrinks further.
+  std::optional<uint64_t> ceiling_bytes_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,34 @@
+// The folder of a queue, and the other folders whose data may belong to it.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "queue/file_system.h"
+
+namespace alloy::outgoing {
+
+// The folder with the backlog of a removed output is named like a component, with this and a hash
+// after its label. No label has a dash.
+inline constexpr std::string_view removed_output_mark = "-removed-";
+
+struct QueuePlace {
+  std::string component;                 // The component's data folder.
+  std::string inner;                     // The queue's folder within that: "queue/logs".
+  std::string stored = {};               // The folder that the user has chosen instead, if any.
+  std::vector<std::string> former = {};  // Earlier releases had the queue's data there.
+
+  std::string own() const { return component + "/" + inner; }
+  std::string path() const { return stored.empty() ? own() : stored; }
+  // Returns the folders besides path() that an earlier configuration has used for this queue.
+  std::vector<std::string> other_folders(queue::FileSystem& files) const;
+  // Lets a file beside own() remember `stored`, which the next configuration may not name.
+  Result<> note_storage(queue::FileSystem& files) const;
+  // Returns the places of the same queue in the other folders of this kind of component.
+  std::vector<QueuePlace> siblings(queue::FileSystem& files) const;
+  // Returns the sibling that keeps the backlog of a reader which is gone.
+  QueuePlace for_removed(std::string_view key) const;
+};
+
+}  // namespace alloy::outgoing

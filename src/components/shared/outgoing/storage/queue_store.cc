@@ -1,0 +1,279 @@
+#include "components/shared/outgoing/storage/queue_store.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "components/shared/outgoing/storage/destination.h"
+#include "queue/inspect.h"
+#include "queue/segment.h"
+
+namespace alloy::outgoing {
+namespace {
+
+struct LogName {
+  uint64_t number = 0;
+  uint64_t encoding = 0;
+  std::string folder;
+};
+
+// Up to format 3, an exporter had its only log in the queue's folder itself.
+std::vector<LogName> find_logs(const std::string& folder, const std::vector<std::string>& names) {
+  std::vector<LogName> logs;
+  const auto is_of_log = [](const std::string& name) {
+    return queue::parse_segment_file_name(name) || queue::CursorFile::is_file_name(name) ||
+           queue::OpenBatch::is_file_name(name);
+  };
+  if (std::ranges::any_of(names, is_of_log)) logs.push_back({.folder = folder});
+  for (const std::string& name : names) {
+    LogName log{.folder = folder + "/" + name};
+    const char* const end = name.data() + name.size();
+    const auto dash = std::from_chars(name.data(), end, log.number);
+    if (dash.ec != std::errc() || dash.ptr == end || *dash.ptr != '-') continue;
+    const auto last = std::from_chars(dash.ptr + 1, end, log.encoding, 16);
+    if (last.ec == std::errc() && last.ptr == end) logs.push_back(std::move(log));
+  }
+  return logs;
+}
+
+}  // namespace
+
+Result<> QueueStore::open() {
+  queue::FileSystem& files = *options_.files;
+  if (files.is_missing(options_.folder)) return {};
+  TRY(const auto names, files.list(options_.folder));
+  (void)files.remove(options_.folder + "/endpoints");  // Format 3 stored their order.
+  const MutexLock lock(mutex_);
+  for (const LogName& name : find_logs(options_.folder, names)) {
+    queue::Log::Options place = options_of(name.number, name.encoding);
+    place.folder = name.folder;
+    TRY(auto log, queue::Log::open(std::move(place)));
+    if (name.folder == options_.folder && log->reader_keys().empty())
+      log->add_reader(released_exporter_key);
+    queue::recover_open_batches(*log, files, options_.logger, options_.finish);
+    add({name.number, name.encoding, std::move(log)});
+  }
+  return {};
+}
+
+uint64_t QueueStore::peek_items(queue::FileSystem& files, const std::string& folder) {
+  uint64_t items = 0;
+  for (const LogName& log :
+       find_logs(folder, files.list(folder).value_or(std::vector<std::string>())))
+    items += queue::count_waiting_items(files, log.folder).value_or(0);
+  return items;
+}
+
+std::vector<std::string> QueueStore::peek_reader_keys(queue::FileSystem& files,
+                                                      const std::string& folder) {
+  const auto list = [&](const std::string& path) {
+    return files.list(path).value_or(std::vector<std::string>());
+  };
+  std::vector<std::string> keys;
+  for (const LogName& log : find_logs(folder, list(folder))) {
+    for (const std::string& name : list(log.folder)) {
+      if (!queue::CursorFile::is_file_name(name)) continue;
+      const auto cursor = queue::CursorFile::load(files, log.folder + "/" + name);
+      if (cursor && !contains(keys, cursor->key)) keys.push_back(cursor->key);
+    }
+  }
+  return keys;
+}
+
+queue::Log::Options QueueStore::options_of(uint64_t number, uint64_t encoding) const {
+  return {.folder = fmt::format("{}/{:08}-{:016x}", options_.folder, number, encoding),
+          .limits = options_.limits,
+          .files = options_.files,
+          .clock = &options_.clock,
+          .logger = options_.logger};
+}
+
+// Numbers come from the clock, so that they also give the order of logs from different folders.
+uint64_t QueueStore::next_number() const {
+  const auto now =
+      static_cast<uint64_t>(std::max<int64_t>(to_unix_milliseconds(options_.clock.wall()), 0));
+  return std::max(now, entries_.empty() ? 0 : entries_.back().number + 1);
+}
+
+void QueueStore::add(Entry entry) {
+  entry.log->set_synced(is_synced_);
+  const auto place = std::ranges::upper_bound(entries_, entry.number, {}, &Entry::number);
+  entries_.insert(place, std::move(entry));
+}
+
+std::vector<std::string> QueueStore::reader_keys() const {
+  std::vector<std::string> keys;
+  for (const LogPointer& log : logs())
+    for (std::string& key : log->reader_keys())
+      if (!contains(keys, key)) keys.push_back(std::move(key));
+  return keys;
+}
+
+queue::ReaderStats QueueStore::waiting_for(const std::string& key) const {
+  queue::ReaderStats sum;
+  for (const LogPointer& log : logs()) {
+    const queue::ReaderStats own = log->reader_stats(key);
+    sum.pending = sum.pending + own.pending;
+    sum.records_pending += own.records_pending;
+  }
+  return sum;
+}
+
+void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& former_keys) {
+  std::map<std::string, size_t> heirs;
+  for (const auto& [key, former] : former_keys)
+    for (const std::string& each : former) ++heirs[each];
+  for (const LogPointer& log : logs()) {
+    for (auto [key, former] : former_keys) {
+      std::erase_if(former, [&](const std::string& each) { return !log->has_reader(each); });
+      if (former.empty() || log->has_reader(key)) continue;
+      const std::string slowest = std::ranges::min(
+          former, {}, [&](const std::string& each) { return log->reader_stats(each).position; });
+      // A renamed reader keeps its handle, so its sender can finish what is under way.
+      heirs[slowest] == 1 ? log->rename_reader(slowest, key) : log->add_reader(key, slowest);
+    }
+    for (const auto& [former, count] : heirs)
+      if (!former_keys.contains(former)) log->remove_reader(former);
+  }
+}
+
+Result<> QueueStore::move_reader(const std::string& key, QueueStore& target) {
+  MutexLock lock(mutex_);
+  const std::vector<Entry> entries = entries_;
+  lock.unlock();
+  for (const Entry& entry : entries) {
+    if (entry.log->reader_stats(key).records_pending > 0)
+      TRY(target.receive(*entry.log, entry.number, key));
+    entry.log->remove_reader(key);
+  }
+  return {};
+}
+
+// The copy is older than its source, which may go on for other readers. Its name only depends on
+// what it is made of, so a copy that a crash has left unfinished is made again.
+Result<> QueueStore::receive(queue::Log& source, uint64_t number, const std::string& key) {
+  number -= std::min<uint64_t>(number, 1);
+  const uint64_t name = queue::checksum(
+      fmt::format("{}\n{}\n{}", source.folder(), source.reader_stats(key).position, key));
+  const queue::Log::Options place = options_of(number, name);
+  const MutexLock lock(mutex_);
+  std::erase_if(entries_, [&](const Entry& entry) { return entry.log->folder() == place.folder; });
+  (void)queue::Log::destroy(*options_.files, place.folder);
+  if (auto copied = source.copy_for_reader(key, place.folder); !copied) {
+    (void)queue::Log::destroy(*options_.files, place.folder);
+    return copied;
+  }
+  TRY(auto log, queue::Log::open(place));
+  add({number, name, std::move(log)});
+  return {};
+}
+
+bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys) const {
+  for (const std::string& key : entry.log->reader_keys()) {
+    if (!contains(keys, key)) return false;
+  }
+  for (const Entry& other : entries_) {
+    if (other.number <= entry.number) continue;
+    for (const std::string& key : other.log->reader_keys()) {
+      if (contains(keys, key)) return false;
+    }
+  }
+  return true;
+}
+
+QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<std::string>& keys) {
+  const MutexLock lock(mutex_);
+  LogPointer chosen;
+  for (const Entry& entry : entries_) {
+    if (entry.encoding != encoding) continue;
+    // A reader that has moved on and has nothing left here doesn't require a new log.
+    for (const std::string& key : entry.log->reader_keys()) {
+      const bool is_through = entry.log->reader_stats(key).records_pending == 0;
+      if (is_through && !contains(keys, key)) entry.log->remove_reader(key);
+    }
+    if (suits(entry, keys)) chosen = entry.log;
+  }
+  if (!chosen) {
+    const uint64_t number = next_number();
+    chosen = queue::Log::open_anyway(options_of(number, encoding));
+    add({number, encoding, chosen});
+  }
+  for (const std::string& key : keys) chosen->add_reader(key);
+  return chosen;
+}
+
+Result<> QueueStore::prepare(uint64_t encoding) {
+  const MutexLock lock(mutex_);
+  for (const Entry& entry : entries_)
+    if (entry.encoding == encoding && contains(current_, entry.log)) return {};
+  const uint64_t number = next_number();
+  TRY(auto log, queue::Log::open(options_of(number, encoding)));
+  current_.push_back(log);
+  add({number, encoding, std::move(log)});
+  return {};
+}
+
+void QueueStore::set_current(std::vector<LogPointer> logs) {
+  const MutexLock lock(mutex_);
+  current_ = std::move(logs);
+  remove_unread();
+}
+
+std::vector<QueueStore::LogPointer> QueueStore::queues_of(const std::string& key) const {
+  const MutexLock lock(mutex_);
+  std::vector<LogPointer> queues;
+  for (const bool is_current : {false, true})
+    for (const Entry& entry : entries_)
+      if (contains(current_, entry.log) == is_current && entry.log->has_reader(key))
+        queues.push_back(entry.log);
+  return queues;
+}
+
+void QueueStore::finish(const LogPointer& log, const std::string& key) {
+  const MutexLock lock(mutex_);
+  log->remove_reader(key);
+  remove_unread();
+}
+
+void QueueStore::destroy() {
+  for (const LogPointer& log : logs())
+    for (const std::string& key : log->reader_keys()) log->remove_reader(key);
+  set_current({});
+  (void)options_.files->remove(options_.folder);
+}
+
+void QueueStore::remove_unread() {
+  std::erase_if(entries_, [&](const Entry& entry) {
+    mutex_.assume_held();
+    if (!entry.log->reader_keys().empty() || contains(current_, entry.log)) return false;
+    const auto removed = queue::Log::destroy(*options_.files, entry.log->folder());
+    if (!removed && entry.log->check_folder())
+      options_.logger.warn("cannot remove an old queue", {{"err", removed.error()}});
+    return true;
+  });
+}
+
+std::vector<QueueStore::LogPointer> QueueStore::logs() const {
+  const MutexLock lock(mutex_);
+  std::vector<LogPointer> logs;
+  for (const Entry& entry : entries_) logs.push_back(entry.log);
+  return logs;
+}
+
+uint64_t QueueStore::bytes() const {
+  const MutexLock lock(mutex_);
+  uint64_t bytes = 0;
+  for (const Entry& entry : entries_) bytes += entry.log->stats().bytes;
+  return bytes;
+}
+
+void QueueStore::set_synced(bool is_synced) {
+  const MutexLock lock(mutex_);
+  is_synced_ = is_synced;
+  for (const Entry& entry : entries_) entry.log->set_synced(is_synced);
+}
+
+}  // namespace alloy::outgoing

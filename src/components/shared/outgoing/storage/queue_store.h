@@ -1,0 +1,88 @@
+// The logs of one queue on disk, and which reader has to send which of them.
+//
+// <folder>/<number>-<encoding>/ holds what was written with one set of encoding settings. When an
+// output's settings change, it gets a newer log, and sends the older ones first. A backlog that has
+// come from another folder is such an older log too.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "queue/log.h"
+#include "queue/open_batch.h"
+
+namespace alloy::outgoing {
+
+// From any thread.
+class QueueStore {
+ public:
+  using LogPointer = std::shared_ptr<queue::Log>;
+  struct Options {
+    std::string folder;
+    Clock& clock;
+    Logger logger = {};
+    queue::FinishBatch finish = nullptr;  // Makes a record of what a process that died left open.
+    queue::LogLimits limits = {};
+    queue::FileSystem* files = &queue::real_file_system();
+  };
+  explicit QueueStore(Options options) : options_(std::move(options)) {}
+
+  // Opens the logs that are there, and seals what was left open in them.
+  Result<> open();
+  // These two tell what open() would find, without touching anything.
+  static uint64_t peek_items(queue::FileSystem& files, const std::string& folder);
+  static std::vector<std::string> peek_reader_keys(queue::FileSystem& files,
+                                                   const std::string& folder);
+
+  std::vector<std::string> reader_keys() const;
+  queue::ReaderStats waiting_for(const std::string& key) const;
+  // Gives each new key the position of the slowest of its former keys, which are then forgotten.
+  void pass_on(const std::map<std::string, std::vector<std::string>>& former_keys);
+  // Makes what a reader hasn't sent a part of another store, and forgets the reader here.
+  Result<> move_reader(const std::string& key, QueueStore& target);
+
+  // Returns the log for readers with this encoding: the present one if it is theirs alone and the
+  // newest for each of them, and otherwise a new one. All of them get a reader there. If its folder
+  // can't be made, the log keeps its records in memory; see Log::check_folder().
+  LogPointer assign(uint64_t encoding, const std::vector<std::string>& keys);
+  // Makes sure that there is a log with this encoding. It stays until the next set_current().
+  Result<> prepare(uint64_t encoding);
+  // Sets the logs that still get records. Others are deleted when they have no more readers.
+  void set_current(std::vector<LogPointer> logs);
+  // Returns the logs that a reader has to send, the oldest first.
+  std::vector<LogPointer> queues_of(const std::string& key) const;
+  // The reader is through with a log that takes no more records.
+  void finish(const LogPointer& log, const std::string& key);
+  // Deletes all logs with whatever is in them.
+  void destroy();
+
+  std::vector<LogPointer> logs() const;
+  uint64_t bytes() const;
+  void set_synced(bool is_synced);
+  const std::string& folder() const { return options_.folder; }
+
+ private:
+  struct Entry {
+    uint64_t number = 0;
+    uint64_t encoding = 0;
+    LogPointer log;
+  };
+
+  queue::Log::Options options_of(uint64_t number, uint64_t encoding) const;
+  uint64_t next_number() const REQUIRES(mutex_);
+  void add(Entry entry) REQUIRES(mutex_);
+  Result<> receive(queue::Log& source, uint64_t number, const std::string& key);
+  void remove_unread() REQUIRES(mutex_);
+  bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
+
+  const Options options_;
+  mutable Mutex mutex_;
+  std::vector<Entry> entries_ GUARDED_BY(mutex_);  // Sorted by number.
+  std::vector<LogPointer> current_ GUARDED_BY(mutex_);
+  bool is_synced_ GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace alloy::outgoing

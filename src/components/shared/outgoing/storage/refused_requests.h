@@ -1,0 +1,65 @@
+// Keeps the requests that a backend has refused or that were given up, with the answer. People can
+// then see what is wrong with the data, and send it once the cause is gone.
+//
+// <storage>/refused/<id of the component>/ is a log that nobody reads by itself.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/mutex.h"
+#include "queue/log.h"
+
+namespace alloy::outgoing {
+
+inline constexpr std::string_view refused_folder = "refused";
+
+struct RefusedRequest {
+  std::string queue;       // See QueuePlace::inner.
+  std::string reader_key;  // Names the destination.
+  std::string url;         // Without a password.
+  std::string tenant;
+  int status = -1;  // That of HTTP, if there was one.
+  std::string answer;
+  std::string items_name;  // "samples"
+  std::string example;     // See SendObserver::example().
+  WallTime time;
+  queue::RecordInfo info;
+  std::string payload;  // As it was in the queue.
+};
+
+// From any thread. Everything blocks.
+class RefusedRequests {
+ public:
+  // The limits for each component. Beyond them, its oldest requests are deleted.
+  static constexpr uint64_t bytes_max = uint64_t{64} << 20;
+  static constexpr Duration age_max = 7 * 24h;
+
+  RefusedRequests(std::string storage_path, Clock& clock)
+      : folder_(std::move(storage_path) + "/" + std::string(refused_folder)), clock_(clock) {}
+
+  Result<> add(const std::string& component_id, const RefusedRequest& request);
+  // Deletes the requests of a component that are too old, and the folder if none is left.
+  void expire(const std::string& component_id);
+  // Reads the requests in the folder of a component, the oldest first. Another process may be
+  // adding some.
+  static Result<> for_each(const std::string& folder,
+                           const std::function<void(RefusedRequest)>& take);
+
+ private:
+  Result<queue::Log*> log_of(const std::string& component_id) REQUIRES(mutex_);
+
+  const std::string folder_;
+  Clock& clock_;
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<queue::Log>> logs_ GUARDED_BY(mutex_);
+};
+
+// The payload of a record in such a log. The time and the info are in the record's header.
+std::string encode_refused(const RefusedRequest& request);
+RefusedRequest decode_refused(std::string_view payload);
+
+}  // namespace alloy::outgoing
