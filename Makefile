@@ -71,9 +71,10 @@ interop-go: deps release ## Compare the language, OTTL, gRPC and clustering with
 	@cmake --build $(RELEASE) --target syntax_peer grpc_peer ottl_peer -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -L interop --no-tests=error
 
-simulation: deps release ## Simulate whole pipelines with random faults (MINUTES=60)
+simulation: deps release ## Simulate whole pipelines with random faults, then with edits during outages (MINUTES=60 each)
 	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
-	@cd tests/e2e && ALLOY_SIMULATION_FLOODS=1 ALLOY_SIMULATION_MINUTES=$(MINUTES) python3 -B -m unittest simulation_test
+	@cd tests/e2e && ALLOY_SIMULATION_FLOODS=1 ALLOY_SIMULATION_MINUTES=$(MINUTES) ALLOY_CONTRACT_MINUTES=$(MINUTES) \
+	  python3 -B -m unittest simulation_test contract_test
 
 cluster-trial: deps release ## Share targets by load among real processes, and 1,000 simulated nodes
 	@cmake --build $(RELEASE) --target cluster_load_scale -j $(JOBS)
