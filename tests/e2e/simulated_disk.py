@@ -19,11 +19,11 @@ class Disk:
     """A folder in a tmpfs, which never uses the number of an inode again. Only with the right to mount
     one of its own can it be filled."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, mebibytes=96):
         self.notes = folder / "synced"
         self.notes.mkdir()
         self.path = pathlib.Path(tempfile.mkdtemp(prefix="alloy-e2e-", dir="/dev/shm")).resolve()
-        self.can_fill = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", self.path],
+        self.can_fill = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mebibytes}m", "tmpfs", self.path],
                                        stderr=subprocess.DEVNULL).returncode == 0
         self.filler = self.path / "filler"
         # The start of a command line for a program whose syncs count.
@@ -47,6 +47,12 @@ class Disk:
 
     def free(self):
         self.filler.unlink(missing_ok=True)
+
+    def sync_names(self):
+        """File systems with a journal write the names in their folders long before the contents of files."""
+        for path in (self.path, *self.path.rglob("*")):
+            if path.is_dir():
+                (self.notes / str(path.stat().st_ino)).write_bytes(state_of(path))
 
     def lose_power(self, chance, written):
         """Forgets what wasn't synced, except for the share `written` of it, which the system had written

@@ -1,0 +1,238 @@
+"""Tests that a backlog stays whole and with its destination when a second thing happens during an outage: an edit, a
+neighbour on the disk, a loss of power, or a dead output beside a working one."""
+import base64
+import random
+import unittest
+
+from contract import wire
+from conformlib import protowire, schemas, snappy  # The package contract has put it on the path.
+from peers import Alloy, eventually, free_port
+from simulated_disk import Disk
+from simulated_graph import STORAGE, block
+from stores import EXPORTER, FLAGS, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
+
+BATCH, SAMPLER = "otelcol.processor.batch", "otelcol.processor.tail_sampling"
+ATTRIBUTES = "otelcol.processor.attributes"
+PROMETHEUS, LOKI = "prometheus.remote_write", "loki.write"
+ITEMS = 10
+# A queue may always have 64 MiB, and otherwise half of its disk.
+DISK_MEBIBYTES = 170
+LARGE_BYTES = 64 << 10
+
+
+def noise():
+    """Returns a text of LARGE_BYTES that the queues can't compress."""
+    return base64.b64encode(random.randbytes(LARGE_BYTES // 4 * 3)).decode()
+
+
+def file_source(path, *writers):
+    receivers = ", ".join(f"{LOKI}.{label}.receiver" for label in writers)
+    return block("loki.source.file", "app", f'targets = [{{__path__ = "{path}"}}]\nforward_to = [{receivers}]')
+
+
+def write_lines(path, count, filling=str):
+    items = [wire.Item("file_red", number) for number in range(1, count + 1)]
+    with open(path, "w") as file:
+        file.writelines(f"{item} {filling()}\n" for item in items)
+    return items
+
+
+class Tenants(StoreStory):
+    """The endpoints have one URL and no names. Each tenant gets the samples of its own team."""
+
+    def config(self, *teams):
+        def own(team):
+            return (f'headers = {{"X-Scope-OrgID" = "{team}"}}\n'
+                    f'write_relabel_config {{\nsource_labels = ["team"]\nregex = "{team}"\naction = "keep"\n}}')
+        endpoints = "".join(endpoint(PROMETHEUS, self.backend.url("hosted"), own(team)) for team in teams)
+        return self.client.receiver(f"{PROMETHEUS}.out") + block(PROMETHEUS, "out", endpoints)
+
+    def setUp(self):
+        super().setUp()
+        self.client = Client("samples")
+        self.alloy = self.enter(Alloy(self.folder, self.config("a", "b")))
+        self.client.send(ITEMS, "a")
+        self.client.send(ITEMS, "b")
+        self.own = {"hosted/a": self.client.acknowledged[:ITEMS], "hosted/b": self.client.acknowledged[ITEMS:]}
+
+    def test_each_keeps_its_own_when_endpoints_are_added_and_exchanged(self):
+        self.reload(self.config("c", "a", "b"))
+        self.restart(self.config("d", "b", "c", "a"))
+        self.assertEqual(self.check_arrivals(self.own), 0)
+
+    def test_the_backlog_of_a_removed_endpoint_goes_to_nobody_and_waits_for_its_return(self):
+        self.reload(self.config("c", "b"))
+        self.backend.status = 200
+        eventually(lambda: len(self.backend.taken["hosted/b"]) >= ITEMS, what="the other tenant's samples")
+        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS, what="the folder to be found")
+        self.assertEqual(self.flow("lost_total", "endpoint_removed"), ITEMS)
+        self.assertEqual([items for folder, items in self.listed().items() if folder.startswith(f"{PROMETHEUS}.out-removed-")],
+                         [ITEMS])
+        self.reload(self.config("c", "b", "a"))
+        self.check_arrivals(self.own)
+        self.assertEqual(self.listed(), {})
+
+
+class Outputs(StoreStory):
+    """A batch processor and a tail sampler each have a working output and one that is behind."""
+
+    def config(self, labels, is_indirect=False):
+        """`labels` gives the exporter of each destination its label, in the order of the outputs."""
+        text = ""
+        for kind, client in self.clients.items():
+            own = {f"{client.feed}_{label}": f"{client.feed}_{name}" for name, label in labels.items()}
+            outputs = [f"{ATTRIBUTES if is_indirect else EXPORTER}.{label}" for label in own]
+            text += client.receiver(f"{kind}.all") + processor(kind, "all", client.feed, outputs)
+            for label, site in own.items():
+                text += exporter(label, self.backend.url(site), SMALL_QUEUE * site.endswith("archive"))
+                text += processor(ATTRIBUTES, label, client.feed, [f"{EXPORTER}.{label}"]) * is_indirect
+        return text
+
+    def setUp(self):
+        super().setUp()
+        self.clients = {BATCH: Client("logs"), SAMPLER: Client("spans")}
+        self.backend.working = {"logs_tempo", "spans_tempo"}
+        self.alloy = self.enter(Alloy(self.folder, self.config({"tempo": "tempo", "archive": "archive"}), FLAGS))
+        for client in self.clients.values():
+            for count in range(1, ITEMS + 1):
+                client.send(1)
+                eventually(lambda: len(self.backend.taken[f"{client.feed}_tempo"]) == count, what="the working output", step=0.02)
+
+    def check_both(self):
+        expected = {f"{client.feed}_{name}": client.acknowledged for client in self.clients.values() for name in ("tempo", "archive")}
+        self.assertEqual(self.check_arrivals(expected, unordered=expected), 0)
+
+    def test_each_keeps_its_position_when_processors_are_put_in_between(self):
+        self.restart(self.config({"tempo": "tempo", "archive": "archive"}, is_indirect=True))
+        self.check_both()
+
+    def test_each_keeps_its_position_when_both_are_renamed_and_exchanged(self):
+        self.reload(self.config({"archive": "z", "tempo": "a"}))
+        self.restart(self.config({"tempo": "y", "archive": "b"}))
+        self.check_both()
+
+    def test_one_keeps_its_position_when_it_is_renamed_and_the_other_is_removed(self):
+        self.reload(self.config({"archive": "renamed"}))
+        self.check_both()
+
+
+class Neighbours(StoreStory):
+
+    def test_a_dead_output_behind_a_processor_does_not_stop_a_working_one(self):
+        dead = {name: (f"{EXPORTER}.{name}", exporter(name, self.backend.url("dead"), queue)) for name, queue in (
+            ("full", SMALL_QUEUE), ("blocking", SMALL_QUEUE + "\nblock_on_overflow = true"),
+            ("waiting", "wait_for_result = true"), ("direct", "enabled = false"))}
+        dead["balancing"] = ("otelcol.exporter.loadbalancing.balancing", block(
+            "otelcol.exporter.loadbalancing", "balancing",
+            f'resolver {{\nstatic {{\nhostnames = ["127.0.0.1:{free_port()}"]\n}}\n}}\n'
+            f"protocol {{\notlp {{\nclient {{\ntls {{\ninsecure = true\n}}\n}}\nqueue {{\n{SMALL_QUEUE}\n}}\n}}\n}}"))
+        clients = {name: Client("spans") for name in dead}
+        self.backend.working = set(dead)
+        self.alloy = self.enter(Alloy(self.folder, "".join(
+            clients[name].receiver(f"{BATCH}.{name}") + processor(BATCH, name, "spans", [f"{ATTRIBUTES}.{name}"])
+            + processor(ATTRIBUTES, name, "spans", [f"{EXPORTER}.beside_{name}", identity])
+            + exporter(f"beside_{name}", self.backend.url(name)) + text for name, (identity, text) in dead.items()), FLAGS))
+        for client in clients.values():
+            client.send(50)  # A batch processor has fewer under way.
+        try:
+            eventually(lambda: all(len(self.backend.taken[name]) >= 50 for name in dead), what="the working outputs")
+        finally:
+            for name, client in clients.items():
+                with self.subTest(name):
+                    self.assertEqual(sorted(self.backend.taken[name]), client.acknowledged)
+
+
+class SmallDisk(StoreStory):
+
+    def setUp(self):
+        super().setUp()
+        self.disk = self.enter(Disk(self.folder, DISK_MEBIBYTES))
+        if not self.disk.can_fill:
+            self.skipTest("no right to mount a small disk")
+
+    def test_a_restart_deletes_nothing_of_a_queue_that_has_most_of_its_share(self):
+        client = Client("samples")
+        config = client.receiver(f"{PROMETHEUS}.out") + block(PROMETHEUS, "out", endpoint(PROMETHEUS, self.backend.url("out")))
+        self.alloy = self.enter(Alloy(self.folder, config, storage=self.disk.path))
+
+        def push(count):
+            items = [wire.Item("samples_red", len(client.acknowledged) + n) for n in range(1, count + 1)]
+            series = [{"labels": [{"name": "__name__", "value": item.series}, {"name": "noise", "value": noise()}],
+                       "samples": [{"value": item.number, "timestamp": client.began_ms}]} for item in items]
+            body = snappy.compress(protowire.encode(schemas.PROM, "WriteRequest", {"timeseries": series}))
+            self.assertTrue(client.post(items, "/api/v1/metrics/write", body, wire.PROTOBUF))
+
+        for _ in range(72):
+            push((1 << 20) // LARGE_BYTES)
+        self.restart(config)
+        push(1)
+        self.assertEqual(self.check_arrivals({"out": client.acknowledged}, unordered=["out"]), 0)
+
+    def test_a_full_queue_deletes_no_lines_when_somebody_else_fills_the_disk(self):
+        path = self.folder / "app.log"
+        lines = write_lines(path, (100 << 20) // LARGE_BYTES, noise)
+        config = file_source(path, "out") + block(LOKI, "out", endpoint(LOKI, self.backend.url("out")))
+        self.alloy = self.enter(Alloy(self.folder, config, storage=self.disk.path))
+        eventually(lambda: self.flow("waiting", LOKI) * LARGE_BYTES > 76 << 20, 60, "the queue to have most of its share")
+        self.disk.fill()
+        attempts = len(self.backend.failures)
+        eventually(lambda: len(self.backend.failures) > attempts + 25, what="the writer to go on trying")
+        self.disk.free()
+        self.assertEqual(self.check_arrivals({"out": lines}), 0)
+
+    def test_a_full_writer_does_not_stop_another_one_behind_the_same_file(self):
+        path = self.folder / "app.log"
+        lines = write_lines(path, (100 << 20) // LARGE_BYTES, noise)
+        self.backend.working = {"working"}
+        config = file_source(path, "dead", "working") + "".join(
+            block(LOKI, name, endpoint(LOKI, self.backend.url(name))) for name in ("dead", "working"))
+        self.enter(Alloy(self.folder, config, storage=self.disk.path))
+        eventually(lambda: lines[-1] in self.backend.taken["working"], 60, "the last line")
+        self.assertEqual(self.backend.taken["working"], lines)
+
+
+class LossOfPower(StoreStory):
+
+    def setUp(self):
+        super().setUp()
+        self.disk = self.enter(Disk(self.folder))
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, FLAGS, self.disk.path, self.disk.watched))
+
+    def check_survival(self, expected):
+        self.disk.lose_power(random.Random(), written=0)
+        self.backend.status = 200
+        self.alloy.start()
+        for name, items in expected.items():
+            eventually(lambda: set(items) <= set(self.backend.taken[name]), what=f"all items of {name}")
+
+    def test_a_storage_with_fsync_covers_the_writers_behind_a_batch_processor(self):
+        clients, config = {"loki": Client("logs"), "prometheus": Client("points")}, STORAGE
+        for (name, client), kind in zip(clients.items(), (LOKI, PROMETHEUS)):
+            settings = "include_target_info = false\n" * (kind == PROMETHEUS)
+            config += (client.receiver(f"{BATCH}.{name}") + processor(BATCH, name, client.feed, [f"otelcol.exporter.{name}.out"])
+                       + block(f"otelcol.exporter.{name}", "out", f"{settings}forward_to = [{kind}.out.receiver]")
+                       + block(kind, "out", endpoint(kind, self.backend.url(name))))
+        self.start(config)
+        for client in clients.values():
+            client.send(ITEMS)
+        eventually(lambda: self.flow("in_total", LOKI) == self.flow("in_total", PROMETHEUS) == ITEMS, what="the writers")
+        for client in clients.values():
+            client.send(1)  # With this, the processor also syncs that it has passed on the others.
+        self.alloy.kill()
+        self.check_survival({name: client.acknowledged for name, client in clients.items()})
+
+    def test_the_position_of_a_file_is_never_more_durable_than_its_lines(self):
+        path = self.folder / "app.log"
+        lines = write_lines(path, 200)
+        self.start(file_source(path, "out") + block(LOKI, "out", endpoint(LOKI, self.backend.url("out"))))
+        positions = self.disk.path / "loki.source.file.app/positions.yml"
+        eventually(lambda: f'"{path.stat().st_size}"' in positions.read_text(), what="the position to be saved")
+        self.alloy.kill()
+        self.disk.sync_names()
+        self.check_survival({"out": lines})
+
+
+if __name__ == "__main__":
+    unittest.main()
