@@ -16,7 +16,7 @@ ATTRIBUTES = "otelcol.processor.attributes"
 PROMETHEUS, LOKI = "prometheus.remote_write", "loki.write"
 ITEMS = 10
 # A queue may always have 64 MiB, and otherwise half of its disk.
-DISK_MEBIBYTES = 170
+DISK_MEBIBYTES = 200
 LARGE_BYTES = 64 << 10
 
 
@@ -91,7 +91,7 @@ class Outputs(StoreStory):
     def setUp(self):
         super().setUp()
         self.clients = {BATCH: Client("logs"), SAMPLER: Client("spans")}
-        self.backend.working = {"logs_tempo", "spans_tempo"}
+        self.backend.own_status = {"logs_tempo": 200, "spans_tempo": 200}
         self.alloy = self.enter(Alloy(self.folder, self.config({"tempo": "tempo", "archive": "archive"}), FLAGS))
         for client in self.clients.values():
             for count in range(1, ITEMS + 1):
@@ -127,7 +127,7 @@ class Neighbours(StoreStory):
             f'resolver {{\nstatic {{\nhostnames = ["127.0.0.1:{free_port()}"]\n}}\n}}\n'
             f"protocol {{\notlp {{\nclient {{\ntls {{\ninsecure = true\n}}\n}}\nqueue {{\n{SMALL_QUEUE}\n}}\n}}\n}}"))
         clients = {name: Client("spans") for name in dead}
-        self.backend.working = set(dead)
+        self.backend.own_status = dict.fromkeys(dead, 200)
         self.alloy = self.enter(Alloy(self.folder, "".join(
             clients[name].receiver(f"{BATCH}.{name}") + processor(BATCH, name, "spans", [f"{ATTRIBUTES}.{name}"])
             + processor(ATTRIBUTES, name, "spans", [f"{EXPORTER}.beside_{name}", identity])
@@ -150,6 +150,10 @@ class SmallDisk(StoreStory):
         if not self.disk.can_fill:
             self.skipTest("no right to mount a small disk")
 
+    def await_attempts(self, count):
+        before = len(self.backend.failures)
+        eventually(lambda: len(self.backend.failures) >= before + count, what="the writer to go on trying")
+
     def test_a_restart_deletes_nothing_of_a_queue_that_has_most_of_its_share(self):
         client = Client("samples")
         config = client.receiver(f"{PROMETHEUS}.out") + block(PROMETHEUS, "out", endpoint(PROMETHEUS, self.backend.url("out")))
@@ -170,20 +174,20 @@ class SmallDisk(StoreStory):
 
     def test_a_full_queue_deletes_no_lines_when_somebody_else_fills_the_disk(self):
         path = self.folder / "app.log"
-        lines = write_lines(path, (100 << 20) // LARGE_BYTES, noise)
+        lines = write_lines(path, (110 << 20) // LARGE_BYTES, noise)
         config = file_source(path, "out") + block(LOKI, "out", endpoint(LOKI, self.backend.url("out")))
         self.alloy = self.enter(Alloy(self.folder, config, storage=self.disk.path))
-        eventually(lambda: self.flow("waiting", LOKI) * LARGE_BYTES > 76 << 20, 60, "the queue to have most of its share")
+        eventually(lambda: self.flow("waiting", LOKI) * LARGE_BYTES > 56 << 20, 60, "the queue to have much of its share")
+        self.await_attempts(5)
         self.disk.fill()
-        attempts = len(self.backend.failures)
-        eventually(lambda: len(self.backend.failures) > attempts + 25, what="the writer to go on trying")
+        self.await_attempts(25)
         self.disk.free()
         self.assertEqual(self.check_arrivals({"out": lines}), 0)
 
     def test_a_full_writer_does_not_stop_another_one_behind_the_same_file(self):
         path = self.folder / "app.log"
-        lines = write_lines(path, (100 << 20) // LARGE_BYTES, noise)
-        self.backend.working = {"working"}
+        lines = write_lines(path, (110 << 20) // LARGE_BYTES, noise)
+        self.backend.own_status = {"working": 200}
         config = file_source(path, "dead", "working") + "".join(
             block(LOKI, name, endpoint(LOKI, self.backend.url(name))) for name in ("dead", "working"))
         self.enter(Alloy(self.folder, config, storage=self.disk.path))

@@ -1,6 +1,8 @@
 """Makes a random graph of real components for simulation_test.py, and its configuration."""
 import dataclasses
 
+from simulated_peers import SERIES, STREAMS
+
 SIGNALS = ("traces", "logs", "metrics")
 RETRY = 'retry_on_failure {\ninitial_interval = "50ms"\nmax_interval = "300ms"\n}'
 # A request that times out is sent again although it may have arrived, so none does, however busy the machine is.
@@ -27,7 +29,7 @@ class Destination:
     kind: str
     queue_size: int
     consumers: int
-    is_synced: bool  # Its queue is in a storage with fsync.
+    has_storage: bool  # Its queue is in the storage with fsync.
     renames: int = 0
     port: int = 0  # The gateway takes gRPC for it here.
 
@@ -55,13 +57,16 @@ class Destination:
         return self.kind in ("otlp", "loadbalancing")
 
     @property
-    def keeps_order(self):
-        return self.kind in WRITERS or (self.kind != "loadbalancing" and self.consumers == 1)
+    def ordered_strands(self):
+        """Returns the number of series or streams that each stay in order, or 0."""
+        if self.kind == "loki" or self.kind in ("otlphttp", "otlp") and self.consumers == 1:
+            return STREAMS
+        return SERIES if self.signal == "metrics" else 0
 
     def text(self, backend):
         kind, label = self.id.rsplit(".", 1)
         url = f"http://{backend}/{self.name}"
-        storage = "storage = otelcol.storage.file.synced.handler\n" * self.is_synced
+        storage = "storage = otelcol.storage.file.synced.handler\n" * self.has_storage
         queue = f"sending_queue {{\n{storage}queue_size = {self.queue_size}\nnum_consumers = {self.consumers}\n}}\n{RETRY}"
         plain = "tls {\ninsecure = true\n}"
         bodies = {
@@ -108,8 +113,9 @@ def output(signal, inputs):
 class Pipeline:
     """The processors of one signal, and the destinations behind the last one."""
 
-    def __init__(self, signal, has_fsync, chance):
+    def __init__(self, signal, fsync, chance):
         self.signal = signal
+        self.has_fsync = bool(fsync)
         self.renames = 0  # Those of its batch processor.
         self.processors = [(kind, PROCESSORS[kind]) for kind in chance.sample(sorted(PROCESSORS), chance.randrange(3))
                            if kind != "transform" or signal == "traces"]
@@ -121,17 +127,11 @@ class Pipeline:
                 "batch", f'timeout = "50ms"\nsend_batch_size = {size}\nsend_batch_max_size = {chance.choice((0, size))}'))
         self.destinations = [
             Destination(f"{signal}{i}", signal, kind, queue_size=chance.choice((2, 5, 1000)), consumers=chance.choice((1, 10)),
-                        is_synced=has_fsync and kind not in WRITERS)
+                        has_storage=fsync == "storage" and kind not in WRITERS)
             for i, kind in enumerate(chance.choices(KINDS[signal], k=chance.randrange(1, 4)))]
 
     def has(self, processor):
         return any(kind == processor for kind, _ in self.processors)
-
-    @property
-    def fans_out_behind_queue(self):
-        """Tells whether a processor without a queue passes what a queue offers to several outputs."""
-        has_queue = [kind in ("batch", "tail_sampling") for kind, _ in self.processors]
-        return any(has_queue) and not has_queue[-1] and len(self.destinations) > 1
 
     def id_after(self, renames, kind="batch"):
         return f"otelcol.processor.{kind}.{self.signal}_{renames if kind == 'batch' else 0}"
@@ -157,9 +157,9 @@ class Pipeline:
 
 
 class Graph:
-    def __init__(self, has_fsync, chance):
-        self.has_fsync = has_fsync
-        self.pipelines = [Pipeline(signal, has_fsync, chance) for signal in chance.sample(SIGNALS, chance.randrange(1, 4))]
+    def __init__(self, fsync, chance):
+        self.fsync = fsync  # What makes all queues wait for the disk: "flag", "storage", or "" for nothing.
+        self.pipelines = [Pipeline(signal, fsync, chance) for signal in chance.sample(SIGNALS, chance.randrange(1, 4))]
         self.destinations = [one for pipeline in self.pipelines for one in pipeline.destinations]
 
     def pipeline_of(self, destination):
@@ -168,11 +168,11 @@ class Graph:
     def text(self, port, backend):
         outputs = "\n".join(f"{one.signal} = [{', '.join(one.inputs_from(0))}]" for one in self.pipelines)
         receiver = f'http {{\nendpoint = "127.0.0.1:{port}"\n}}\noutput {{\n{outputs}\n}}'
-        return (STORAGE * self.has_fsync + block("otelcol.receiver.otlp", "in", receiver)
+        return (STORAGE * (self.fsync == "storage") + block("otelcol.receiver.otlp", "in", receiver)
                 + "".join(one.text(backend) for one in self.pipelines))
 
     def __str__(self):
-        return "fsync; " * self.has_fsync + "; ".join(
+        return f"fsync by {self.fsync}; " * bool(self.fsync) + "; ".join(
             " -> ".join([one.signal, *(kind for kind, _ in one.processors),
                          str([f"{d.name}: {d.kind} {d.queue_size}/{d.consumers}" for d in one.destinations])])
             for one in self.pipelines)

@@ -3,8 +3,6 @@ the few events that release the program from a part of it. docs/storage.md names
 import collections
 import re
 
-from simulated_peers import SERIES, STREAMS
-
 
 def books_of(alloy):
     """Returns {"in" | "out" | "lost" | "refused" | "waiting": {component: items}}."""
@@ -36,7 +34,7 @@ class Account:
 
     def note_loss_of_power(self):
         self.note_kill()
-        if not self.destination.is_synced:
+        if not self.pipeline.has_fsync:
             self.may_miss |= self.so_far()
             self.may_be_late |= self.so_far()  # A queue in front may bring back what a later one has lost.
 
@@ -50,13 +48,6 @@ class Account:
             self.may_repeat |= self.so_far()  # There is no room to note what has arrived.
             self.may_miss |= under_way if self.pipeline.has("tail_sampling") else set()
 
-    def note_end_before_fan_out(self, answered_by_all):
-        """A queue has a position only for its own outputs, not for those of the processor behind it."""
-        self.may_repeat |= self.so_far() - answered_by_all
-
-    def note_rename(self):
-        self.may_be_late |= self.so_far()  # The queue under the former name is sent last.
-
     def broken_promises(self):
         with self.endpoint.changed:
             arrived, rejected = list(self.endpoint.arrived), set(self.endpoint.rejected)
@@ -67,21 +58,33 @@ class Account:
             yield f"items were invented: {sorted(invented)[:10]}"
         if copies := {number for number, count in collections.Counter(arrived).items() if count > 1} - self.may_repeat:
             yield f"{len(copies)} items arrived more than once: {sorted(copies)[:10]}"
-        if self.destination.keeps_order and not self.pipeline.has("tail_sampling"):
-            ordered = acknowledged - self.may_be_late
-            firsts = [number for number in dict.fromkeys(arrived) if number in ordered]
-            if pairs := overtaken(firsts, SERIES if self.destination.kind == "prometheus" else STREAMS):
-                yield f"the order changed: {pairs[:5]}"
+        if pairs := self.overtaken(arrived, acknowledged - self.may_be_late):
+            yield f"the order changed: {pairs[:5]}"
+
+    def overtaken(self, arrived, ordered):
+        """Returns the pairs of items of one stream or series that are in the wrong order."""
+        strands = 0 if self.pipeline.has("tail_sampling") else self.destination.ordered_strands
+        last, pairs = {}, []
+        for number in dict.fromkeys(arrived):
+            if strands and number in ordered:
+                if last.get(number % strands, -1) > number:
+                    pairs.append((last[number % strands], number))
+                last[number % strands] = number
+        return pairs
+
+    def excuses_used(self):
+        """Counts the acknowledged items, and those of them that only an excuse lets pass."""
+        with self.endpoint.changed:
+            arrived, rejected = list(self.endpoint.arrived), set(self.endpoint.rejected)
+        acknowledged = set(self.client.acknowledged)
+        return collections.Counter(items=len(acknowledged), missing=len(acknowledged - set(arrived) - rejected),
+                                   copies=len(arrived) - len(set(arrived)), late=len(self.overtaken(arrived, acknowledged)))
 
     def wrong_books(self, books, are_whole):
         """Counters begin anew with their component, so they aren't always whole."""
         with self.endpoint.changed:
             arrived, rejected = len(self.endpoint.arrived), len(self.endpoint.rejected)
         taken, out, lost = (books[part][self.destination.id] for part in ("in", "out", "lost"))
-        if self.destination.kind == "loadbalancing":
-            # As in Grafana Alloy, it also counts as failed what it passes back to a client.
-            passed_back = min(max(lost - rejected, 0), self.client.sent - len(self.client.acknowledged))
-            taken, lost = taken - passed_back, lost - passed_back
         if are_whole and (taken, out, lost) != (arrived + rejected, arrived, rejected) or out > arrived:
             yield f"{arrived} items arrived and {rejected} were rejected, but the books say in {taken}, out {out}, lost {lost}"
         # After a kill, a copy may be rejected, or come too late for its series.
@@ -89,16 +92,6 @@ class Account:
         lost += sum(books["lost"][component] for component in on_the_way)
         if lost > rejected and not self.may_repeat | self.may_be_late:
             yield f"{rejected} items were rejected, but the books say that {lost} were lost on the way"
-
-
-def overtaken(numbers, strands):
-    """Returns the pairs of items of one stream or series that are in the wrong order."""
-    last, pairs = {}, []
-    for number in numbers:
-        if last.get(number % strands, -1) > number:
-            pairs.append((last[number % strands], number))
-        last[number % strands] = number
-    return pairs
 
 
 def uncounted(pipeline, before, after):

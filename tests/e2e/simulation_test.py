@@ -25,7 +25,7 @@ import sys
 import time
 import unittest
 
-from peers import ALLOY, Alloy, Story, eventually, free_port, http
+from peers import Alloy, Story, eventually, free_port, http
 from simulated_disk import Disk
 from simulated_graph import Graph
 from simulated_oracle import Account, books_of, uncounted
@@ -50,7 +50,8 @@ class Round:
         # Rounds with few kinds of events allow the oracle fewer excuses. The first kind is sure to happen.
         kinds = [self.lose_power, self.reload, self.rename, self.stop, self.lose_power, self.kill, self.fill_disk]
         self.kinds = [kinds[seed % len(kinds)], *self.chance.sample(kinds, self.chance.randrange(3))]
-        self.graph = Graph(has_fsync=self.chance.random() < (0.7 if self.lose_power in self.kinds else 0.1), chance=self.chance)
+        has_fsync = self.chance.random() < (0.7 if self.lose_power in self.kinds else 0.1)
+        self.graph = Graph(("storage", "flag")[seed % 2] * has_fsync, self.chance)
         self.keeps = seed % 3 == 0  # It runs with --config.on-failure=keep.
         self.events = []
         self.problems = []
@@ -66,7 +67,7 @@ class Round:
             (folder / "gateway").mkdir()
             processes.enter_context(Alloy(folder / "gateway", gateway))
         self.disk = processes.enter_context(Disk(folder))
-        flags = FLAGS + ["--config.on-failure=keep"] * self.keeps
+        flags = FLAGS + ["--config.on-failure=keep"] * self.keeps + ["--storage.fsync"] * (self.graph.fsync == "flag")
         self.alloy = processes.enter_context(Alloy(folder, self.config(), flags, self.disk.path, self.disk.watched))
         self.clients = {one.signal: Client(one.signal, self.port, random.Random(self.seed)) for one in self.graph.pipelines}
         self.accounts = [Account(self.graph.pipeline_of(one), one, self.clients[one.signal], self.backend.endpoints[one.name])
@@ -85,7 +86,7 @@ class Round:
         if self.seed % LONG_OUTAGE_EVERY == 5:
             return self.stay_down()
         # Noting the syncs of a flood would take too long.
-        if os.environ.get("ALLOY_SIMULATION_FLOODS") and self.seed % 10 == 0 and not self.graph.has_fsync:
+        if os.environ.get("ALLOY_SIMULATION_FLOODS") and self.seed % 10 == 0 and not self.graph.fsync:
             self.flood()
         events = self.chance.choices([self.change_mood] * 3 + [self.pile_up] + self.kinds, k=EVENTS - 1)
         events.insert(self.chance.randrange(1, EVENTS), self.kinds[0])
@@ -144,15 +145,9 @@ class Round:
     def rename(self):
         renamed = self.chance.choice(self.graph.destinations + [one for one in self.graph.pipelines if one.has("batch")])
         self.events.append(f"rename {renamed.id}")
-        self.give_name(renamed, renamed.renames + 1)
-
-    def give_name(self, renamed, renames):
-        accounts = [one for one in self.accounts if renamed in (one.destination, one.pipeline)]
-        with self.ending(accounts):
-            renamed.renames = renames
+        with self.ending([one for one in self.accounts if renamed in (one.destination, one.pipeline)]):
+            renamed.renames += 1
             assert self.alloy.reload(self.config())[0] == 200
-        for account in accounts:
-            account.note_rename()
 
     def stop(self):
         self.events.append("stop")
@@ -169,9 +164,6 @@ class Round:
         for account, before in zip(accounts, answered):
             was_unanswered = any(f".{name}_" in warnings for name in (account.destination.name, account.pipeline.signal))
             account.note_end(before, was_unanswered, self.disk.is_full())
-            together = [seen for one, seen in zip(accounts, answered) if one.pipeline is account.pipeline]
-            if account.pipeline.fans_out_behind_queue and len(together) > 1:
-                account.note_end_before_fan_out(set.intersection(*together))
 
     def kill(self):
         self.events.append("kill")
@@ -211,7 +203,7 @@ class Round:
         client.pause = 0.03
         pipeline = self.graph.pipeline_of(dead)
         for neighbour in pipeline.destinations:
-            if neighbour is not dead and pipeline.has("batch") and not pipeline.fans_out_behind_queue:
+            if neighbour is not dead and pipeline.has("batch"):
                 eventually(lambda: max(self.backend.endpoints[neighbour.name].settled(), default=0) >= goal,
                            what=f"{neighbour.name} to get data while {dead.name} is down")
 
@@ -221,11 +213,11 @@ class Round:
         return {one["localID"]: one["health"]["message"] for one in components if one["health"]["state"] == "unhealthy"}
 
     def check_health(self):
-        """No component is unhealthy before an outage has lasted. Tail sampling has less patience."""
+        """No component is unhealthy before an outage has lasted."""
         unhealthy = self.unhealthy()
         lasting = [signal for signal, since in self.troubled_since.items() if time.monotonic() - since >= PATIENCE]
         for component, message in unhealthy.items():
-            assert any(word in component for word in ("tail_sampling", *lasting)), f"{component} is unhealthy: {message}"
+            assert any(word in component for word in lasting), f"{component} is unhealthy: {message}"
 
     def stay_down(self):
         """The one destination that delivers nothing is unhealthy, and says why and how much waits."""
@@ -236,7 +228,7 @@ class Round:
             time.sleep(1)
         eventually(lambda: re.search(r"cannot deliver to .*\(waiting: [1-9]", self.unhealthy()[dead.id]),
                    what=f"{dead.id} to be unhealthy", step=1)
-        assert http(self.alloy.url("/-/healthy"))[0] != 200
+        assert [http(self.alloy.url(path))[0] for path in ("/-/healthy", "/-/healthy?all")] == [200, 500]
         unhealthy = self.unhealthy()
         assert not any(one.id in unhealthy for one in others), unhealthy
 
@@ -247,10 +239,7 @@ class Round:
             client.ending.set()
             client.thread.join()
         self.let_everything_arrive()
-        eventually(lambda: http(self.alloy.url("/-/healthy"))[0] == 200, what="all components to be healthy")
-        for renamed in self.graph.destinations + self.graph.pipelines:
-            for former in range(renamed.renames):
-                self.send_what_was_left(renamed, former)
+        eventually(lambda: http(self.alloy.url("/-/healthy?all"))[0] == 200, what="all components to be healthy")
 
     def let_everything_arrive(self):
         for client in self.clients.values():
@@ -259,20 +248,6 @@ class Round:
             eventually(lambda: one.client.acknowledged[-1] in one.endpoint.settled(), 60,
                        f"data to flow to {one.destination.name} again")
         eventually(lambda: not any(books_of(self.alloy)["waiting"].values()), 60, "nothing to wait")
-
-    def send_what_was_left(self, renamed, former):
-        """A renamed component leaves its queue behind. That is said, and a command sends it."""
-        if getattr(renamed, "is_synced", False):  # In a storage, it waits for the former name.
-            self.give_name(renamed, former)
-            return self.let_everything_arrive()
-        storage, folder = f"--storage.path={self.alloy.storage}", renamed.id_after(former)
-        listed = subprocess.run([ALLOY, "tools", "storage", "list", storage], capture_output=True, text=True).stdout
-        if not re.search(rf"\| {re.escape(folder)} +\| +[1-9]", listed):
-            return
-        eventually(lambda: re.search(f"no longer exists.*{folder}", self.alloy.log()), what=f"a warning of {folder}")
-        sent = subprocess.run([ALLOY, "tools", "storage", "send", storage, *FLAGS, f"--through={renamed.id}", folder,
-                               self.alloy.config_path], capture_output=True, text=True, timeout=600)
-        assert sent.returncode == 0, sent.stderr
 
     def broken_promises(self):
         books, are_whole = books_of(self.alloy), not self.has("stop", "kill", "power", "rename")
@@ -320,7 +295,7 @@ class Simulation(Story):
     def test_what_was_acknowledged_arrives(self):
         began = time.monotonic()
         seeds = itertools.count(FIRST)
-        played, events, failed = [], collections.Counter(), []
+        played, events, excuses, failed = [], collections.Counter(), collections.Counter(), []
 
         def work():
             for seed in seeds:
@@ -329,12 +304,15 @@ class Simulation(Story):
                 one = self.run_round(seed)
                 played.append(seed)
                 events.update(event.split()[0] for event in one.events)
+                for account in one.accounts:
+                    excuses.update(account.excuses_used())
                 failed.extend([seed] if one.problems else [])
 
         with concurrent.futures.ThreadPoolExecutor(ROUNDS_AT_ONCE) as pool:
             for worker in [pool.submit(work) for _ in range(ROUNDS_AT_ONCE)]:
                 worker.result()
         print(f"seeds {FIRST}-{max(played)} in {(time.monotonic() - began) / 60:.1f} minutes: {dict(events)}")
+        print(f"of {excuses.pop('items')} items, these needed an excuse: {dict(excuses)}")
         self.assertEqual(failed, [], "these seeds have failed, as printed above")
 
     def test_the_disk_forgets_what_was_not_synced(self):

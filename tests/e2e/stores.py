@@ -18,6 +18,7 @@ FLAGS = ["--stability.level=experimental"]
 EXPORTER = "otelcol.exporter.otlphttp"
 SIGNAL_OF = {"logs": "logs", "spans": "traces", "points": "metrics"}
 REASON = "no thanks"  # The body of each answer that isn't a success.
+SILENCE, ALL_REJECTED = "silence", "all_rejected"  # These can stand for a status.
 SMALL_QUEUE = "queue_size = 2"  # Behind a processor, it leaves most of a backlog to that.
 BACKOFF = 'min_backoff_period = "50ms"\nmax_backoff_period = "300ms"'
 ENDPOINTS = {
@@ -138,7 +139,7 @@ class Backend(Server):
 
     def __init__(self):
         self.status = 503
-        self.working = set()  # These take data whatever the status is.
+        self.own_status = {}  # For the destinations that differ.
         self.taken = collections.defaultdict(list)
         self.failures = []  # Each is a destination and the status that it gave.
         outer = self
@@ -153,11 +154,19 @@ class Backend(Server):
                 if len(body) < size:
                     return  # The program was killed.
                 destination = "/".join([self.path.split("/")[1], *self.headers.get_all("X-Scope-OrgID", [])])
-                if (status := 200 if destination in outer.working else outer.status) != 200:
+                if (status := outer.own_status.get(destination, outer.status)) != 200:
                     outer.failures.append((destination, status))
-                    return self.answer(status, REASON.encode(), "text/plain")
+                    return self.refuse(status)
                 outer.taken[destination].extend(items_in(self.path, self.headers, body))
                 self.answer(200, b"", "application/x-protobuf")
+
+            def refuse(self, status):
+                if status == SILENCE:
+                    self.rfile.read()
+                elif status == ALL_REJECTED:  # This is a partial success with one rejected item.
+                    self.answer(200, b"\x0a\x02\x08\x01", "application/x-protobuf")
+                else:
+                    self.answer(status, REASON.encode(), "text/plain")
 
         super().__init__(Handler)
 

@@ -1,4 +1,4 @@
-"""Writes a graph in the program's language. Pauses are short, and no request ever times out."""
+"""Writes a graph in the program's language. No request ever times out."""
 from typing import NamedTuple
 
 from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PROCESS, RECEIVE,
@@ -6,6 +6,7 @@ from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PR
 
 SIGNAL_OF = {"logs": "logs", "spans": "traces", "points": "metrics"}
 SPOILED = "spoiled"
+PAUSES = ("min_backoff", "max_backoff", "initial_interval", "max_interval")
 
 
 class Ports(NamedTuple):
@@ -24,6 +25,8 @@ def render(graph: Graph, ports: Ports, folder: str) -> str:
                 lines += _block(f'otelcol.auth.basic "{each.id}"', *_credentials(each.login))
     if graph.matches_files and "file" in graph.feeds:
         lines += _block('local.file_match "logs"', f"path_targets = {_targets(graph, folder)}")
+    if graph.has_default_pauses:
+        lines = [line for line in lines if not line.lstrip().startswith(PAUSES)]
     return "\n".join(lines + _ending(graph.failure, ports)) + "\n"
 
 

@@ -4,11 +4,11 @@ import random
 import string
 
 from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PROCESS, RECEIVE,
-                   RELABEL, REMOTE_WRITE, SOURCE_OF, TEAMS, TO_LOKI, TO_PROMETHEUS, Destination,
-                   Graph, Login, Node)
+                   RELABEL, REMOTE_WRITE, SOURCE_OF, TEAMS, TO_LOKI, TO_PROMETHEUS, WAITING,
+                   Destination, Graph, Login, Node)
 
 FEATURES = (*SOURCE_OF, "file-match", "processor", "batch", "bridge", "one-url", "unnamed",
-            "parallel", "small-queue", "blocking", "stopped")
+            "parallel", "small-queue", "blocking", "waiting", "default-pauses", "stopped")
 PROCESSOR_FOR = {LOKI_WRITE: PROCESS, REMOTE_WRITE: RELABEL, EXPORTER: ATTRIBUTES}
 
 
@@ -66,7 +66,8 @@ class Drawing(random.Random):
             sources.append(self._receiver(bridges))
         nodes = list(dict.fromkeys(node for each in sources for node in (each, *each.below())))
         self.shuffle(nodes)
-        return Graph(feeds, nodes, matches_files=self.chance(0.5, "file-match"))
+        return Graph(feeds, nodes, matches_files=self.chance(0.5, "file-match"),
+                     has_default_pauses=self.chance(0.15, "default-pauses"))
 
     def _receiver(self, bridges: list[Node]) -> Node:
         exporters = [self.writer(EXPORTER, True) for _ in range(self.choice((1, 2, 2, 2, 3, 3)))]
@@ -79,6 +80,8 @@ class Drawing(random.Random):
                     exporter.queue.append(f"queue_size = {self.randint(2, 5)}")
                     if self.chance(0.5, "blocking"):
                         exporter.queue.append("block_on_overflow = true")
+                elif self.chance(0.5, "waiting"):
+                    exporter.queue.append(self.choice(WAITING))
         return Node(OTLP, self.word(), outputs)
 
     def _fan_out(self, ends: list[Node], processor: str) -> list[Node]:

@@ -15,6 +15,7 @@ EXPORTER = "otelcol.exporter.otlphttp"
 SOURCE_OF = {"file": FILE, "api": API, "samples": RECEIVE,
              "logs": OTLP, "spans": OTLP, "points": OTLP}
 TEAMS = ("red", "blue")
+WAITING = ("wait_for_result = true", "enabled = false")  # Senders of such a queue wait for the backend.
 
 
 class Login(NamedTuple):
@@ -54,7 +55,8 @@ class Node:
         return bool(self.destinations) or any(output.carries(feed) for output in self.outputs)
 
     def is_small(self) -> bool:
-        return any(line.startswith("queue_size") for line in self.queue)
+        """Tells whether most of its backlog waits in front of it."""
+        return any(line.startswith("queue_size") or line in WAITING for line in self.queue)
 
 
 @dataclass
@@ -63,6 +65,7 @@ class Graph:
     feeds: list[str]
     nodes: list[Node]  # In the order of the file.
     matches_files: bool = False  # The targets come from local.file_match.
+    has_default_pauses: bool = False  # Between attempts. Otherwise they are short.
     files: str = "app"  # A refused file may name the "private" ones.
     failure: str = ""  # Why this configuration has to be refused.
 

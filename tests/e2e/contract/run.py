@@ -14,6 +14,7 @@ from .plan import OUTAGES, Step
 from .program import PATIENCE_SECONDS, Program
 
 STANDSTILL_SECONDS = 30
+DEFAULT_PAUSE_SECONDS_MAX = 45  # That of an exporter, with its jitter.
 IDLE_SECONDS = 5  # Enough once the newest items are there and the program says that nothing waits.
 
 
@@ -118,10 +119,11 @@ class Run:
                is_idle: Callable[[], bool] = lambda: False) -> None:
         """Returns when `progress` gives None, or has given the same for too long."""
         last, still = None, 0.0
+        still_max = STANDSTILL_SECONDS + DEFAULT_PAUSE_SECONDS_MAX * self.graph.has_default_pauses
         while (now := progress()) is not None:
             # Adding up pauses, and not reading a clock, gives more time on a busy machine.
             last, still = now, still + 0.25 if now == last else 0
-            if still > STANDSTILL_SECONDS or still > IDLE_SECONDS and is_idle():
+            if still > still_max or still > IDLE_SECONDS and is_idle():
                 return
             self.program.check_alive()
             time.sleep(0.25)
