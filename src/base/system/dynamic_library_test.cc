@@ -50,8 +50,8 @@ TEST_CASE("a library that lacks a function is too old, and its package is named"
 
 TEST_CASE("a library that can't be loaded for want of descriptors is loaded later" *
           doctest::skip(is_sanitized)) {
-  // One that nothing here is linked with: loading it has to open its file.
-  DynamicLibrary library("libcurl.so.4");
+  // No other test loads this part of the C library, so loading it has to open its file.
+  DynamicLibrary library("libanl.so.1");
   rlimit usual{};
   REQUIRE(getrlimit(RLIMIT_NOFILE, &usual) == 0);
   const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};

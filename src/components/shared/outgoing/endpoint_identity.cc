@@ -8,7 +8,7 @@ EndpointIdentity EndpointIdentity::of(std::string name, std::string url,
                                       const std::map<std::string, std::string>& headers,
                                       const HttpClientArguments& http) {
   DestinationIdentity destination{.name = std::move(name)};
-  destination.set_url(url);
+  destination.add_url(url);
   for (const auto& [header, value] : headers) destination.add_header(header, value);
   for (const auto& [header, values] : http.http_headers)
     for (const Secret& value : values) destination.add_header(header, value.value);

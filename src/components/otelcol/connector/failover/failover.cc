@@ -62,7 +62,7 @@ SignalQueue::Settings queue_settings_of(const Arguments& arguments) {
           .endpoint = "any level"};
 }
 
-class FailoverInput final : public Consumer, public otlp::ReadsClient {
+class FailoverInput final : public Consumer, public otlp::ReadsClient, public LeadsToDestinations {
  public:
   explicit FailoverInput(const Options& options)
       : options_(options), queues_(options, "failover") {}
@@ -76,6 +76,7 @@ class FailoverInput final : public Consumer, public otlp::ReadsClient {
     levels_ = std::make_shared<Levels>(options_, std::move(wanted));
     settings_ = queue_settings_of(arguments);
     settings_.sender = levels_;
+    settings_.destinations = std::bind_front(&Levels::destinations, levels_);
     queues_.configure(settings_);
   }
 
@@ -86,6 +87,9 @@ class FailoverInput final : public Consumer, public otlp::ReadsClient {
     return queues_.receive(batch);
   }
   otlp::ClientKeys client_keys() const override { return levels()->client_keys(); }
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
+    return queues_.destinations(signal);
+  }
   std::string capsule_display() const override { return queues_.capsule_display(); }
   Task<> run(StopToken stop) {
     co_await queues_.run(std::move(stop));

@@ -66,6 +66,13 @@ otlp::ClientKeys Levels::client_keys() const {
   return keys;
 }
 
+outgoing::OutputIdentity Levels::destinations(Signal signal) const {
+  outgoing::OutputIdentity all;
+  for (const Outputs& level : outputs_)
+    std::ranges::move(level.destinations(signal), std::back_inserter(all));
+  return all;
+}
+
 Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop) {
   if (!*request.kept) *request.kept = std::make_shared<std::vector<Offer>>(outputs_.size());
   std::vector<Offer>& offers = *static_cast<std::vector<Offer>*>(request.kept->get());

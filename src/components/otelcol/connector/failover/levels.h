@@ -28,6 +28,7 @@ class Levels final : public RequestSender {
   bool has(otlp::Signal signal) const;
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
   otlp::ClientKeys client_keys() const override;
+  outgoing::OutputIdentity destinations(otlp::Signal signal) const;
   // Removes the metrics that describe the present state, before other levels replace these.
   void forget_state() const;
 

@@ -188,6 +188,12 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
   explicit AwsS3Exporter(Options options) : ExporterComponent(std::move(options), "awss3") {}
 
  private:
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url("s3://" + arguments.s3_uploader.s3_bucket);
+    destination.add_account(arguments.s3_uploader.role_arn);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto upload, upload_of(arguments));
     const UploaderArguments& uploader = arguments.s3_uploader;

@@ -77,6 +77,13 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
     return {};
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(arguments.endpoint);
+    destination.add_account(arguments.username);
+    destination.add_secret(arguments.password.value);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(Address address, address_of(arguments));
     for (const std::string& name : address.ignored)

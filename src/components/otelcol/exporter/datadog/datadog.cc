@@ -237,6 +237,12 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
  private:
   Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(arguments.api.site);
+    destination.add_secret(arguments.api.api_key.value);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const Identity& identity = options().services.get<Identity>();
     TRY(auto client, net::HttpClient::create(options().executor.any(),

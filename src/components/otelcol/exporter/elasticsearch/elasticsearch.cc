@@ -144,6 +144,14 @@ class ElasticsearchExporter final : public ExporterComponent<Arguments> {
     return check_bulk_endpoint(arguments.client.endpoint);
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+    destination.add_account(arguments.user);
+    destination.add_secret(arguments.password.value);
+    destination.add_secret(arguments.api_key.value);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     HttpClientArguments client = arguments.client;
     if (!arguments.api_key.empty()) {

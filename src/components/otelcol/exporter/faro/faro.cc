@@ -87,6 +87,11 @@ class FaroExporter final : public ExporterComponent<Arguments> {
  private:
   Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
     auto sender =

@@ -179,6 +179,12 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
     return GoogleClient::create(std::move(client), options());
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(arguments.metric.endpoint);
+    destination.add_tenant(arguments.project);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const MetricArguments& metric = arguments.metric;
     const TraceArguments& trace = arguments.trace;

@@ -241,6 +241,12 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
  private:
   Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(arguments.topic);
+    destination.add_tenant(arguments.project);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const std::string domain =
         arguments.universe_domain.empty() ? "googleapis.com" : arguments.universe_domain;

@@ -54,6 +54,11 @@ class JaegerExporter final : public ExporterComponent<Arguments> {
   }
 
  private:
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const MetricLabels server = server_labels_of(arguments.client.endpoint);
     if (server != server_) calls_->forget(std::exchange(server_, server));

@@ -18,6 +18,17 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     return {};
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    for (const std::string& broker : std::set(arguments.brokers.begin(), arguments.brokers.end()))
+      destination.add_url(broker);
+    if (!arguments.authentication) return;
+    const auto& [plaintext, sasl, tls, kerberos] = *arguments.authentication;
+    if (plaintext) destination.add_account(plaintext->username);
+    if (sasl) destination.add_account(sasl->username);
+    if (kerberos) destination.add_account(kerberos->username);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto settings, producer_settings_of(arguments));
     KafkaSender::SettingsOfSignals signals;

@@ -92,10 +92,14 @@ SignalQueue::Settings Balancer::settings_for(const std::string& name) const {
                           {{"endpoint", name}, {"err", sender.error().message()}});
     sender = std::make_shared<FailingSender>(sender.error().message());
   }
+  outgoing::DestinationIdentity destination;
+  destination.add_url(with_port(name));
+  otlp_.client.identify(destination);
   return {.queue = otlp_.queue.value_or(SendingQueueArguments()),
           .retry = otlp_.retry.value_or(RetryArguments()),
           .sender = *std::move(sender),
-          .endpoint = with_port(name)};
+          .endpoint = with_port(name),
+          .destination = std::move(destination)};
 }
 
 // A backend may come back while the queues that it had are still being emptied.

@@ -61,10 +61,15 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
             .sender = std::move(sender)};
   }
 
-  outgoing::DestinationIdentity destination_of(const Arguments& arguments) const override {
-    outgoing::DestinationIdentity destination;
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    const auto& [fixed, dns, kubernetes, cloud_map] = arguments.resolver;
+    if (fixed)
+      for (const std::string& name : fixed->hostnames) destination.add_url(name);
+    if (dns) destination.add_url(dns->hostname);
+    if (kubernetes) destination.add_url(kubernetes->service);
+    if (cloud_map) destination.add_url(cloud_map->service_name + "." + cloud_map->name_space);
     arguments.protocol.otlp.client.identify(destination);
-    return destination;
   }
 
   Task<> support(StopToken stop) override {

@@ -158,6 +158,11 @@ class OpenSearchExporter final : public ExporterComponent<Arguments> {
     return check_bulk_endpoint(arguments.client.endpoint);
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     return make_bulk_sender({.client = arguments.client,
                              .action = arguments.bulk_action,

@@ -28,6 +28,11 @@ class OtlpExporter final : public ExporterComponent<Arguments> {
   explicit OtlpExporter(Options options) : ExporterComponent(std::move(options), "otlp_grpc") {}
 
  private:
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const MetricLabels server = server_labels_of(arguments.client.endpoint);
     if (server != server_) calls_->forget(std::exchange(server_, server));

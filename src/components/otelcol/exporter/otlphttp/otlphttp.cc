@@ -120,6 +120,14 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
   // Each signal needs a URL, or none is sent.
   Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+    for (const std::string* url :
+         {&arguments.traces_endpoint, &arguments.metrics_endpoint, &arguments.logs_endpoint})
+      if (!url->empty()) destination.add_url(*url);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
     for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {

@@ -197,6 +197,13 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
  private:
   Result<> check(const Arguments& arguments) const override { return check_arguments(arguments); }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(arguments.client.endpoint);
+    destination.add_tenant(arguments.splunk.index);
+    destination.add_secret(arguments.splunk.token.value);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     const std::string version = arguments.splunk.splunk_app_version.empty()
                                     ? options().services.get<Identity>().version

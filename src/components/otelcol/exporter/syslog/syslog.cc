@@ -169,6 +169,11 @@ class SyslogExporter final : public ExporterComponent<Arguments> {
     return net::check_client_tls(tls);
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    destination.add_url(fmt::format("{}://{}:{}", arguments.network, arguments.endpoint, arguments.port));
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto server, server_of(arguments));
     return std::make_shared<SyslogSender>(std::move(server), options().executor.blocking());

@@ -82,6 +82,11 @@ class ZipkinExporter final : public ExporterComponent<Arguments> {
     return fail("endpoint must be a valid URL");
   }
 
+  void identify(const Arguments& arguments,
+                outgoing::DestinationIdentity& destination) const override {
+    arguments.client.identify(destination);
+  }
+
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
     return std::make_shared<PiecewiseSender>(

@@ -92,7 +92,7 @@ void GrpcClientSettings::identify(outgoing::DestinationIdentity& destination) co
 }
 
 void HttpClientArguments::identify(outgoing::DestinationIdentity& destination) const {
-  destination.set_url(endpoint);
+  destination.add_url(endpoint);
   for (const auto& [name, value] : headers) destination.add_header(name, value);
   if (auth) auth->identify(destination);
 }

@@ -27,7 +27,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
 
   otlp::ClientKeys client_keys() const override { return queues_.front()->client_keys(); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const override {
-    return {queues_[static_cast<size_t>(signal)]->destination()};
+    return queues_[static_cast<size_t>(signal)]->destinations();
   }
   const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
@@ -78,7 +78,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
         if (!arguments.client.endpoint.empty())
           settings.endpoint = shown_url(arguments.client.endpoint);
       }
-      settings.destination = destination_of(arguments);
+      identify(arguments, settings.destination);
       input_->configure(std::move(settings));
     }
     this->set_exports({.input = input_});
@@ -120,12 +120,8 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
             .sender = std::move(sender)};
   }
   // Says whose backend this is, so that a backlog never goes to another tenant or account.
-  virtual outgoing::DestinationIdentity destination_of(const Arguments& arguments) const {
-    outgoing::DestinationIdentity destination;
-    if constexpr (requires { arguments.client.identify(destination); })
-      arguments.client.identify(destination);
-    return destination;
-  }
+  virtual void identify(const Arguments& arguments,
+                        outgoing::DestinationIdentity& destination) const = 0;
   ExporterMetrics& exporter_metrics() { return input_->metrics(); }
   ExporterInput& input() { return *input_; }
 

@@ -73,9 +73,9 @@ void SignalQueue::show_size() {
 
 void SignalQueue::configure(Settings settings) {
   if (settings.sender) {
-    settings.outputs = {
-        {settings.endpoint, settings.sender,
-         [own = settings.destination](otlp::Signal) { return outgoing::OutputIdentity{own}; }}};
+    const auto own = [one = settings.destination](otlp::Signal) { return std::vector{one}; };
+    settings.outputs = {{settings.endpoint, settings.sender,
+                         settings.destinations ? settings.destinations : Destinations(own)}};
     settings.client_keys = settings.sender->client_keys();
   }
   if (!queue_.store()) open_place(settings);
@@ -110,7 +110,7 @@ void SignalQueue::follow_destinations() {
   const uint64_t version = context_.stored->destinations_version();
   if (version == destinations_version_) return;
   const MutexLock lock(mutex_);
-  if (!settings_.sender && !is_stopping_ && queue_.store()) {
+  if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store()) {
     const auto outputs = outputs_of(settings_);
     if (!queue_.postpones(outputs)) set_outputs(outputs);
   }
@@ -203,9 +203,10 @@ otlp::ClientKeys SignalQueue::client_keys() const {
   return settings_.client_keys;
 }
 
-outgoing::DestinationIdentity SignalQueue::destination() const {
+outgoing::OutputIdentity SignalQueue::destinations() const {
   const MutexLock lock(mutex_);
-  return settings_.destination;
+  if (settings_.outputs.empty()) return {};
+  return settings_.outputs.front().destinations(options_.signal);
 }
 
 // Updates the metrics. Returns what waits for the output that is furthest ahead.

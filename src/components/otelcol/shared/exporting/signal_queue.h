@@ -27,10 +27,11 @@ class Batcher;
 // From any thread.
 class SignalQueue final : private RecordResults {
  public:
+  using Destinations = std::function<outgoing::OutputIdentity(otlp::Signal)>;
   struct Output {
     std::string name;  // For messages. Earlier releases stored its position under this name.
     std::shared_ptr<RequestSender> sender;
-    std::function<outgoing::OutputIdentity(otlp::Signal)> destinations;
+    Destinations destinations;
   };
   struct Settings {
     SendingQueueArguments queue;
@@ -38,6 +39,8 @@ class SignalQueue final : private RecordResults {
     std::shared_ptr<RequestSender> sender;
     std::string endpoint = "the backend";  // For messages.
     outgoing::DestinationIdentity destination = {};
+    // A sender that passes requests on to other components has this instead.
+    Destinations destinations = nullptr;
     // A queue in the middle of a pipeline has these instead of a sender. Each gets the requests in
     // order and at its own pace, with this much of the sender's identity.
     std::vector<Output> outputs = {};
@@ -60,7 +63,8 @@ class SignalQueue final : private RecordResults {
   void show_size();
   void configure(Settings settings);
   otlp::ClientKeys client_keys() const;
-  outgoing::DestinationIdentity destination() const;
+  // Only for a queue with a sender.
+  outgoing::OutputIdentity destinations() const;
   // Kind full if the queue has no room, and invalid if an item is too large for any queue.
   Result<> take(const otlp::Batch& batch);
   // Takes what a processor has made of data that was acknowledged long ago, whatever the limits

@@ -103,6 +103,7 @@ class TestBackend {
     explicit Exporter(Options options) : ExporterComponent(std::move(options), "test") {}
 
    private:
+    void identify(const Arguments&, outgoing::DestinationIdentity&) const override {}
     // The sender belongs to the TestBackend.
     Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& /*arguments*/) override {
       return std::shared_ptr<RequestSender>(std::shared_ptr<void>(),

@@ -51,7 +51,7 @@ std::vector<KnownDestination> parse_reader_key(std::string_view key) {
     KnownDestination released{.is_released = true};
     if (lines.size() == 3) released.name = lines[0];
     const std::string_view url = lines.size() == 3 ? lines[1] : key;
-    released.set_url(url.substr(0, url.find(released_digest_mark)));
+    released.add_url(url.substr(0, url.find(released_digest_mark)));
     return {released};
   }
   std::vector<KnownDestination> destinations;
@@ -141,14 +141,14 @@ void match_by(Rule rule, Unmatched& former, Unmatched& next,
 
 }  // namespace
 
-void DestinationIdentity::set_url(std::string_view url) {
+void DestinationIdentity::add_url(std::string_view url) {
   const auto parsed = net::parse_url(url);
   if (!parsed) {
     // An address such as 10.0.0.1:4317 is no URL.
-    address = url.contains('@') ? sha256_hex(url).substr(0, 16) : std::string(url);
-    return;
+    return append_to_list(address,
+                          url.contains('@') ? sha256_hex(url).substr(0, 16) : std::string(url));
   }
-  address = without_credentials(*parsed);
+  append_to_list(address, without_credentials(*parsed));
   add_account(parsed->user);
   add_secret(parsed->password.value_or(""));
   for (const auto& [parameter, value] : net::parse_query(parsed->query))
@@ -166,10 +166,12 @@ void DestinationIdentity::add_header(std::string_view header, std::string_view v
   // A name that is taken for a tenant's by mistake only keeps a backlog on the disk.
   if (has_any(lower, {"tenant", "org", "account", "project", "team", "dataset", "customer"}) &&
       !has_any(lower, {"token", "key", "secret", "password"})) {
-    return append_to_list(tenant, value);
+    return add_tenant(value);
   }
   add_secret(fmt::format("{}: {}", lower, value));
 }
+
+void DestinationIdentity::add_tenant(std::string_view text) { append_to_list(tenant, text); }
 
 void DestinationIdentity::add_account(std::string_view user) { append_to_list(account, user); }
 

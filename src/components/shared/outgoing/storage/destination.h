@@ -18,10 +18,11 @@ struct DestinationIdentity {
   std::string account;
   std::string secret;  // A short digest of the other credentials, headers and parameters.
 
-  // Sets the address, and takes the credentials and parameters that the URL has.
-  void set_url(std::string_view url);
+  // Takes an address, and the credentials and parameters that it has. Some backends have several.
+  void add_url(std::string_view url);
   // Takes a header or a parameter. Its name tells whether it chooses a tenant.
   void add_header(std::string_view header, std::string_view value);
+  void add_tenant(std::string_view text);
   void add_account(std::string_view user);
   void add_secret(std::string_view text);
 

@@ -8,7 +8,7 @@ namespace {
 DestinationIdentity destination_at(std::string_view url, std::string_view tenant = {},
                                    std::string_view token = {}, std::string name = {}) {
   DestinationIdentity identity{.name = std::move(name)};
-  identity.set_url(url);
+  identity.add_url(url);
   identity.add_header("X-Scope-OrgID", tenant);
   identity.add_secret(token);
   return identity;
