@@ -125,6 +125,7 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     cut_off_since_ = cut_off_since_ ? std::nullopt : std::optional(now);
     has_node_label_ = false;
     aggregator_.begin_again("");
+    owners_ = {};  // Others have had its results meanwhile, and have to hand them over.
   }
   if (cut_off_since_ && !has_node_label_ && now - *cut_off_since_ >= silence_time) {
     component_.logger.warn(

@@ -257,6 +257,18 @@ TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a l
   CHECK(network.refused == 0);
 }
 
+TEST_CASE_FIXTURE(Fixture, "a node that finds its peers again is silent until they have answered") {
+  set_unreachable({"c"});
+  set_members({"a", "b"});
+  set_members({"c"});
+  pass(30);
+  set_members({"a", "b", "c"});
+  pass(15);
+  set_unreachable({});
+  check_rates();
+  CHECK(network.refused == 0);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {
   AggregateNode& sleeper = nodes.back();
   sleeper.is_paused = true;

@@ -21,10 +21,11 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
     if (step.from <= clock.wall()) members_ring_ = step.ring;
   const SteadyTime now = clock.steady();
   self_ = view.self;
+  const bool is_newcomer = !takes_part_ || is_cut_off();
   for (const std::string& name : members_ring_.names()) {
     // Those that were there first keep their work until they say otherwise. A newcomer gets none
     // until it has answered.
-    if (name != self_) members_.try_emplace(name, Member{.is_worker = !takes_part_});
+    if (name != self_) members_.try_emplace(name, Member{.is_worker = is_newcomer});
     lost_.erase(name);
   }
   takes_part_ = has_node(members_ring_, self_);
