@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "text/yaml.h"
 
 namespace alloy {
@@ -106,7 +107,8 @@ std::string write_positions(const Positions& positions) {
   return out;
 }
 
-Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path) {
+Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
+                                                           outgoing::StoredData* stored) {
   Positions positions;
   auto text = read_file(path);
   if (!text && text.error().kind() != ErrorKind::not_found)
@@ -119,12 +121,14 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path) {
           ErrorKind::invalid);
     positions = *std::move(parsed);
   }
-  std::unique_ptr<PositionsFile> file(new PositionsFile(std::move(path), std::move(positions)));
+  std::unique_ptr<PositionsFile> file(
+      new PositionsFile(std::move(path), stored, std::move(positions)));
   if (text) file->text_hash_ = XXH3_64bits(text->data(), text->size());
   return file;
 }
 
 Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
+                                                           outgoing::StoredData* stored,
                                                            const std::string& legacy) {
   auto text = read_file(legacy);
   if (!text && text.error().kind() != ErrorKind::not_found)
@@ -132,7 +136,7 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
         fmt::format("legacy positions file {} exists but could not be read, refusing to "
                     "start to avoid re-ingesting logs: {}",
                     quote(legacy), text.error().message()));
-  TRY(auto file, open(path));
+  TRY(auto file, open(path, stored));
   std::error_code ignored;
   const bool is_new =
       !std::filesystem::exists(path, ignored) || std::filesystem::file_size(path, ignored) == 0;
@@ -198,6 +202,7 @@ Result<> PositionsFile::save(const std::function<void(uint64_t)>& announce) {
     is_changed_ = false;
     text = write_positions(positions_);
   }
+  if (stored_ != nullptr) stored_->sync();
   const uint64_t hash = XXH3_64bits(text.data(), text.size());
   if (announce) announce(hash);
   auto result = replace_private_file(path_, text);

@@ -17,6 +17,10 @@
 
 #include "base/error.h"
 
+namespace alloy::outgoing {
+class StoredData;
+}
+
 namespace alloy {
 
 struct PositionKey {
@@ -37,11 +41,14 @@ Result<Positions> parse_legacy_positions(std::string_view yaml);
 // Positions in memory and on disk. Everything may be called from any thread.
 class PositionsFile {
  public:
-  // Reads the file; a missing one is empty. Blocks.
-  static Result<std::unique_ptr<PositionsFile>> open(std::string path);
+  // Reads the file; a missing one is empty. Blocks. The queues of `stored`, which may be null, are
+  // synced before each save: a position must never be more durable than the lines that it covers.
+  static Result<std::unique_ptr<PositionsFile>> open(std::string path,
+                                                     outgoing::StoredData* stored);
   // The same, but takes a file of the older format over first, if this one has nothing yet. One
   // that can't be understood is left out; one that can't be read is an error. Blocks.
-  static Result<std::unique_ptr<PositionsFile>> open(std::string path, const std::string& legacy);
+  static Result<std::unique_ptr<PositionsFile>> open(std::string path, outgoing::StoredData* stored,
+                                                     const std::string& legacy);
 
   std::optional<std::string> get(const PositionKey& key) const;
   void put(const PositionKey& key, std::string position);
@@ -59,10 +66,11 @@ class PositionsFile {
   uint64_t text_hash() const;
 
  private:
-  PositionsFile(std::string path, Positions positions)
-      : path_(std::move(path)), positions_(std::move(positions)) {}
+  PositionsFile(std::string path, outgoing::StoredData* stored, Positions positions)
+      : path_(std::move(path)), stored_(stored), positions_(std::move(positions)) {}
 
   const std::string path_;
+  outgoing::StoredData* const stored_;
   std::mutex saving_;         // Held while the file is written.
   mutable std::mutex mutex_;  // Guards everything below.
   Positions positions_;

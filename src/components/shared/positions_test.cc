@@ -57,7 +57,7 @@ TEST_CASE("a positions file remembers, forgets what is gone, and takes over the 
   const std::string path = folder.path + "/positions.yml";
   const std::string legacy = folder.path + "/old.yml";
   std::ofstream(legacy) << "positions:\n  /none/a.log: \"4\"\n  cursor-x: abc\n";
-  auto file = PositionsFile::open(path, legacy);
+  auto file = PositionsFile::open(path, nullptr, legacy);
   REQUIRE(file);
   CHECK((*file)->get({"/none/a.log", "{}"}) == "4");
   (*file)->put({legacy, "{}"}, "7");
@@ -66,7 +66,7 @@ TEST_CASE("a positions file remembers, forgets what is gone, and takes over the 
   CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0600});
 
   std::ofstream(legacy) << "positions:\n  /none/b.log: \"5\"\n";
-  const auto again = PositionsFile::open(path, legacy);
+  const auto again = PositionsFile::open(path, nullptr, legacy);
   REQUIRE(again);
   CHECK((*again)->all() == Positions{{{legacy, "{}"}, "7"}, {{"cursor-x", "{}"}, "abc"}});
 }
@@ -75,22 +75,22 @@ TEST_CASE("a positions file that somebody removes is written anew, one that neve
   const TestFolder folder;
   const std::string path = folder.path + "/data/positions.yml";
   std::filesystem::create_directory(folder.path + "/data");
-  const auto file = *PositionsFile::open(path);
+  const auto file = *PositionsFile::open(path, nullptr);
   REQUIRE(file->save());
   CHECK_FALSE(std::filesystem::exists(path));
   file->put({"cursor-a", "{}"}, "7");
   REQUIRE(file->save());
   std::filesystem::remove_all(folder.path + "/data");
   REQUIRE(file->save());
-  CHECK((*PositionsFile::open(path))->get({"cursor-a", "{}"}) == "7");
+  CHECK((*PositionsFile::open(path, nullptr))->get({"cursor-a", "{}"}) == "7");
 }
 
 TEST_CASE("a positions file that can't be understood is refused, a missing one is empty") {
   const TestFolder folder;
   const std::string path = folder.path + "/positions.yml";
-  CHECK((*PositionsFile::open(path))->all().empty());
+  CHECK((*PositionsFile::open(path, nullptr))->all().empty());
   std::ofstream(path) << "positions: 3\n";
-  CHECK(PositionsFile::open(path).error().message() ==
+  CHECK(PositionsFile::open(path, nullptr).error().message() ==
         "invalid yaml positions file [" + path + "]: positions: not a map");
 }
 

@@ -35,17 +35,18 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
   ASSERT(store != nullptr);
   return std::make_shared<Forwarder>(options.clock, options.executor, options.logger,
                                      options.metrics, *store, options.data_path + "/held",
-                                     disk_bytes_max);
+                                     disk_bytes_max, options.services.find<outgoing::StoredData>());
 }
 
 Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
-                     SeriesStore& store, std::string folder, uint64_t held_bytes_max)
+                     SeriesStore& store, std::string folder, uint64_t held_bytes_max,
+                     outgoing::StoredData* stored)
     : incoming::Forwarder(
           clock, executor, std::move(logger),
           metrics.counter("alloy_held_log_batches_dropped_total",
                           "Batches of lines that waited on disk for others and were lost.",
                           flow::lost(flow::logs), {{"reason", "unreadable"}}),
-          std::move(folder), held_bytes_max),
+          std::move(folder), held_bytes_max, stored),
       store_(store) {}
 
 Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,

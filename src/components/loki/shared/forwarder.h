@@ -18,7 +18,8 @@ class Forwarder final : public incoming::Forwarder {
   static std::shared_ptr<Forwarder> create(const Options& options);
   // `held_bytes_max` is how much may wait on disk; beyond, callers of deliver() do.
   Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
-            SeriesStore& store, std::string folder, uint64_t held_bytes_max);
+            SeriesStore& store, std::string folder, uint64_t held_bytes_max,
+            outgoing::StoredData* stored);
 
   void set_receivers(std::vector<LogsReceiverPointer> receivers) {
     fanout_.set_receivers(std::move(receivers));

@@ -3,22 +3,23 @@
 #include <fmt/format.h>
 
 #include "base/system/private_storage.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::loki {
 namespace {
 
 constexpr Duration save_interval = 1s;
 
-Result<std::shared_ptr<PositionsFile>> open_in(const std::string& folder) {
-  TRY(make_private_folder(folder));
-  return PositionsFile::open(folder + "/positions.yml");
-}
-
 }  // namespace
 
-Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(Executor& executor,
-                                                                  std::string folder) {
-  co_return co_await run_blocking(executor.blocking(), [folder] { return open_in(folder); });
+Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options& component) {
+  return run_blocking(
+      component.executor.blocking(),
+      [folder = component.data_path, stored = component.services.find<outgoing::StoredData>()]()
+          -> Result<std::shared_ptr<PositionsFile>> {
+        TRY(make_private_folder(folder));
+        return PositionsFile::open(folder + "/positions.yml", stored);
+      });
 }
 
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,

@@ -6,13 +6,13 @@
 
 #include "base/clock.h"
 #include "base/executor.h"
+#include "component/component.h"
 #include "components/shared/positions.h"
 
 namespace alloy::loki {
 
-// Makes the directory, and reads its positions.yml.
-Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(Executor& executor,
-                                                                  std::string folder);
+// Makes the component's directory, and reads its positions.yml.
+Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options& component);
 
 // Saves what has changed every second until asked to stop.
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,

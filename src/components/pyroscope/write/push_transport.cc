@@ -156,6 +156,8 @@ Answer PushTransport::judge(const net::Response& response, bool is_ingest, WallT
     // A proxy's 413 has no code of Connect. The same request would never get through.
     if (response.status == 413) is_retried = false;
   }
+  if (!response.headers.get("Content-Type").starts_with("application/") && !response.body.empty())
+    answer.error += fmt::format(": {}", outgoing::first_line(response.body));
   answer.verdict = is_retried ? Verdict::try_again : Verdict::refused;
   answer.wait = net::parse_retry_after(response.headers.get("Retry-After"), now);
   return answer;

@@ -14,12 +14,14 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
     else
       entries_.push_back({range, State::underway});
   }
-  return Delivery::create(
+  DeliveryPointer delivery = Delivery::create(
       [ledger = shared_from_this(), range](const Delivery::Settlement& settlement) {
         // What is refused for good has been counted, and would be refused again.
         ledger->settle(range, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
                                                               : settlement.outcome);
       });
+  delivery->mark_stored();
+  return delivery;
 }
 
 void DeliveryLedger::settle(Range range, Delivery::Outcome outcome) {

@@ -78,7 +78,7 @@ class TargetsRun {
                   .fanout = fanout_,
                   .data_folder = folder.path,
                   .marks = *ReadMarks::open(folder.path + "/read_marks"),
-                  .positions = *PositionsFile::open(folder.path + "/positions.yml"),
+                  .positions = *PositionsFile::open(folder.path + "/positions.yml", nullptr),
                   .mounts = std::move(mounts)}) {
     fanout_.set_receivers({collector_});
     reader_ = std::thread([this] { executor_.run(targets_.run(stop_.get_token())); });
@@ -218,7 +218,7 @@ TEST_CASE("positions are saved while a mount hangs, and nothing there counts as 
 
   mount.set_answering(false);
   run.save_positions();
-  const auto saved = [&path] { return (*PositionsFile::open(path))->all(); };
+  const auto saved = [&path] { return (*PositionsFile::open(path, nullptr))->all(); };
   CHECK(saved().contains(folder.key()));
   CHECK(saved().contains(gone));
 

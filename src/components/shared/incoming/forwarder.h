@@ -53,12 +53,12 @@ class Forwarder {
   // `held_bytes_max` is how much may wait on disk; beyond, callers of deliver() do. `unreadable`
   // counts files that were damaged.
   Forwarder(Clock& clock, Executor& executor, Logger logger, Counter& unreadable,
-            std::string folder, uint64_t held_bytes_max)
+            std::string folder, uint64_t held_bytes_max, outgoing::StoredData* stored)
       : clock_(clock),
         executor_(executor),
         logger_(std::move(logger)),
         unreadable_(unreadable),
-        held_(std::move(folder), held_bytes_max) {}
+        held_(std::move(folder), held_bytes_max, stored) {}
 
   Clock& clock() const { return clock_; }
 

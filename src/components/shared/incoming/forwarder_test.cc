@@ -12,7 +12,7 @@ namespace {
 class OneForwarder final : public Forwarder {
  public:
   OneForwarder(Executor& executor, Counter& unreadable, std::string folder)
-      : Forwarder(real_clock(), executor, {}, unreadable, std::move(folder), 1 << 20) {}
+      : Forwarder(real_clock(), executor, {}, unreadable, std::move(folder), 1 << 20, nullptr) {}
 
  private:
   Result<OwnedBatchPointer> open(std::string) override { return fail("not in this test"); }

@@ -18,6 +18,15 @@ constexpr std::string_view unfinished = ".new";
 
 }  // namespace
 
+HeldFiles::HeldFiles(std::string folder, uint64_t bytes_max, outgoing::StoredData* stored)
+    : folder_(std::move(folder)),
+      bytes_max_(bytes_max),
+      stored_(stored),
+      claim_(std::make_shared<outgoing::StoredData::Claim>([this] { (void)sync(); })) {
+  claim_->note_settled();
+  if (stored_ != nullptr) stored_->claim(folder_, claim_);
+}
+
 std::set<uint64_t> HeldFiles::open() {
   std::set<uint64_t> numbers;
   std::error_code ignored;  // Mostly there is no such folder.
@@ -55,12 +64,31 @@ Result<uint64_t> HeldFiles::add(std::string_view bytes) {
   std::ofstream file(written, std::ios::binary);
   file << bytes;
   file.close();
-  if (file && ::rename(written.c_str(), path(number).c_str()) == 0) return number;
+  if (file && ::rename(written.c_str(), path(number).c_str()) == 0) {
+    std::unique_lock lock(mutex_);
+    unsynced_.insert(number);
+    lock.unlock();
+    if (stored_ == nullptr || !stored_->is_synced() || sync()) return number;
+  }
   auto failure = Error::from_errno("write " + path(number));
   std::error_code ignored;
   std::filesystem::remove(written, ignored);
   remove(number);
   return std::unexpected(std::move(failure));
+}
+
+Result<> HeldFiles::sync() {
+  const std::lock_guard syncing(syncing_);
+  std::unique_lock lock(mutex_);
+  const std::set<uint64_t> numbers = std::exchange(unsynced_, {});
+  lock.unlock();
+  queue::FileSystem& files = queue::real_file_system();
+  for (const uint64_t number : numbers) {
+    // A file that is gone has been delivered.
+    if (const auto file = files.open(path(number), queue::OpenMode::read_write))
+      TRY((*file)->sync());
+  }
+  return numbers.empty() ? Result<>() : files.sync_folder(folder_);
 }
 
 Result<std::string> HeldFiles::read(uint64_t number) const {
@@ -71,6 +99,7 @@ void HeldFiles::remove(uint64_t number) {
   std::error_code ignored;
   std::filesystem::remove(path(number), ignored);
   const std::lock_guard lock(mutex_);
+  unsynced_.erase(number);
   const auto held = bytes_.find(number);
   if (held == bytes_.end()) return;
   bytes_in_all_ -= held->second;

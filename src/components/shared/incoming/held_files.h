@@ -10,14 +10,18 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::incoming {
 
 // Everything blocks; remove() only while a file is deleted, so that any thread may call it.
 class HeldFiles {
  public:
-  HeldFiles(std::string folder, uint64_t bytes_max)
-      : folder_(std::move(folder)), bytes_max_(bytes_max) {}
+  // `stored` says when the files have to survive a loss of power; it may be null.
+  HeldFiles(std::string folder, uint64_t bytes_max, outgoing::StoredData* stored);
+  ~HeldFiles() { claim_->end(); }
+  HeldFiles(const HeldFiles&) = delete;
+  HeldFiles& operator=(const HeldFiles&) = delete;
 
   // Returns the batches of an earlier process in order. Must be called first.
   std::set<uint64_t> open();
@@ -29,11 +33,16 @@ class HeldFiles {
  private:
   std::string path(uint64_t number) const { return folder_ + "/" + std::to_string(number); }
   Result<uint64_t> reserve(uint64_t bytes);
+  Result<> sync();
 
   const std::string folder_;  // Made when it is needed.
   const uint64_t bytes_max_;
+  outgoing::StoredData* const stored_;
+  const std::shared_ptr<outgoing::StoredData::Claim> claim_;
+  std::mutex syncing_;
   std::mutex mutex_;                    // Guards everything below.
   std::map<uint64_t, uint64_t> bytes_;  // The key is the number of the file.
+  std::set<uint64_t> unsynced_;
   uint64_t bytes_in_all_ = 0;
   uint64_t next_ = 1;
 };

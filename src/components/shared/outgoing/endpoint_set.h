@@ -15,6 +15,10 @@
 #include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/writer_input.h"
 
+namespace alloy {
+struct LogBatch;
+}
+
 namespace alloy::outgoing {
 
 // An endpoint. Its plan consists of the arguments: an `identity`, a `destination` without an
@@ -24,6 +28,8 @@ struct RunningEndpoint {
   using Plan = PlanType;
   using Outbox = OutboxType;
   using Input = WriterInput<Batch, Outbox>;
+
+  static constexpr bool takes_lines = std::same_as<Batch, LogBatch>;
 
   Plan plan;
   std::string key;  // The name of its readers.
@@ -80,7 +86,8 @@ class EndpointSet {
         executor_(std::move(executor)),
         queue_({.context = QueueContext::of(component, executor_),
                 .finish = std::move(finish),
-                .flush = [this] { seal_all(); },
+                .flush =
+                    Endpoint::takes_lines ? std::function<void()>([this] { seal_all(); }) : nullptr,
                 .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); }}) {
     input_.set_queue(queue_);
   }

@@ -13,11 +13,11 @@ using Verdict = Answer::Verdict;
 
 constexpr size_t shown_body_bytes = 512;
 
+}  // namespace
+
 std::string first_line(std::string_view body) {
   return std::string(body.substr(0, std::min(body.find('\n'), shown_body_bytes)));
 }
-
-}  // namespace
 
 Answer answer_for_status(int status) {
   const bool is_about_tenant = status == 401 || status == 403 || status == 404 || status == 429;

@@ -15,6 +15,9 @@ namespace alloy::outgoing {
 // page of a proxy. Whatever the status is then, the endpoint hasn't seen the data.
 Result<> check_not_diverted(const net::Response& response);
 
+// Returns as much of the body of a response as belongs into an error.
+std::string first_line(std::string_view body);
+
 // The meaning of a response beyond its status code.
 struct Review {
   enum class Verdict : unsigned char {

@@ -88,7 +88,8 @@ struct Run {
   explicit Run(
       const TestFolder& folder, const std::function<void()>& on_search = [] {},
       bool is_stopping = false)
-      : is_stopped(is_stopping), positions(*PositionsFile::open(folder.path + "/positions.yml")) {
+      : is_stopped(is_stopping),
+        positions(*PositionsFile::open(folder.path + "/positions.yml", nullptr)) {
     fanout.set_receivers({collector});
     environment.read.marks = *ReadMarks::open(folder.path + "/read_marks");
     environment.is_target = [on_search](const std::string&) {

@@ -6,14 +6,13 @@
 
 #include "base/backoff.h"
 #include "base/system/environment.h"
-#include "base/system/private_storage.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
+#include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/cloudflare/fields.h"
 #include "components/loki/source/cloudflare/passed_lines.h"
-#include "components/shared/positions.h"
 #include "net/http/client/answer_stream.h"
 #include "net/url.h"
 #include "services/identity.h"
@@ -159,15 +158,7 @@ Cloudflare::Cloudflare(Options options)
 
 Task<Result<>> Cloudflare::update(Arguments arguments) {
   if (positions_ == nullptr) {
-    struct Opener {
-      std::string folder;
-      Result<std::shared_ptr<PositionsFile>> operator()() const {
-        TRY(make_private_folder(folder));
-        return PositionsFile::open(folder + "/positions.yml");
-      }
-    };
-    CO_TRY(positions_,
-           co_await run_blocking(options().executor.blocking(), Opener{options().data_path}));
+    CO_TRY(positions_, co_await open_saved_positions(options()));
     const auto* identity = options().services.find<Identity>();
     net::HttpClientOptions client;
     if (identity != nullptr) client.user_agent = identity->user_agent;

@@ -31,9 +31,10 @@ std::string seconds_text(int64_t timestamp_ns) { return std::to_string(timestamp
 
 }  // namespace
 
-Result<std::shared_ptr<Places>> Places::open(const std::string& folder) {
-  TRY(auto seconds, PositionsFile::open(folder + "/positions.yml"));
-  TRY(auto exact, PositionsFile::open(folder + "/positions_exact.yml"));
+Result<std::shared_ptr<Places>> Places::open(const std::string& folder,
+                                             outgoing::StoredData* stored) {
+  TRY(auto seconds, PositionsFile::open(folder + "/positions.yml", stored));
+  TRY(auto exact, PositionsFile::open(folder + "/positions_exact.yml", stored));
   return std::shared_ptr<Places>(new Places(std::move(seconds), std::move(exact)));
 }
 

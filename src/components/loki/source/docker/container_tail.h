@@ -41,7 +41,8 @@ struct Place {
 class Places {
  public:
   // Blocks, as save() does.
-  static Result<std::shared_ptr<Places>> open(const std::string& folder);
+  static Result<std::shared_ptr<Places>> open(const std::string& folder,
+                                              outgoing::StoredData* stored);
 
   // The furthest place of a container, whatever its labels were then.
   Place get(const std::string& container_id) const;

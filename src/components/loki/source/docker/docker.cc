@@ -7,6 +7,7 @@
 #include "base/system/private_storage.h"
 #include "base/text.h"
 #include "components/loki/source/docker/container_tail.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "net/url.h"
 #include "services/identity.h"
 #include "signals/targets.h"
@@ -166,13 +167,15 @@ Docker::Docker(Options options)
 Task<Result<>> Docker::open_places() {
   struct Opener {
     std::string folder;
+    outgoing::StoredData* stored;
     Result<std::shared_ptr<Places>> operator()() const {
       TRY(make_private_folder(folder));
-      return Places::open(folder);
+      return Places::open(folder, stored);
     }
   };
-  CO_TRY(places_,
-         co_await run_blocking(options().executor.blocking(), Opener{options().data_path}));
+  CO_TRY(places_, co_await run_blocking(options().executor.blocking(),
+                                        Opener{options().data_path,
+                                               options().services.find<outgoing::StoredData>()}));
   co_return Result<>();
 }
 

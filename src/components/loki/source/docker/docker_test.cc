@@ -213,7 +213,7 @@ TEST_CASE("positions of earlier releases and of Grafana Alloy count for both out
       << write_positions({{{"cursor-a", "{}"}, "5"}, {{"cursor-b", "{}"}, "7"}});
   std::ofstream(std::string(folder) + "/positions_exact.yml")
       << write_positions({{{"cursor-a", "{}"}, "5000000001 2"}});
-  const auto places = *source_docker::Places::open(folder);
+  const auto places = *source_docker::Places::open(folder, nullptr);
   CHECK(places->get("a").since_ns == 5'000'000'001);
   for (const size_t output : {0U, 1U}) {
     CHECK(places->get("a").outputs[output] == source_docker::OutputPlace{5'000'000'001, 2});

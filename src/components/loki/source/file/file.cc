@@ -8,6 +8,7 @@
 #include "components/loki/source/file/arguments.h"
 #include "components/loki/source/file/metrics.h"
 #include "components/shared/file_tail/file_health.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::loki::source_file {
 
@@ -110,14 +111,15 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
   struct Opener {
     std::string folder;
     std::string legacy;
+    outgoing::StoredData* stored;
     Result<Kept> operator()() const {
       TRY(make_private_folder(folder));
       Kept kept;
       const std::string path = folder + "/positions.yml";
       if (legacy.empty()) {
-        TRY(kept.positions, PositionsFile::open(path));
+        TRY(kept.positions, PositionsFile::open(path, stored));
       } else {
-        TRY(kept.positions, PositionsFile::open(path, legacy));
+        TRY(kept.positions, PositionsFile::open(path, stored, legacy));
       }
       TRY(kept.marks, ReadMarks::open(folder + "/read_marks", kept.positions->text_hash()));
       return kept;
@@ -125,9 +127,9 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
   };
   auto* store = options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
-  CO_TRY(Kept kept,
-         co_await run_blocking(options().executor.blocking(),
-                               Opener{options().data_path, std::move(legacy_positions)}));
+  CO_TRY(Kept kept, co_await run_blocking(options().executor.blocking(),
+                                          Opener{options().data_path, std::move(legacy_positions),
+                                                 options().services.find<outgoing::StoredData>()}));
   if (auto events = FileEvents::create())
     events_ = *std::move(events);
   else

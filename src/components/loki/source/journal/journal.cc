@@ -6,6 +6,7 @@
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/journal/journal_reader.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/positions.h"
 #include "signals/log_batch_builder.h"
 #include "signals/relabel.h"
@@ -129,18 +130,21 @@ Task<Result<>> SourceJournal::open_positions(std::optional<LegacyPosition> legac
     std::string folder;
     PositionKey key;
     std::optional<LegacyPosition> legacy;
+    outgoing::StoredData* stored;
     Result<std::shared_ptr<PositionsFile>> operator()() const {
       TRY(make_private_folder(folder));
       const std::string path = folder + "/positions.yml";
-      if (!legacy) return PositionsFile::open(path);
-      TRY(std::shared_ptr<PositionsFile> file, PositionsFile::open(path, legacy->file));
+      if (!legacy) return PositionsFile::open(path, stored);
+      TRY(std::shared_ptr<PositionsFile> file, PositionsFile::open(path, stored, legacy->file));
       const auto taken = file->get({"cursor-" + legacy->name, "{}"});
       if (taken && !file->get(key)) file->put(key, *taken);
       return file;
     }
   };
-  CO_TRY(positions_, co_await run_blocking(options().executor.blocking(),
-                                           Opener{options().data_path, key_, std::move(legacy)}));
+  CO_TRY(positions_,
+         co_await run_blocking(options().executor.blocking(),
+                               Opener{options().data_path, key_, std::move(legacy),
+                                      options().services.find<outgoing::StoredData>()}));
   co_return Result<>();
 }
 

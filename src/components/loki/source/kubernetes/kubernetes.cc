@@ -61,7 +61,7 @@ class SourceKubernetes final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceKubernetes::update(Arguments arguments) {
   if (positions_ == nullptr) {
-    CO_TRY(positions_, co_await open_saved_positions(options().executor, options().data_path));
+    CO_TRY(positions_, co_await open_saved_positions(options()));
     tailers_.set_positions(positions_);
   }
   forwarder_->set_receivers(arguments.forward_to);

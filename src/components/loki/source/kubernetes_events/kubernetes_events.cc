@@ -107,7 +107,7 @@ Events::Events(Options options)
 
 Task<Result<>> Events::update(Arguments arguments) {
   if (positions_ == nullptr) {
-    CO_TRY(positions_, co_await open_saved_positions(options().executor, options().data_path));
+    CO_TRY(positions_, co_await open_saved_positions(options()));
   }
   auto setup = std::make_shared<Setup>();
   if (setup_ != nullptr && setup_->arguments.client == arguments.client) {

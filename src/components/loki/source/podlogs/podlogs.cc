@@ -122,7 +122,7 @@ Task<Result<>> SourcePodLogs::update(Arguments arguments) {
   CO_TRY(setup->namespace_selector,
          kubernetes::LabelSelector::create(arguments.namespace_selector));
   if (positions_ == nullptr) {
-    CO_TRY(positions_, co_await open_saved_positions(options().executor, options().data_path));
+    CO_TRY(positions_, co_await open_saved_positions(options()));
     tailers_.set_positions(positions_);
   }
   forwarder_->set_receivers(arguments.forward_to);

@@ -171,7 +171,8 @@ class SyslogExporter final : public ExporterComponent<Arguments> {
 
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
-    destination.add_url(fmt::format("{}://{}:{}", arguments.network, arguments.endpoint, arguments.port));
+    destination.add_url(
+        fmt::format("{}://{}:{}", arguments.network, arguments.endpoint, arguments.port));
   }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {

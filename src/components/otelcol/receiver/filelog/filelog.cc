@@ -11,6 +11,7 @@
 #include "components/otelcol/receiver/filelog/record_maker.h"
 #include "components/shared/file_tail/file_health.h"
 #include "components/shared/file_tail/targets.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 
 namespace alloy::otelcol::receiver_filelog {
 
@@ -128,11 +129,12 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       std::unique_ptr<PositionsFile> positions;
       std::shared_ptr<file_tail::ReadMarks> marks;
     };
+    auto* const stored = options().services.find<outgoing::StoredData>();
     CO_TRY(Kept kept,
-           co_await run_blocking(options().executor.blocking(), [folder]() -> Result<Kept> {
+           co_await run_blocking(options().executor.blocking(), [folder, stored]() -> Result<Kept> {
              TRY(make_private_folder(folder));
              Kept opened;
-             TRY(opened.positions, PositionsFile::open(folder + "/positions.yml"));
+             TRY(opened.positions, PositionsFile::open(folder + "/positions.yml", stored));
              TRY(opened.marks,
                  file_tail::ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
              return opened;

@@ -69,6 +69,10 @@ void BatchFile::start(std::string_view client, size_t bytes, Safety safety) {
   telemetry_ = batch_.bytes().data() + offset();
 }
 
+void BatchFile::keep_from_power_loss() {
+  if (std::exchange(safety_, Safety::from_power_loss) == Safety::from_kill) sync(batch_, true);
+}
+
 // Moves to a larger file. Should the process die before the first one is gone, both are sent.
 bool BatchFile::grow(size_t capacity) {
   queue::OpenBatch larger(options_of(number_ ^ 1, capacity));

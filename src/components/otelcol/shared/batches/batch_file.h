@@ -32,6 +32,9 @@ class BatchFile {
   bool add(std::string_view encoded, size_t items);
   // Tells whether all that was added is as safe as it should be. On a full disk, it is in memory.
   bool is_safe() const { return is_safe_; }
+  Safety safety() const { return safety_; }
+  // Raises the safety of this batch.
+  void keep_from_power_loss();
   // All messages together, which are one; valid until the next call of add() or start().
   std::string_view bytes() const { return {telemetry_, size_}; }
   size_t items() const { return items_; }

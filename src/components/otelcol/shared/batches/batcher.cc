@@ -111,7 +111,7 @@ void Batcher::close(OpenBatches::iterator batch) {
   queue::Log& log = *options_.log;
   uint64_t sequence = 0;
   // The files don't keep their order through a loss of power, and the log does.
-  if (file.is_safe() && rules_.safety == BatchFile::Safety::from_kill &&
+  if (file.is_safe() && file.safety() == BatchFile::Safety::from_kill &&
       log.can_share(rules_.unwritten_max)) {
     sequence = log.share({.header = {.info = info},
                           .payload = std::move(head),
@@ -121,6 +121,7 @@ void Batcher::close(OpenBatches::iterator batch) {
   } else {
     const std::string_view parts[] = {head, file.bytes()};
     sequence = log.append(info, parts, &file.announcement());
+    if (file.safety() == BatchFile::Safety::from_power_loss) (void)log.sync();
     log.keep(sequence, std::move(kept));
   }
   options_.closed(sequence, content);
@@ -147,6 +148,10 @@ void Batcher::abandon() {
     for (const DeliveryPointer& delivery : batch.waiting) delivery->fail();
   }
   gathered_ = {};
+}
+
+void Batcher::sync() {
+  for (const auto& [client, batch] : open_) batch.file->keep_from_power_loss();
 }
 
 void Batcher::close_all() {

@@ -44,6 +44,8 @@ class Batcher {
   // Closes the batches whose time is over. Returns when the next one is, if any is open.
   std::optional<SteadyTime> close_due();
   void close_all();
+  // Makes the open batches survive a loss of power, without closing them early.
+  void sync();
   // Leaves the open batches in their files, and fails the deliveries that wait for them.
   void abandon();
   bool has_open() const { return !open_.empty(); }

@@ -5,8 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
-#include "base/text.h"
-#include "components/shared/outgoing/transport.h"
+#include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/retry_after.h"
 #include "text/json_document.h"
 
@@ -131,9 +130,8 @@ Refusal refusal_of(const net::Response& response, std::string_view url, WallTime
     for (ProtobufReader fields(response.body); fields.next();) {
       if (fields.field() == 2) refusal.message += fmt::format(", Message={}", fields.bytes());
     }
-  } else if (const std::string_view text = trim(response.body); !text.empty() && is_utf8(text)) {
-    constexpr size_t shown_bytes_max = 1 << 10;
-    refusal.message += fmt::format(", Message={}", text.substr(0, shown_bytes_max));
+  } else if (!response.body.empty()) {
+    refusal.message += ", Message=" + outgoing::first_line(response.body);
   }
   if (!refusal.is_permanent) {
     const Duration wait = net::parse_retry_after(response.headers.get("Retry-After"), now);

@@ -34,16 +34,13 @@ SignalQueue::SignalQueue(Options options)
               .finish = finish_batch_file(options_.signal),
               // Senders are refused before the memory that stands in for a full disk runs over.
               .limits = {.memory_bytes_max = UINT64_MAX},
-              .flush =
-                  [this] {
-                    const MutexLock lock(mutex_);
-                    if (batcher_) batcher_->close_all();
-                  },
-              .count_removed =
-                  [this](const queue::Counts& counts) {
-                    options_.observer.dropped(options_.signal, counts[record_items_count],
-                                              "output_removed");
-                  }}) {
+              .flush = options_.signal == otlp::Signal::logs
+                           ? std::function<void()>([this] { sync_open_batches(); })
+                           : nullptr,
+              .count_removed = [this](const queue::Counts& counts) {
+                options_.observer.dropped(options_.signal, counts[record_items_count],
+                                          "output_removed");
+              }}) {
   show_size();
 }
 
@@ -56,6 +53,11 @@ SignalQueue::~SignalQueue() {
     std::erase_if(blocked_, [](const Blocked& each) { return !each.batch.delivery; });
   }
   give_back();
+}
+
+void SignalQueue::sync_open_batches() {
+  const MutexLock lock(mutex_);
+  if (batcher_) batcher_->sync();
 }
 
 void SignalQueue::show_size() {

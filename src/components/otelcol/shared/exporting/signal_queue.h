@@ -113,6 +113,7 @@ class SignalQueue final : private RecordResults {
   std::vector<outgoing::DurableQueue::Output> outputs_of(const Settings& settings) const;
   void set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) REQUIRES(mutex_);
   void open_place(const Settings& settings);
+  void sync_open_batches();
   void open_log() REQUIRES(mutex_);
   void apply_rules() REQUIRES(mutex_);
   queue::ReaderStats measure() REQUIRES(mutex_);

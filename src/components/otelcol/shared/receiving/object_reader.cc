@@ -5,6 +5,7 @@
 
 #include "base/backoff.h"
 #include "base/system/private_storage.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/positions.h"
 
 namespace alloy::otelcol {
@@ -88,7 +89,8 @@ Result<> ObjectReader::open_positions() {
   folder_ = arguments_.storage
                 ? arguments_.storage->claim_folder("receiver_" + options_.id, options_.module_path)
                 : options_.data_path;
-  TRY(positions_, PositionsFile::open(folder_ + "/positions.yml"));
+  TRY(positions_, PositionsFile::open(folder_ + "/positions.yml",
+                                      options_.services.find<outgoing::StoredData>()));
   Positions obsolete = positions_->all();
   for (const WantedObjects& wanted : wanted_)
     for (const std::string& name_space : namespaces_of(wanted))

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "base/file.h"
 #include "base/system/private_storage.h"
 
 namespace alloy::file_tail {
@@ -22,19 +23,26 @@ uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size
 }  // namespace
 
 Result<std::unique_ptr<ReadMarks>> ReadMarks::open(const std::string& path,
-                                                   std::optional<uint64_t> positions_text) {
+                                                   std::optional<uint64_t> positions_text,
+                                                   uint64_t boot) {
   Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!file) return std::unexpected(Error::from_errno("open " + path));
   std::unique_ptr<ReadMarks> marks(new ReadMarks(path, std::move(file)));
-  TRY(marks->load(positions_text));
+  TRY(marks->load(positions_text, boot));
   return marks;
 }
 
+uint64_t ReadMarks::this_boot() {
+  const auto id = read_file("/proc/sys/kernel/random/boot_id");
+  return id ? hash(*id) : 0;
+}
+
 ReadMarks::~ReadMarks() {
+  if (!blocks_.empty()) header().device = 0;
   for (const Block block : blocks_) ::munmap(block, block_size);
 }
 
-Result<> ReadMarks::load(std::optional<uint64_t> positions_text) {
+Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) {
   TRY(const FileInfo info, inspect(file_.get()));
   constexpr auto block_bytes = static_cast<int64_t>(block_size);
   const auto count = static_cast<size_t>(std::max<int64_t>(info.size / block_bytes, 1));
@@ -56,6 +64,9 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text) {
   first_run_ns_ = static_cast<int64_t>(first.begun_ns);
   last_run_ns_ = static_cast<int64_t>(first.seen_ns);
   is_unchanged_ = positions_text == first.published || positions_text == first.publishing;
+  // This field of the header names the boot, until the run ends in good order.
+  const uint64_t last_boot = std::exchange(first.device, boot);
+  const bool may_have_lost_power = last_boot != 0 && last_boot != boot;
   for (size_t i = 0; i < blocks_.size(); ++i) {
     for (size_t j = i == 0 ? 1 : 0; j < block_records; ++j) {
       ReadMark::Record* record = &blocks_[i][j];
@@ -63,6 +74,10 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text) {
         free_.push_back(record);
         continue;
       }
+      // The system may have written a mark before the queue with its lines. A published position
+      // was written after them.
+      if (may_have_lost_power && record->finished == 0)
+        record->offset = std::min(record->offset, record->published);
       next_sequence_ = std::max(next_sequence_, record->sequence + 1);
       enter(record);
     }

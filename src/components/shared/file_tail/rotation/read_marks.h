@@ -129,7 +129,10 @@ class ReadMarks {
   // Opens or creates the file. A damaged file is replaced. Blocks. `positions_text` is the hash of
   // the current positions.yml if it may show who changed it.
   static Result<std::unique_ptr<ReadMarks>> open(
-      const std::string& path, std::optional<uint64_t> positions_text = std::nullopt);
+      const std::string& path, std::optional<uint64_t> positions_text = std::nullopt,
+      uint64_t boot = this_boot());
+  // Tells one start of the machine from another. 0 means that it isn't known.
+  static uint64_t this_boot();
   ~ReadMarks();
   ReadMarks(const ReadMarks&) = delete;
   ReadMarks& operator=(const ReadMarks&) = delete;
@@ -190,7 +193,7 @@ class ReadMarks {
   using Index = std::unordered_multimap<uint64_t, ReadMark::Record*>;
 
   ReadMarks(std::string path, Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
-  Result<> load(std::optional<uint64_t> positions_text);
+  Result<> load(std::optional<uint64_t> positions_text, uint64_t boot);
   ReadMark::Record& header() { return blocks_.front()[0]; }
   Result<> add_block();
   Result<> add_free_block();

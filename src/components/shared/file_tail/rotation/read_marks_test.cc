@@ -47,6 +47,21 @@ TEST_CASE("read marks survive whoever wrote them") {
   CHECK((*marks)->find({"/1999", "{a}"}).empty());
 }
 
+TEST_CASE("after a loss of power, a mark returns to its published position") {
+  const MarksFolder folder;
+  const std::string path = folder.path + "/marks";
+  const PositionKey key{"/a.log", "{}"};
+  const auto open_in_boot = [&](uint64_t boot) {
+    return *ReadMarks::open(path, std::nullopt, boot);
+  };
+  REQUIRE(open_in_boot(1)->add(key, {7, 8}, {}, 42, {.published = 30}));
+  const auto after_a_stop = open_in_boot(2);
+  CHECK(after_a_stop->find(key).at(0).offset() == 42);
+  const auto after_a_kill = open_in_boot(2);
+  CHECK(after_a_kill->find(key).at(0).offset() == 42);
+  CHECK(open_in_boot(3)->find(key).at(0).offset() == 30);
+}
+
 TEST_CASE("read marks stay, also when their file is removed or replaced meanwhile") {
   const MarksFolder folder;
   const std::string inner = folder.path + "/data";

@@ -51,7 +51,9 @@ class DurableQueue {
     QueueContext context;
     queue::FinishBatch finish;  // See QueueStore.
     queue::LogLimits limits = {};
-    std::function<void()> flush;  // Makes records of what the owner is still gathering.
+    // Syncs what the owner is still gathering, or makes records of it. It is null if the queue
+    // takes no lines, since only those come from sources with positions.
+    std::function<void()> flush;
     std::function<void(const queue::Counts&)> count_removed;  // Gets backlogs that have no heir.
   };
   struct Output {

@@ -127,7 +127,7 @@ void DurableQueue::follow_sync_setting() {
 }
 
 void DurableQueue::sync() {
-  if (is_synced_) return;
+  if (is_synced_ || !options_.flush) return;
   options_.flush();
   for (const auto& log : store_->logs()) {
     if (const auto synced = log->sync(); !synced && log->check_folder())
