@@ -122,6 +122,13 @@ bool is_all_sent(const std::string& storage) {
   return contents && contents->waiting_items == 0;
 }
 
+// Data moves on from a processor's queue into that of an exporter.
+bool are_queues_empty(const fs::path& storage) {
+  return std::ranges::all_of(find_component_folders(storage), [&](const std::string& folder) {
+    return has_refused_requests(folder) || is_all_sent(storage / folder);
+  });
+}
+
 Result<int> send_folder(StorageOptions options, const Invocation& call) {
   const fs::path storage = options.run.storage_path;
   const std::string& folder = call.arguments[0];
@@ -137,8 +144,10 @@ Result<int> send_folder(StorageOptions options, const Invocation& call) {
 
   options.run.storage_path = storage / own;
   options.run.listen_address = "127.0.0.1:0";
+  // Looking twice finds what has moved between two folders during the first look.
   const OneShotRun one_shot_run{.source = std::move(excerpt), .is_done = [&] {
-                                  return is_all_sent(storage / own / options.through);
+                                  return are_queues_empty(storage / own) &&
+                                         are_queues_empty(storage / own);
                                 }};
   const Result<int> status = run_program(options.run, config_path, call.console, &one_shot_run);
   if (!is_all_sent(options.run.storage_path)) {
