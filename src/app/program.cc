@@ -32,7 +32,6 @@
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "component/registry.h"
-#include "component/start_failures.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -104,7 +103,6 @@ class Program {
     services_.add<ScrapedTargets>(scraped_targets_);
     services_.add<CostMeter>(cost_meter_);
     services_.add<Tracer>(tracer_);
-    if (options_.keeps_on_failure) services_.add<StartFailures>(start_failures_);
     add_series_metrics(series_, metrics_.registry());
     remote_controller_ = Controller::create(remote_controller_options());
     remotecfg_ = std::make_unique<remotecfg::Service>(
@@ -222,7 +220,6 @@ class Program {
                  clients_);
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
-  StartFailures start_failures_;
   runtime::ModuleLock module_lock_;
   runtime::ModuleLock remote_module_lock_;  // It allows any module.
   Services services_;
@@ -232,8 +229,8 @@ class Program {
   UnownedFolders unowned_folders_{{.storage_path = options_.storage_path,
                                    .has_component =
                                        [this](const std::string& id) {
-                                         return controller_->may_run(id) ||
-                                                remote_controller_->may_run(id);
+                                         return controller_->has_component(id) ||
+                                                remote_controller_->has_component(id);
                                        },
                                    .stored = stored_data_,
                                    .clock = real_clock(),

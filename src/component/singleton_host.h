@@ -1,12 +1,12 @@
 // Tells a component whether it runs on only one node of a cluster, and so may run on another later.
 #pragma once
 
-#include "component/tentative_host.h"
+#include "component/component.h"
 
 namespace alloy {
 
 // The runtime's hosts are of this kind.
-class SingletonHost : public TentativeHost {
+class SingletonHost : public ComponentHost {
  public:
   virtual bool is_singleton() const = 0;
 };

@@ -1,9 +1,7 @@
-// Tells from the schemas of a component what part it plays in a pipeline. A load that may be taken
-// back needs this to decide what it can touch, and so does `alloy plan`.
+// Tells from the schemas of a component what part it plays in a pipeline. A reload that is
+// prepared needs this, and so does `alloy plan`.
 #pragma once
 
-#include <optional>
-#include <set>
 #include <string_view>
 
 #include "component/component.h"
@@ -20,19 +18,7 @@ bool takes_telemetry(const ComponentType& type);
 // Tells whether the component is a source, and this argument or block of it holds an address.
 bool is_listening_argument(const ComponentType& type, std::string_view name);
 
-// Tells whether any such argument differs between two structs of arguments.
-bool listens_differently(const ComponentType& type, const void* left, const void* right);
-
-// Tells whether the update leaves a processor with fewer outputs for some signal.
-bool loses_output(const ComponentType& type, const void* before, const void* after);
-
-// Copies `forward_to` or `output` from one struct of arguments to another.
-void copy_outputs(const ComponentType& type, const void* from, void* to);
-
-// Adds the ports in the addresses of a source's arguments.
-void add_ports(const ComponentType& type, const Value& arguments, std::set<int>& ports);
-
-// Returns the port if the message says that it is in use.
-std::optional<int> port_in_use(std::string_view message);
+// Tells whether the component could have a port. Building the others may ask a server.
+bool may_listen(const ComponentType& type);
 
 }  // namespace alloy::runtime

@@ -72,17 +72,17 @@ struct Controller::State {
   bool is_root() const { return environment.options.id.empty(); }
   bool keeps_former() const;
   void note_attempt(const std::string& tried_hash, bool is_success);
-  Task<Result<>> read_lock();
-  void enforce_former_lock();
-  Task<LoadResult> apply(ModuleContent content);
-  Task<LoadResult> apply_or_keep(ModuleContent content);
+  Task<Result<ModuleLock::Entries>> read_lock();
+  void enforce_lock(const ModuleLock::Entries& entries);
+  Task<LoadResult> apply(ModuleContent content, ModuleLock::Entries locked);
+  Task<LoadResult> apply_or_keep(ModuleContent content, ModuleLock::Entries locked);
 
   Environment environment;
   std::shared_ptr<Module> root;
   AsyncLock loading;
+  LoadOrKeep load_or_keep{environment};
   ConfigMetrics metrics;
-  // These belong to the configuration in force, and are guarded by `loading`.
-  std::string module_path;
+  // It belongs to the configuration in force, and is guarded by `loading`.
   ModuleLock::Entries locked_modules;
 
   mutable std::mutex mutex;  // Guards everything below.
@@ -105,48 +105,42 @@ void Controller::State::note_attempt(const std::string& tried_hash, bool is_succ
   metrics.tried(shows_running ? hash : tried_hash, is_success, environment.options.clock.wall());
 }
 
-Task<Result<>> Controller::State::read_lock() {
+Task<Result<ModuleLock::Entries>> Controller::State::read_lock() {
   const ControllerOptions& options = environment.options;
-  if (options.lock_file.empty()) co_return Result<>();
+  if (options.lock_file.empty()) co_return ModuleLock::Entries();
   auto entries = co_await run_blocking(options.executor.blocking(),
                                        [&] { return read_lock_file(options.lock_file); });
-  if (!entries)
-    co_return std::unexpected(std::move(entries).error().with_context("reading the lock file"));
-  options.module_lock->enforce(*std::move(entries), options.lock_file);
-  co_return Result<>();
+  if (entries) co_return entries;
+  co_return std::unexpected(std::move(entries).error().with_context("reading the lock file"));
 }
 
-void Controller::State::enforce_former_lock() {
+void Controller::State::enforce_lock(const ModuleLock::Entries& entries) {
   const ControllerOptions& options = environment.options;
-  if (!options.lock_file.empty()) options.module_lock->enforce(locked_modules, options.lock_file);
+  if (!options.lock_file.empty()) options.module_lock->enforce(entries, options.lock_file);
 }
 
-Task<LoadResult> Controller::State::apply(ModuleContent content) {
+Task<LoadResult> Controller::State::apply(ModuleContent content, ModuleLock::Entries locked) {
+  enforce_lock(locked);
   environment.is_first_load_of_program = is_root() && root->structure() == nullptr;
   auto loaded = co_await root->load(std::move(content));
   environment.is_first_load_of_program = false;
   if (loaded) co_return LoadResult();
-  if (loaded.error().is_structure) enforce_former_lock();
+  if (loaded.error().is_structure) enforce_lock(locked_modules);
   co_return failure(std::move(loaded).error(), LoadFailure::Stage::evaluation);
 }
 
-Task<LoadResult> Controller::State::apply_or_keep(ModuleContent content) {
+Task<LoadResult> Controller::State::apply_or_keep(ModuleContent content,
+                                                  ModuleLock::Entries locked) {
   using Stage = LoadFailure::Stage;
-  const auto former = [this] {
-    enforce_former_lock();
-    std::lock_guard lock(mutex);
-    return *parse({.files = sources, .module_path = module_path});
-  };
+  const std::string& lock_file = environment.options.lock_file;
+  const bool is_lock_new = !lock_file.empty() && locked != locked_modules;
+  ModuleLock new_lock;
+  new_lock.enforce(std::move(locked), lock_file);
   auto loaded =
-      co_await load_or_keep(root.get(), &environment.tentative, std::move(content), former);
+      co_await load_or_keep.load(root, std::move(content), is_lock_new ? &new_lock : nullptr);
   if (loaded) co_return LoadResult();
-  Refusal refusal = std::move(loaded).error();
-  auto failed = failure(std::move(refusal.failure),
-                        refusal.is_former_kept ? Stage::refused : Stage::evaluation);
-  if (!refusal.of_former.empty())
-    failed.error().message +=
-        "; the former configuration fails too: " + refusal.of_former.summary();
-  co_return failed;
+  const Stage stage = loaded.error().is_former_kept ? Stage::refused : Stage::evaluation;
+  co_return failure(std::move(loaded).error().failure, stage);
 }
 
 std::unique_ptr<Controller> Controller::create(ControllerOptions options) {
@@ -189,7 +183,8 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     state_->note_attempt(*hash, false);
     co_return failure(Stage::parsing, std::move(content).error(), std::move(source.files));
   }
-  if (const auto locked = co_await state_->read_lock(); !locked) {
+  auto locked = co_await state_->read_lock();
+  if (!locked) {
     state_->note_attempt(*hash, false);
     co_return std::unexpected(LoadFailure{.message = locked.error().message()});
   }
@@ -198,15 +193,14 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   const bool keeps_former = state_->keeps_former();
   LoadResult loaded;
   if (keeps_former) {
-    loaded = co_await state_->apply_or_keep(*std::move(content));
+    loaded = co_await state_->apply_or_keep(*std::move(content), *std::move(locked));
   } else {
     // Grafana Alloy counts a load as successful once its text is parsed.
     state_->note_attempt(*hash, true);
-    loaded = co_await state_->apply(*std::move(content));
+    loaded = co_await state_->apply(*std::move(content), *std::move(locked));
   }
   bool is_first = false;
   if (loaded || loaded.error().stage == Stage::evaluation) {
-    state_->module_path = source.module_path;
     if (const ModuleLock* modules = state_->environment.options.module_lock)
       state_->locked_modules = modules->entries();
     std::lock_guard lock(state_->mutex);
@@ -218,10 +212,6 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   if (is_first) co_await state_->root->start();
   if (!loaded) loaded.error().sources = std::move(source.files);
   co_return loaded;
-}
-
-bool Controller::may_run(std::string_view global_id) const {
-  return state_->environment.tentative.is_under_way() || has_component(global_id);
 }
 
 void Controller::refuse_loads() {

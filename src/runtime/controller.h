@@ -54,7 +54,7 @@ struct ControllerOptions {
   bool community_enabled = false;
   std::string cluster_name;  // A label of alloy_config_hash.
   Duration shutdown_deadline = 10min;
-  // Whether a reload in which a component fails is taken back (load_or_keep.h).
+  // Whether a reload in which a component fails is refused (load_or_keep.h).
   bool keeps_on_failure = false;
   // Imports from the network ask it. If it is null, they don't keep copies on disk either.
   ModuleLock* module_lock = nullptr;
@@ -113,8 +113,6 @@ class Controller final : public ComponentDirectory {
 
   // Adds the metrics of the controllers and of all components. From any thread.
   void collect_metrics(MetricSink& out) const;
-  // Is has_component(), but true for any id while a load may still be taken back.
-  bool may_run(std::string_view global_id) const;
   // The texts that are in force.
   std::vector<syntax::SourcePointer> sources() const;
   // Returns their SHA-256 as ConfigSource has it; empty if there are none.

@@ -9,16 +9,17 @@
 
 #include "runtime/controller.h"
 #include "runtime/load_budget.h"
-#include "runtime/reload/tentative_load.h"
 
 namespace alloy::runtime {
+
+struct Preparation;
 
 struct Environment {
   ControllerOptions options;
   std::unordered_map<std::string_view, const ComponentType*> components;
   // If this load fails, the program ends before anything has run.
   std::atomic<bool> is_first_load_of_program = false;
-  TentativeLoad tentative;
+  Preparation* preparation = nullptr;  // Only a graph of copies has one (load_or_keep.h).
   LoadBudget load_budget;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {

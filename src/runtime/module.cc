@@ -7,6 +7,7 @@
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/value_nodes.h"
+#include "runtime/reload/preparation.h"
 #include "runtime/singleton_election.h"
 #include "services/tracer.h"
 #include "text/hex.h"
@@ -100,8 +101,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
   const StructurePointer previous = structure();
   auto trees = content.statements;  // Kept for the evaluations that follow.
-  auto built =
-      build_structure(*factory_, options_.kind, known_nodes(previous).get(), std::move(content));
+  auto built = build_structure(*factory_, options_.kind, previous.get(), std::move(content));
   if (!built)
     co_return std::unexpected(
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
@@ -121,21 +121,6 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (diagnostics.empty()) co_return std::expected<void, ModuleFailure>();
   co_return std::unexpected(
       ModuleFailure{.diagnostics = std::move(diagnostics), .may_pass = may_pass});
-}
-
-// A load that is taken back has to find the nodes that it had removed.
-StructurePointer Module::known_nodes(StructurePointer present) const {
-  if (set_aside_.empty()) return present;
-  const auto all = std::make_shared<Structure>(0);
-  const auto add = [&](const StructurePointer& structure) {
-    for (const Member& member : structure->members) {
-      const auto index = static_cast<uint32_t>(all->members.size());
-      if (all->by_id.emplace(member.node->id(), index).second) all->members.push_back(member);
-    }
-  };
-  std::ranges::for_each(set_aside_, add);
-  add(present);
-  return all;
 }
 
 void Module::log_warnings(const Structure& structure) const {
@@ -174,7 +159,6 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
     end_span(std::move(span), *member.node, outcome);
     if (!outcome) {
       report(member, outcome.error(), diagnostics);
-      if (occasion == Occasion::load) environment_.tentative.note_failure();
       *may_pass = *may_pass || outcome.error().may_pass;
       logger.error("failed to evaluate config",
                    {{"node", member.node->id()}, {"err", outcome.error().message}});
@@ -233,13 +217,18 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   } else if (!lacking.empty()) {
     outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
   }
+  if (const Preparation* const preparation = environment_.preparation;
+      !outcome && preparation != nullptr &&
+      preparation->fails_already(join_path(id(), member.node->id()), member.binding->text))
+    outcome = {};
+  member.node->has_failed = !outcome;
   {
     std::lock_guard lock(mutex_);
     member.node->schedule.is_waiting = !lacking.empty() && !lacks_switched_off;
   }
   if (!outcome || !member.node->is_switched_off()) {
     member.node->evaluated(outcome, environment_.options.clock.wall());
-  } else if (extent == Extent::one_node && !environment_.tentative.is_under_way()) {
+  } else if (extent == Extent::one_node) {
     discard_if_ended(*member.node);
   }
   co_return outcome;
@@ -327,16 +316,6 @@ void Module::node_changed(Node& node) {
   node.schedule.changed_at = ++time_;
   changed_.push_back(node.shared_from_this());
   wake_propagation();
-}
-
-Task<Outcome> Module::evaluate_alone(NodePointer node) {
-  const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
-  const StructurePointer present = structure();
-  const uint32_t* index = present->find(*node);
-  if (index == nullptr) co_return Outcome();
-  Outcome outcome = co_await evaluate(present, *index, Occasion::change, Extent::one_node);
-  if (!outcome && outcome.error().may_pass) retry_later(node);
-  co_return outcome;
 }
 
 // With the mutex held.

@@ -63,6 +63,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<> start();
   // Stops whatever runs, those that use others first, and ends everything else. Final.
   Task<> stop();
+  // Stops a component and destroys it, so that its ports are free. The next load builds it again.
+  Task<> stop_for_rebuilding(NodePointer node);
 
   // Whether /metrics has the metrics of the module and of what is inside it; at first it has them.
   void show_metrics(bool is_shown) { has_metrics_ = is_shown; }
@@ -93,13 +95,11 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Span start_span(std::string_view name, const TraceContext* parent) const;
   void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;
   void log_warnings(const Structure& structure) const;
-  StructurePointer known_nodes(StructurePointer present) const;
   void replace_structure(StructurePointer next);
   void publish_exports();
 
   // Propagating changes.
   void node_changed(Node& node) override;
-  Task<Outcome> evaluate_alone(NodePointer node) override;
   static Task<> propagate(std::shared_ptr<Module> self);
   void request_evaluations(const StructurePointer& structure, const NodePointer& changed,
                            const AsyncLock::Hold& hold);
@@ -117,10 +117,6 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Running.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
-  Task<> stop_former(StructurePointer previous, StructurePointer next);
-  static Task<> stop_set_aside(std::shared_ptr<Module> self);
-  bool postpones_start();
-  static Task<> start_postponed(std::shared_ptr<Module> self);
   void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);
@@ -138,10 +134,6 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   StopSource stop_;
   const std::unique_ptr<SingletonElection> election_;
   AsyncLock lock_;  // A load holds it exclusively, evaluations outside of loads share it.
-  // The structures that were replaced during a tentative load, the oldest first. Their nodes go on
-  // until it is decided. Guarded by `lock_`.
-  std::vector<StructurePointer> set_aside_;
-  std::atomic<bool> is_start_postponed_ = false;
 
   mutable std::mutex mutex_;  // Guards everything below, and the schedules of the nodes.
   StructurePointer structure_;

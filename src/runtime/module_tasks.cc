@@ -33,22 +33,6 @@ Task<> Module::start() {
 
 // Stops what the next structure lacks or has switched off, and starts what is new in it.
 Task<> Module::run_instead(StructurePointer previous, StructurePointer next) {
-  const auto stop_later = [self = shared_from_this()] { return stop_set_aside(self); };
-  if (!environment_.tentative.postpone_stop(stop_later))
-    co_await stop_former(previous, next);
-  else if (previous != nullptr)
-    set_aside_.push_back(previous);
-  start_nodes(*next);
-}
-
-Task<> Module::stop_set_aside(std::shared_ptr<Module> self) {
-  const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
-  const std::vector<StructurePointer> structures = std::exchange(self->set_aside_, {});
-  for (const StructurePointer& former : structures)
-    co_await self->stop_former(former, self->structure());
-}
-
-Task<> Module::stop_former(StructurePointer previous, StructurePointer next) {
   std::vector<uint32_t> ending;
   for (uint32_t i = 0; previous != nullptr && i < previous->members.size(); ++i) {
     const Node& node = *previous->members[i].node;
@@ -57,23 +41,16 @@ Task<> Module::stop_former(StructurePointer previous, StructurePointer next) {
   co_await stop_nodes(previous, std::move(ending));
   for (const Member& member : next->members)
     if (member.node->is_switched_off()) discard_if_ended(*member.node);
+  start_nodes(*next);
 }
 
-bool Module::postpones_start() {
-  TentativeLoad& tentative = environment_.tentative;
-  if (!tentative.is_under_way()) return false;
-  if (is_start_postponed_.exchange(true)) return true;
-  if (tentative.postpone_start([self = shared_from_this()] { return start_postponed(self); }))
-    return true;
-  // The load has just been decided, and others may have relied on the flag.
-  tasks_.spawn(start_postponed(shared_from_this()));
-  return true;
-}
-
-Task<> Module::start_postponed(std::shared_ptr<Module> self) {
-  const auto hold = co_await self->lock_.lock(AsyncLock::Mode::exclusive);
-  self->is_start_postponed_ = false;
-  self->start_nodes(*self->structure());
+Task<> Module::stop_for_rebuilding(NodePointer node) {
+  const auto hold = co_await lock_.lock(AsyncLock::Mode::exclusive);
+  const StructurePointer present = structure();
+  const uint32_t* const index = present->find(*node);
+  if (index == nullptr) co_return;
+  co_await stop_nodes(present, {*index});
+  discard_if_ended(*node);
 }
 
 // A task that didn't stop in time still uses what its node has built.
@@ -108,7 +85,7 @@ void Module::start_nodes(const Structure& structure) {
 }
 
 void Module::start_node(const NodePointer& node) {
-  if (node->is_switched_off() || postpones_start()) return;
+  if (node->is_switched_off()) return;
   if (!node->is_ready()) {
     logger_.error("node exited with error",
                   {{"node", node->id()}, {"err", "managed component not built"}});

@@ -57,7 +57,7 @@ Task<Outcome> TracingNode::evaluate(BlockContext context) {
   if (context.block == nullptr) co_return Outcome();
   const auto decoded = decode<TracingBlock>(context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
-  if (tracer_ == nullptr || tentative_.is_rehearsing()) co_return Outcome();
+  if (tracer_ == nullptr) co_return Outcome();
   Tracer::Settings settings{.sampling_fraction = decoded->sampling_fraction,
                             .remote = std::nullopt,
                             .sends_context = decoded->send_traceparent,

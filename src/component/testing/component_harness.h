@@ -60,11 +60,13 @@ class ComponentHarness final : private ComponentHost {
   // Waits a while (real time) until the condition holds; false if it never does.
   bool wait_until(const std::function<bool()>& condition);
 
+  // Returns what its component gets.
+  Options make_options();
+
  private:
   std::shared_ptr<const void> exports_pointer() const;
   void set_exports(std::shared_ptr<const void> exports) override;
   void set_health(HealthState state, std::string message) override;
-  Options make_options();
   static Task<> apply(ComponentHarness* self, std::shared_ptr<const void> arguments,
                       Result<>* result);
 

@@ -12,6 +12,7 @@
 
 #include "net/grpc/server_connection.h"
 #include "net/socket/listen.h"
+#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 #include "net/tls/fresh_tls.h"
 
@@ -66,6 +67,7 @@ Result<> Server::State::listen() {
   stream_protocol::endpoint endpoint;
   if (address.size() >= sizeof(sockaddr_un::sun_path))
     return fail(fmt::format("listen unix {}: bind: invalid argument", address));
+  if (PortRehearsal::of(executor)) return {};
   endpoint.path(address);
   made.open(endpoint.protocol(), error);
   if (!error) made.bind(endpoint, error);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "net/address.h"
+#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 
 namespace alloy::net {
@@ -112,14 +113,26 @@ Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   return std::unexpected(std::move(bound).error());
 }
 
+template <class Protocol, class Socket>
+Result<Socket> open_or_rehearse(const AnyExecutor& executor, const std::string& address) {
+  Result<Socket> opened = open<Protocol, Socket>(executor, address);
+  PortRehearsal* const rehearsal = opened ? nullptr : PortRehearsal::of(executor);
+  if (rehearsal == nullptr) return opened;
+  std::string port;
+  if (is_address_in_use(opened.error()))
+    port = fmt::format("{} {}", name_of<Protocol>(), parse_address<Protocol>(address)->port);
+  rehearsal->note({std::move(port), opened.error()});
+  return open<Protocol, Socket>(executor, PortRehearsal::stand_in_address);
+}
+
 }  // namespace
 
 Result<tcp::acceptor> listen_tcp(const AnyExecutor& executor, const std::string& address) {
-  return open<tcp, tcp::acceptor>(executor, address);
+  return open_or_rehearse<tcp, tcp::acceptor>(executor, address);
 }
 
 Result<udp::socket> bind_udp(const AnyExecutor& executor, const std::string& address) {
-  return open<udp, udp::socket>(executor, address);
+  return open_or_rehearse<udp, udp::socket>(executor, address);
 }
 
 // These are the times of Go's dialers and listeners.

@@ -11,6 +11,7 @@
 #include "net/http/server/http_server.h"
 #include "net/socket/accept_loop.h"
 #include "net/socket/listen.h"
+#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 #include "net/tls/fresh_tls.h"
 
@@ -48,6 +49,7 @@ Result<tcp::acceptor> listen_unix(const AnyExecutor& executor, const std::string
   };
   sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return refuse(EINVAL);
+  if (PortRehearsal::of(executor)) return listen_tcp(executor, PortRehearsal::stand_in_address);
   path.copy(address.sun_path, path.size());
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return refuse(errno);

@@ -26,6 +26,12 @@ BlockText::Tree BlockText::own_tree() const {
   return tree_of(*parsed, *(*parsed)->body().front());
 }
 
+std::string_view BlockText::text() const {
+  if (source_ == nullptr) return {};
+  const size_t begin = span_.start.offset;
+  return std::string_view(source_->text).substr(begin, span_.end.offset + 1 - begin);
+}
+
 syntax::Range BlockText::range() const {
   if (block_ == nullptr) return {};
   return {.file = source_->name, .start = span_.start, .end = span_.end};

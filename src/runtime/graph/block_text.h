@@ -31,6 +31,7 @@ class BlockText {
   Tree tree() const;
   // A tree of its own, which keeps no other alive.
   Tree own_tree() const;
+  std::string_view text() const;
   // Returns the position of the block, or an unknown range.
   syntax::Range range() const;
 

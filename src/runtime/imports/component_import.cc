@@ -60,6 +60,7 @@ class ComponentImport final : public ImportSource, private ComponentHost {
   Task<> run(std::function<Task<>(ConfigSource)> on_content,
              std::function<void(const Error&)> on_error, StopToken stop) override;
   Task<Result<>> keep_copy(ConfigSource content) override;
+  bool is_remote() const override { return true; }
 
  private:
   struct Progress {
@@ -139,8 +140,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
   if (content) co_return *std::move(content);
 
   // New arguments that don't work are an error, which a copy must not hide.
-  const bool may_use_copy = applied || former == nullptr || is_same(former, request) ||
-                            environment_.tentative.is_restoring();
+  const bool may_use_copy = applied || former == nullptr || is_same(former, request);
   std::optional<ConfigSource> copy;
   if (may_use_copy) copy = co_await find_copy(request);
   if (!copy) {

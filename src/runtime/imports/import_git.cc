@@ -155,6 +155,8 @@ class GitSource final : public ImportSource {
     }
   }
 
+  bool is_remote() const override { return true; }
+
  private:
   // The newest content that can be had; what is wrong with the remote is noted if there is a clone.
   Task<Result<ConfigSource>> pull(GitImport arguments, StopToken stop) {

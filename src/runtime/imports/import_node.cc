@@ -1,6 +1,7 @@
 #include "runtime/imports/import_node.h"
 
 #include "base/text.h"
+#include "runtime/reload/preparation.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -11,6 +12,25 @@ std::string fingerprint(const ConfigSource& content, const std::string& module_p
   std::string text = module_path;
   for (const auto& file : content.files) text += fmt::format("\n{}\n{}", file->name, file->text);
   return text;
+}
+
+// Returns the names and values of a block, or nothing if one of them can't be evaluated.
+std::optional<Value> values_in(syntax::Body body, const Evaluation& evaluation) {
+  std::vector<Object::Member> members;
+  for (const syntax::Statement* statement : body) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    std::optional<Value> value;
+    if (block != nullptr) {
+      value = values_in(block->body, evaluation);
+    } else if (auto evaluated = evaluate(*attribute->value, evaluation)) {
+      value = *std::move(evaluated);
+    }
+    if (!value) return std::nullopt;
+    const std::string_view name = block != nullptr ? block->name : attribute->name.name;
+    members.push_back({fmt::format("{} {}", members.size(), name), *std::move(value)});
+  }
+  return Value::object(Object::ordered(std::move(members)));
 }
 
 ImportNode::Rejection unparsable(const std::string& file, std::string reason) {
@@ -47,11 +67,21 @@ ImportNode::ImportNode(Environment& environment, std::string_view name, std::str
 Task<Outcome> ImportNode::evaluate(BlockContext context) {
   const std::string module_path = context.declares->module_path();
   const Occasion occasion = context.occasion;
-  auto content = co_await source_->evaluate(std::move(context));
+  const std::optional<Value> arguments =
+      source_->is_remote() && (environment_.options.keeps_on_failure || environment_.preparation)
+          ? values_in(context.block->body, context.evaluation())
+          : std::nullopt;
+  std::expected<ConfigSource, Failure> content;
+  if (auto known = running_content(arguments)) {
+    content = *std::move(known);
+  } else {
+    content = co_await source_->evaluate(std::move(context));
+  }
   {
     std::lock_guard lock(mutex_);
     module_path_ = module_path;
     source_failed_ |= !content.has_value();
+    if (content) arguments_ = arguments;
   }
   if (!content) co_return std::unexpected(std::move(content).error());
   co_await take(*std::move(content), occasion);
@@ -60,9 +90,29 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   co_return Outcome();
 }
 
+std::shared_ptr<Module> ImportNode::imported() const {
+  std::lock_guard lock(mutex_);
+  return imported_;
+}
+
+std::optional<ConfigSource> ImportNode::running_content(
+    const std::optional<Value>& arguments) const {
+  const Preparation* const preparation = environment_.preparation;
+  if (preparation == nullptr || preparation->has_new_lock || !arguments) return std::nullopt;
+  const auto* const running = preparation->find_running<ImportNode>(module_id_);
+  if (running == nullptr) return std::nullopt;
+  std::lock_guard lock(running->mutex_);
+  const bool is_same = running->arguments_ && equal(*running->arguments_, *arguments);
+  return is_same ? running->good_content_ : std::nullopt;
+}
+
 Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
   co_await apply(content, occasion);
-  if (!is_whole()) co_return;
+  {
+    std::lock_guard lock(mutex_);
+    good_content_ = arguments_ && is_good_ ? std::optional(content) : std::nullopt;
+  }
+  if (!is_whole() || environment_.preparation != nullptr) co_return;
   if (const auto kept = co_await source_->keep_copy(std::move(content)); !kept)
     logger_.warn("failed to keep a copy of the imported content", {{"err", kept.error()}});
 }

@@ -36,6 +36,9 @@ class ImportNode final : public Node {
   void ended(std::string_view error, WallTime now) override { health_.ended(error, now); }
   std::shared_ptr<ImportSlot> import_slot() const override { return slot_; }
 
+  // Returns the module with the nested imports; it is null before the first load.
+  std::shared_ptr<Module> imported() const;
+
   // The reason why a content isn't used, in the words of the log and of the health.
   struct Rejection {
     std::string_view log_message;
@@ -45,6 +48,7 @@ class ImportNode final : public Node {
   };
 
  private:
+  std::optional<ConfigSource> running_content(const std::optional<Value>& arguments) const;
   Task<> take(ConfigSource content, Occasion occasion);
   Task<> apply(ConfigSource content, Occasion occasion);
   Task<std::expected<void, Rejection>> load(ConfigSource content, Occasion occasion);
@@ -69,6 +73,9 @@ class ImportNode final : public Node {
   mutable std::mutex mutex_;  // Guards everything below.
   bool is_running_ = false;
   std::string module_path_;
+  // Only an import from a server has these two. A reload that is prepared needn't ask it again.
+  std::optional<Value> arguments_;
+  std::optional<ConfigSource> good_content_;
   std::string seen_;                  // The last content, good or bad,
   bool is_good_ = false;              // and which of them.
   bool source_failed_ = false;        // There may be newer content that can't be got.

@@ -25,6 +25,8 @@ class ImportSource {
   // Called with content that has turned out to be a good module, for starts without its source.
   virtual Task<Result<>> keep_copy(ConfigSource) { co_return Result<>(); }
   virtual bool has_task() const { return true; }
+  // Tells whether the content comes from a server.
+  virtual bool is_remote() const { return false; }
 };
 
 // For "import.file" and the like; null if there is no such kind. `id` says which import it is, in

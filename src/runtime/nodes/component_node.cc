@@ -1,9 +1,9 @@
 #include "runtime/nodes/component_node.h"
 
 #include "base/formats/url_credentials.h"
-#include "component/start_failures.h"
+#include "component/start_rules.h"
 #include "runtime/component_roles.h"
-#include "runtime/reload/rehearsal.h"
+#include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/guards.h"
@@ -20,6 +20,13 @@ Task<Result<>> apply(Component* component, std::shared_ptr<const void> arguments
   } catch (const std::exception& thrown) {
     co_return fail(thrown.what());
   }
+}
+
+Outcome outcome_of(std::string_view doing, const Result<>& result) {
+  if (result) return {};
+  const std::string reason = hide_url_secrets(result.error().message());
+  return std::unexpected(
+      Failure{.message = fmt::format("{} component: {}", doing, reason), .may_pass = true});
 }
 
 // Returns the JSON of a struct, or of the error if there is none.
@@ -64,112 +71,96 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.is_singleton;
+  if (environment_.preparation != nullptr) co_return co_await prepare(*std::move(decoded));
   std::shared_ptr<Instance> instance;
   Arguments running;
-  TentativeLoad& tentative = environment_.tentative;
-  const bool is_completion_due = has_postponed_loss_ && !tentative.is_judging();
   {
     std::lock_guard lock(mutex_);
     instance = instance_;
     running = arguments_;
     // A failed update may have left a partial state, which only another update can repair.
-    if (instance != nullptr && !update_failed_ && !is_completion_due &&
+    if (instance != nullptr && !update_failed_ &&
         equal(*type_.arguments, arguments_.get(), decoded->get()))
       co_return Outcome();
   }
-  if (tentative.has_port_wish(*this)) co_return Outcome();
-  if (tentative.is_judging()) {
-    if (const auto guarded = check_guards(*type_.arguments, decoded->get()); !guarded)
-      co_return failed(guarded.error().message());
-  }
-  if (instance != nullptr && tentative.is_rehearsing() && !provides_values(type_))
-    co_return co_await rehearse(std::move(instance), *std::move(decoded), std::move(context));
   if (instance == nullptr || context.occasion == Occasion::load)
     log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
                  make_logger());
-  if (instance == nullptr) co_return co_await build(*std::move(decoded));
-  if (tentative.is_judging() && loses_output(type_, running.get(), decoded->get()) &&
-      postpones_loss())
-    co_return Outcome();
+  if (instance == nullptr)
+    co_return outcome_of("building", co_await build_instance(*std::move(decoded)));
   for (const auto& warning : find_removed_guards(*type_.arguments, running.get(), decoded->get()))
     make_logger().warn(warning);
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 
-// Checks the arguments and leaves the component as it is.
-Task<Outcome> ComponentNode::rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
-                                      BlockContext context) {
-  TentativeLoad& tentative = environment_.tentative;
-  if (tentative.is_restoring()) co_return Outcome();
-  const Result<> accepted = co_await rehearse_update(&type_, make_options(*instance), arguments);
-  if (!accepted)
-    co_return failed("updating component: " + hide_url_secrets(accepted.error().message()));
-  Arguments running;
+// The node stands for the running one, unless the arguments differ. It then builds a copy.
+Task<Outcome> ComponentNode::prepare(Arguments arguments) {
+  Preparation& preparation = *environment_.preparation;
+  const std::string global_id = join_path(module_id_, id());
+  std::shared_ptr<const void> running_exports;
+  Arguments running_arguments;
+  if (const auto* const running = preparation.find_running<ComponentNode>(global_id)) {
+    const std::scoped_lock locks(mutex_, running->mutex_);
+    instance_ = running->instance_;
+    exports_ = running_exports = running->exports_;
+    exports_value_ = running->exports_value_;
+    running_arguments = running->arguments_;
+  }
+  if (running_arguments && equal(*type_.arguments, running_arguments.get(), arguments.get())) {
+    preparation.unchanged.insert(global_id);
+    co_return Outcome();
+  }
+  Result<> accepted = check_guards(*type_.arguments, arguments.get());
+  if (accepted)
+    accepted =
+        StartRules::check(*type_.arguments, arguments.get(), environment_.options.stability_min);
+  if (accepted) accepted = co_await build_instance(std::move(arguments));
+  if (Result<> met = preparation.review_copy(global_id); accepted) accepted = std::move(met);
+  // Users of a receiver needn't be copied too, since an update doesn't replace it.
+  if (running_exports && !provides_values(type_)) set_exports(std::move(running_exports));
+  co_return outcome_of(running_arguments ? "updating" : "building", accepted);
+}
+
+Task<> ComponentNode::build_copy(Environment* copies) const {
+  Arguments arguments;
   {
     std::lock_guard lock(mutex_);
-    running = arguments_;
+    arguments = arguments_;
   }
-  if (!listens_differently(type_, running.get(), arguments.get())) co_return Outcome();
-  // Structs of arguments can't be copied, so the block is decoded once more.
-  const auto moved = decode(*type_.arguments, context.block->body, context.evaluation());
-  if (!moved) co_return std::unexpected(Failure::decoding(moved.error()));
-  copy_outputs(type_, running.get(), moved->get());
-  tentative.add_move(
-      join_path(module_id_, id()),
-      [self = std::static_pointer_cast<ComponentNode>(shared_from_this()), instance,
-       with_old_outputs = *moved] { return self->update(instance, with_old_outputs); });
-  co_return Outcome();
+  if (arguments == nullptr) co_return;
+  const auto copy = std::make_shared<ComponentNode>(*copies, type_, label(), module_id_,
+                                                    std::weak_ptr<NodeOwner>());
+  (void)co_await copy->build_instance(std::move(arguments));
 }
 
 Task<Result<>> ComponentNode::apply_to(Instance* instance, Arguments arguments) {
   Component* const component = instance->component.get();
-  has_postponed_loss_ = false;
+  if (!is_running_) return apply(component, std::move(arguments));
   // A running component may be in the middle of something on its strand.
-  Result<> applied = is_running_
-                         ? co_await boost::asio::co_spawn(strand_, apply(component, arguments),
-                                                          boost::asio::use_awaitable)
-                         : co_await apply(component, arguments);
-  auto* const start_failures = environment_.options.services.find<StartFailures>();
-  if (start_failures == nullptr) co_return applied;
-  Result<> started = start_failures->take(join_path(module_id_, id()));
-  co_return applied&& environment_.tentative.is_judging() ? std::move(started) : std::move(applied);
+  return boost::asio::co_spawn(strand_, apply(component, std::move(arguments)),
+                               boost::asio::use_awaitable);
 }
 
-// A port that is in use may become free in the same load, so only the whole rehearsal can tell.
-Outcome ComponentNode::failure_or_port_wish(std::string_view doing, const Error& error) {
-  Failure failure =
-      Failure::whole(fmt::format("{} component: {}", doing, hide_url_secrets(error.message())));
-  failure.may_pass = true;
-  TentativeLoad& tentative = environment_.tentative;
-  const std::optional<int> port = port_in_use(error.message());
-  if (!port || !tentative.is_judging() || !tentative.is_rehearsing())
-    return std::unexpected(std::move(failure));
-  tentative.add_port_wish({shared_from_this(), *port,
-                           fmt::format("{}: {}", join_path(module_id_, id()), failure.message)});
-  return {};
-}
-
-Task<Outcome> ComponentNode::build(Arguments arguments) {
+Task<Result<>> ComponentNode::build_instance(Arguments arguments) {
   health_.forget_report();
   auto instance = std::make_shared<Instance>();
   instance->component = type_.create(make_options(*instance));
-  const auto built = co_await apply_to(instance.get(), arguments);
-  if (!built) co_return failure_or_port_wish("building", built.error());
+  CO_TRY(co_await apply_to(instance.get(), arguments));
   {
     std::lock_guard lock(mutex_);
-    instance_ = std::move(instance);
+    instance_.swap(instance);
     arguments_ = std::move(arguments);
   }
   // Others may be waiting, even if it hasn't exported anything yet.
   if (type_.exports != nullptr) notify_changed();
-  co_return Outcome();
+  co_return Result<>();
 }
 
 Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Arguments arguments) {
   const Result<> updated = co_await apply_to(instance.get(), arguments);
   std::lock_guard lock(mutex_);
   update_failed_ = !updated;
-  if (!updated) co_return failure_or_port_wish("updating", updated.error());
+  if (!updated) co_return outcome_of("updating", updated);
   arguments_ = std::move(arguments);
   co_return Outcome();
 }
@@ -302,14 +293,6 @@ void ComponentNode::set_health(HealthState state, std::string message) {
 
 void ComponentNode::set_outage(std::string message) {
   health_.report_outage(hide_url_secrets(std::move(message)), environment_.options.clock.wall());
-}
-
-bool ComponentNode::postpones_loss() {
-  const bool is_postponed = environment_.tentative.postpone_update(
-      join_path(module_id_, id()),
-      [self = shared_from_this()] { return evaluate_in_module(self); });
-  if (is_postponed) has_postponed_loss_ = true;
-  return is_postponed;
 }
 
 void ComponentNode::describe(ComponentInfo& info, syntax::Body written) const {

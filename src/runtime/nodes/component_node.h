@@ -22,6 +22,8 @@ class ComponentNode final : public Node, private SingletonHost {
   const ComponentType& type() const { return type_; }
   // Nothing before it has been built.
   std::optional<ComponentValues> values() const;
+  // Builds a component with the present arguments among the copies, and destroys it.
+  Task<> build_copy(Environment* copies) const;
 
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
@@ -53,11 +55,9 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
-  Task<Outcome> rehearse(std::shared_ptr<Instance> instance, Arguments arguments,
-                         BlockContext context);
+  Task<Outcome> prepare(Arguments arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
-  Outcome failure_or_port_wish(std::string_view doing, const Error& error);
-  Task<Outcome> build(Arguments arguments);
+  Task<Result<>> build_instance(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);
   Logger make_logger() const;
   Options make_options(Instance& instance);
@@ -65,7 +65,6 @@ class ComponentNode final : public Node, private SingletonHost {
   void set_exports(std::shared_ptr<const void> exports) override;
   void set_health(HealthState state, std::string message) override;
   void set_outage(std::string message) override;
-  bool postpones_loss() override;
   bool is_singleton() const override { return is_singleton_; }
 
   Environment& environment_;
@@ -75,7 +74,6 @@ class ComponentNode final : public Node, private SingletonHost {
   NodeHealth health_;
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> is_singleton_ = false;
-  std::atomic<bool> has_postponed_loss_ = false;  // So the last update is incomplete.
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<Instance> instance_;

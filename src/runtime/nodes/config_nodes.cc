@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "runtime/graph/blocks.h"
+#include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
 #include "schema/warnings.h"
@@ -114,9 +115,9 @@ Task<Outcome> LoggingNode::evaluate(BlockContext context) {
     co_return failed(
         "could not update logger: failed to open Windows Event Log: windows event "
         "log not supported on this platform");
+  if (is_copy_) co_return Outcome();
   if (own_logs_ == nullptr && !block.write_to.empty())
     co_return failed("there is nothing to hand the program's log on");
-  if (tentative_.is_rehearsing()) co_return Outcome();
   if (own_logs_ != nullptr) own_logs_->set_receivers(block.write_to);
   sink_->configure(block.level.value, block.format.value);
   co_return Outcome();
@@ -131,20 +132,36 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
   }
   auto decoded = decode_or_default(*schema, context);
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
-  if (arguments_ != nullptr && equal(*schema, arguments_.get(), decoded->get()))
+  if (preparation_ != nullptr) {
+    preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));
     co_return Outcome();
-  if (tentative_.is_rehearsing()) co_return Outcome();
-  const std::shared_ptr<const void> arguments = *std::move(decoded);
-  if (context.block != nullptr)
+  }
+  if (context.block != nullptr && context.occasion == Occasion::load)
     log_warnings(*schema, context.block->body, context.file->name(), *context.scope, logger_);
-  // A failed attempt may have left a partial state, which only another one can repair.
-  arguments_.reset();
+  co_return co_await configure(*std::move(decoded));
+}
+
+std::shared_ptr<const void> ServiceNode::arguments() const {
+  const MutexLock lock(mutex_);
+  return arguments_;
+}
+
+Task<Outcome> ServiceNode::configure(std::shared_ptr<const void> arguments) {
+  const auto hold = co_await configuring_.lock(AsyncLock::Mode::exclusive);
+  {
+    const MutexLock lock(mutex_);
+    if (arguments_ != nullptr && equal(*service_.arguments(), arguments_.get(), arguments.get()))
+      co_return Outcome();
+    // A failed attempt may have left a partial state, which only another one can repair.
+    arguments_.reset();
+  }
   if (const auto configured = co_await service_.configure(arguments); !configured) {
     Failure failure = Failure::whole("updating service: " + configured.error().message());
     failure.may_pass = true;
     co_return std::unexpected(std::move(failure));
   }
-  arguments_ = arguments;
+  const MutexLock lock(mutex_);
+  arguments_ = std::move(arguments);
   co_return Outcome();
 }
 

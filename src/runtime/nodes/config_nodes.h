@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/async_lock.h"
 #include "runtime/environment.h"
 #include "runtime/nodes/value_nodes.h"
 #include "services/own_logs.h"
@@ -18,13 +19,13 @@ class LoggingNode final : public PassiveNode {
       : PassiveNode(environment, "logging", "", std::move(owner)),
         sink_(environment.options.log_sink),
         own_logs_(environment.options.services.find<OwnLogs>()),
-        tentative_(environment.tentative) {}
+        is_copy_(environment.preparation != nullptr) {}
   Task<Outcome> evaluate(BlockContext context) override;
 
  private:
   std::shared_ptr<LogSink> sink_;
   OwnLogs* own_logs_;  // Null where the program runs without.
-  const TentativeLoad& tentative_;
+  const bool is_copy_;
 };
 
 // tracing { sampling_fraction = 0.1  write_to = [...] }
@@ -32,14 +33,12 @@ class TracingNode final : public PassiveNode {
  public:
   TracingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)
       : PassiveNode(environment, "tracing", "", std::move(owner)),
-        tracer_(environment.options.services.find<Tracer>()),
-        tentative_(environment.tentative) {}
+        tracer_(environment.options.services.find<Tracer>()) {}
   Task<Outcome> evaluate(BlockContext context) override;
   Task<> close() override;
 
  private:
   Tracer* tracer_;  // Null where the program runs without.
-  const TentativeLoad& tentative_;
 };
 
 // The block of a service, such as http.
@@ -51,16 +50,22 @@ class ServiceNode final : public Node {
         service_(service),
         logger_(Logger(environment.options.log_sink)
                     .with({{"service", std::string(service.block_name())}})),
-        tentative_(environment.tentative) {}
+        preparation_(environment.preparation) {}
   AnyExecutor strand() const override { return executor_.any(); }
   Task<Outcome> evaluate(BlockContext context) override;
+  // Does nothing if the service has these arguments.
+  Task<Outcome> configure(std::shared_ptr<const void> arguments);
+  // Null unless the last ones were applied.
+  std::shared_ptr<const void> arguments() const;
 
  private:
   Executor& executor_;
   ConfiguredService& service_;
   const Logger logger_;
-  const TentativeLoad& tentative_;
-  std::shared_ptr<const void> arguments_;  // The last ones applied.
+  Preparation* const preparation_;
+  AsyncLock configuring_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const void> arguments_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

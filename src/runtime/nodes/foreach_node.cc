@@ -78,7 +78,6 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   Modules previous;
   {
     std::lock_guard lock(mutex_);
-    children_.merge(set_aside_);
     previous = children_;
   }
 
@@ -126,7 +125,8 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   bool is_running = false;
   {
     std::lock_guard lock(mutex_);
-    set_aside_or_remove(next, removed);
+    for (const auto& [name, module] : children_)
+      if (!next.contains(name)) removed.push_back(module);
     children_ = std::move(next);
     arguments_ = std::move(arguments);
     is_running = is_running_ && !is_stopping_;
@@ -139,32 +139,6 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
                      environment_.options.clock.wall());
   }
   co_return outcome;
-}
-
-// Handles the children that `next` lacks. The caller holds the mutex.
-void ForeachNode::set_aside_or_remove(const Modules& next,
-                                      std::vector<std::shared_ptr<Module>>& removed) {
-  const bool is_postponed = environment_.tentative.postpone_stop(
-      [self = std::static_pointer_cast<ForeachNode>(shared_from_this())] {
-        return stop_set_aside(self);
-      });
-  for (const auto& [name, module] : children_) {
-    if (next.contains(name)) continue;
-    if (is_postponed)
-      set_aside_.emplace(name, module);
-    else
-      removed.push_back(module);
-  }
-}
-
-Task<> ForeachNode::stop_set_aside(std::shared_ptr<ForeachNode> self) {
-  std::vector<std::shared_ptr<Module>> removed;
-  {
-    std::lock_guard lock(self->mutex_);
-    for (const auto& [name, module] : self->set_aside_) removed.push_back(module);
-    self->set_aside_.clear();
-  }
-  co_await stop_all(&self->environment_.options.executor, std::move(removed));
 }
 
 Task<> ForeachNode::stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules) {

@@ -47,8 +47,6 @@ class ForeachNode final : public Node {
 
   Task<Outcome> load_children(BlockContext context, const syntax::BlockStatement* block,
                               std::shared_ptr<const ForeachArguments> arguments);
-  void set_aside_or_remove(const Modules& next, std::vector<std::shared_ptr<Module>>& removed);
-  static Task<> stop_set_aside(std::shared_ptr<ForeachNode> self);
   static Task<> stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules);
 
   Environment& environment_;
@@ -58,7 +56,6 @@ class ForeachNode final : public Node {
 
   mutable std::mutex mutex_;  // Guards everything below.
   Modules children_;          // The key is the name that distinguishes the children: "foreach_a_1".
-  Modules set_aside_;         // A tentative load has removed them, and they go on meanwhile.
   bool is_running_ = false;
   bool is_stopping_ = false;
   std::shared_ptr<const ForeachArguments> arguments_;

@@ -20,10 +20,4 @@ void Node::notify_changed() {
   if (const auto owner = owner_.lock()) owner->node_changed(*this);
 }
 
-Task<Outcome> Node::evaluate_in_module(NodePointer self) {
-  const auto owner = self->owner_.lock();
-  if (owner == nullptr) co_return Outcome();
-  co_return co_await owner->evaluate_alone(std::move(self));
-}
-
 }  // namespace alloy::runtime

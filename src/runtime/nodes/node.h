@@ -33,8 +33,6 @@ class NodeOwner {
   virtual ~NodeOwner() = default;
   // Called when the node's value, or the components that can be declared with it, have changed.
   virtual void node_changed(Node& node) = 0;
-  // Evaluates the node while no other one of the module is evaluated.
-  virtual Task<Outcome> evaluate_alone(NodePointer node) = 0;
 };
 
 // The context of an evaluation.
@@ -151,12 +149,11 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
 
   NodeSchedule schedule;
+  std::atomic<bool> has_failed = false;  // In its last evaluation.
 
  protected:
   // Tells the module that value() or the declares behind it have changed.
   void notify_changed();
-  // Has the module evaluate the node once more, and waits for that.
-  static Task<Outcome> evaluate_in_module(NodePointer self);
 
  private:
   const Kind kind_;

@@ -1,120 +1,158 @@
 #include "runtime/reload/load_or_keep.h"
 
+#include <filesystem>
+#include <ranges>
+
 #include "runtime/component_roles.h"
+#include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/nodes/config_nodes.h"
+#include "runtime/reload/copy_services.h"
+#include "runtime/reload/preparation.h"
 
 namespace alloy::runtime {
 namespace {
 
 using Loaded = std::expected<void, ModuleFailure>;
 
-// Adds the ports that the components listen on, according to the arguments that they have applied.
-void add_ports_of(const Module& module, std::set<int>& ports) {
-  const StructurePointer structure = module.structure();
-  if (structure == nullptr) return;
-  for (const Member& member : structure->members) {
-    if (member.node->is_switched_off()) continue;
-    for (const auto& inner : member.node->modules()) add_ports_of(*inner, ports);
-    const auto* component = dynamic_cast<const ComponentNode*>(member.node.get());
-    if (component == nullptr || takes_telemetry(component->type())) continue;
-    if (const auto values = component->values())
-      add_ports(component->type(), values->arguments, ports);
-  }
-}
-
-std::unexpected<ModuleFailure> refused(std::string message) {
+std::unexpected<ModuleFailure> refused(std::string_view id, std::string_view message) {
   ModuleFailure failure{.may_pass = true};
-  failure.diagnostics.add_error({}, std::move(message));
+  failure.diagnostics.add_error({}, fmt::format("{}: {}", id, message));
   return std::unexpected(std::move(failure));
 }
 
-Task<Loaded> make_updates(TentativeLoad::Updates updates) {
-  for (const auto& [id, update] : updates) {
-    if (const Outcome updated = co_await update(); !updated)
-      co_return refused(fmt::format("{}: {}", id, updated.error().message));
+// The copies run on a thread of their own, with a silent log and a folder that is deleted.
+ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
+                                     const Services& services, ModuleLock* new_lock) {
+  return {.id = running.id,
+          .components = running.components,
+          .components_left_out = running.components_left_out,
+          .executor = executor,
+          .clock = running.clock,
+          .log_sink = std::make_shared<LogSink>([](std::string_view) {}),
+          .services = services,
+          .configured_services = running.configured_services,
+          .services_elsewhere = running.services_elsewhere,
+          .storage_path = fmt::format("{}/preparing{}{}", running.storage_path,
+                                      running.id.empty() ? "" : "-", running.id),
+          .stability_min = running.stability_min,
+          .community_enabled = running.community_enabled,
+          .module_lock = new_lock != nullptr ? new_lock : running.module_lock,
+          .stop = running.stop};
+}
+
+// A running component has those ports that a copy with its arguments finds in use.
+Task<std::set<std::string>> ports_of(Environment* copies, std::string id) {
+  std::set<std::string> ports;
+  Preparation& preparation = *copies->preparation;
+  const auto* component = preparation.find_running<ComponentNode>(id);
+  if (component == nullptr || preparation.unchanged.contains(id) || !may_listen(component->type()))
+    co_return ports;
+  co_await component->build_copy(copies);
+  for (auto& bind : preparation.ports.take()) ports.insert(std::move(bind.port));
+  co_return ports;
+}
+
+// Each port that is in use must be with its new user already, or with a component that is changed
+// or removed. Adds the latter to `yielding`.
+Task<Loaded> settle_ports(Environment* copies, std::set<std::string>* yielding) {
+  const Preparation& preparation = *copies->preparation;
+  std::map<std::string, const Preparation::PortWish*> open;
+  for (const Preparation::PortWish& wish : preparation.port_wishes) {
+    if (!open.emplace(wish.bind.port, &wish).second)
+      co_return refused(wish.component, wish.bind.error.message());
+  }
+  for (const std::string& id : preparation.running | std::views::keys) {
+    if (open.empty()) break;
+    for (const std::string& port : co_await ports_of(copies, id)) {
+      const auto wish = open.extract(port);
+      if (wish && wish.mapped()->component != id) yielding->insert(id);
+    }
+  }
+  if (open.empty()) co_return Loaded();
+  const Preparation::PortWish& wish = *open.begin()->second;
+  co_return refused(wish.component, wish.bind.error.message());
+}
+
+// It runs on the executor of the copies, so that everything of them ends there.
+Task<Loaded> prepare(Environment* copies, ModuleContent next, std::set<std::string>* yielding) {
+  const std::string& id = copies->options.id;
+  std::error_code ignored;
+  std::filesystem::remove_all(copies->options.storage_path, ignored);
+  auto graph = Module::create(
+      *copies, {.id = id, .kind = id.empty() ? ModuleKind::root : ModuleKind::isolated});
+  Loaded prepared = co_await graph->load(std::move(next));
+  co_await graph->stop();
+  graph.reset();
+  if (prepared) prepared = co_await settle_ports(copies, yielding);
+  std::filesystem::remove_all(copies->options.storage_path, ignored);
+  co_return prepared;
+}
+
+// A service can't be copied. But no telemetry passes through it, so it can be put back.
+Task<Loaded> configure_services(const ControllerOptions* options, const Preparation* preparation) {
+  std::vector<std::pair<ServiceNode*, std::shared_ptr<const void>>> former;
+  for (const ConfiguredService* service : options->configured_services) {
+    const std::string name(service->block_name());
+    const auto arguments = preparation->service_arguments.find(name);
+    auto* const node = preparation->find_running<ServiceNode>(join_path(options->id, name));
+    if (node == nullptr || arguments == preparation->service_arguments.end()) continue;
+    former.emplace_back(node, node->arguments());
+    const Outcome configured = co_await node->configure(arguments->second);
+    if (configured) continue;
+    for (const auto& [each, its_arguments] : former | std::views::reverse)
+      if (its_arguments != nullptr) (void)co_await each->configure(its_arguments);
+    co_return refused(name, configured.error().message);
   }
   co_return Loaded();
 }
 
-// The new configuration stays by now, so a failure doesn't hold up the other updates.
-Task<Loaded> make_postponed(TentativeLoad::Updates updates) {
-  Loaded all;
-  for (const auto& [id, update] : updates) {
-    if (const Outcome updated = co_await update(); !updated && all)
-      all = refused(fmt::format("{}: {}", id, updated.error().message));
-  }
-  co_return all;
-}
-
-// Does steps 1 to 3.
-Task<Loaded> try_next(Module* root, TentativeLoad* load, ModuleContent next) {
-  std::set<int> ports_before;
-  add_ports_of(*root, ports_before);
-  load->enter(TentativeLoad::Phase::rehearsing);
-  if (Loaded rehearsed = co_await root->load(next); !rehearsed) co_return rehearsed;
-  if (Loaded moved = co_await make_updates(load->take_moves()); !moved) co_return moved;
-  std::set<int> ports_after;
-  add_ports_of(*root, ports_after);
-  std::set<int> granted;
-  for (const TentativeLoad::PortWish& wish : load->port_wishes()) {
-    const bool gets_free = ports_before.contains(wish.port) && !ports_after.contains(wish.port);
-    if (!gets_free || !granted.insert(wish.port).second) co_return refused(wish.message);
-  }
-  load->enter(TentativeLoad::Phase::applying);
-  co_return co_await root->load(std::move(next));
-}
-
-// A listener that has moved closes its old port on another thread, a moment after its update.
-Task<Loaded> load_when_ports_are_free(Module* root, ModuleContent content) {
-  constexpr Duration pause_max = 3s;
-  const auto is_about_port = [](const syntax::Diagnostic& error) {
-    return port_in_use(error.message).has_value();
-  };
-  for (Duration pause = 10ms;; pause *= 2) {
-    Loaded loaded = co_await root->load(content);
-    if (loaded || pause > pause_max ||
-        std::ranges::none_of(loaded.error().diagnostics, is_about_port))
-      co_return loaded;
-    co_await sleep_for(pause, {});
-  }
-}
-
-// Returns what has failed.
-Task<syntax::Diagnostics> restore(Module* root, TentativeLoad* load, ModuleContent former) {
-  // An import then offers its last good content, whatever has become of its file.
-  former.occasion = Occasion::change;
-  load->begin_restoring();
-  (void)co_await root->load(former);
-  load->enter(TentativeLoad::Phase::applying);
-  Loaded restored = co_await load_when_ports_are_free(root, std::move(former));
-  co_return restored ? syntax::Diagnostics() : std::move(restored).error().diagnostics;
-}
-
-Task<> take_steps(std::vector<TentativeLoad::Step> steps) {
-  for (const TentativeLoad::Step& step : steps) co_await step();
+std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
+  std::set<std::string> ids;
+  for (const auto& [id, running] : nodes)
+    if (running.member.node->has_failed && running.member.node->modules().empty()) ids.insert(id);
+  return ids;
 }
 
 }  // namespace
 
-Task<std::expected<void, Refusal>> load_or_keep(Module* root, TentativeLoad* load,
-                                                ModuleContent next,
-                                                std::function<ModuleContent()> former) {
-  Loaded loaded = co_await try_next(root, load, next);
-  const bool is_refused = !loaded;
-  // A failure that nothing depends on, such as that of an unused import, also ends the applying.
-  const bool is_incomplete = load->is_rehearsing() || !load->port_wishes().empty();
-  syntax::Diagnostics of_former;
-  if (is_refused) of_former = co_await restore(root, load, former());
-  TentativeLoad::Rest rest = load->finish();
-  if (!is_refused) loaded = co_await make_postponed(std::move(rest.updates));
-  co_await take_steps(std::move(rest.stops));
-  if (!is_refused && is_incomplete)
-    loaded = co_await load_when_ports_are_free(root, std::move(next));
-  co_await take_steps(std::move(rest.starts));
+Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root,
+                                                    ModuleContent next, ModuleLock* new_lock) {
+  const ControllerOptions& options = environment_.options;
+  if (executor_ == nullptr) {
+    auto made = Executor::create(1, 1);
+    if (!made)
+      co_return std::unexpected(Refusal{refused("preparing", made.error().message()).error()});
+    executor_ = *std::move(made);
+  }
+  std::set<std::string> failed_before;
+  {
+    CopyServices services(options.services, options.storage_path);
+    Preparation preparation{.running = nodes_of(root),
+                            .rehearsal = services.rehearsal(),
+                            .ports = net::PortRehearsal::add_to(executor_->any()),
+                            .has_new_lock = new_lock != nullptr};
+    Environment copies(options_for_copies(options, *executor_, services.services(), new_lock));
+    copies.preparation = &preparation;
+    std::set<std::string> yielding;
+    Loaded prepared = co_await boost::asio::co_spawn(
+        executor_->strand(), prepare(&copies, next, &yielding), boost::asio::use_awaitable);
+    if (prepared) prepared = co_await configure_services(&options, &preparation);
+    if (!prepared) co_return std::unexpected(Refusal{std::move(prepared).error()});
+
+    failed_before = failed_ids_of(preparation.running);
+    for (const std::string& id : yielding) {
+      const RunningNode& holder = preparation.running.at(id);
+      co_await holder.module->stop_for_rebuilding(holder.member.node);
+    }
+  }
+  if (new_lock != nullptr) options.module_lock->enforce(new_lock->entries(), options.lock_file);
+  Loaded loaded = co_await root->load(std::move(next));
   if (loaded) co_return std::expected<void, Refusal>();
-  co_return std::unexpected(Refusal{.failure = std::move(loaded).error(),
-                                    .is_former_kept = is_refused,
-                                    .of_former = std::move(of_former)});
+  const std::set<std::string> failed_now = failed_ids_of(nodes_of(root));
+  if (!failed_now.empty() && std::ranges::includes(failed_before, failed_now))
+    co_return std::expected<void, Refusal>();
+  co_return std::unexpected(Refusal{std::move(loaded).error(), /*is_former_kept=*/false});
 }
 
 }  // namespace alloy::runtime

@@ -25,10 +25,7 @@ TEST_CASE("a refused load neither updates a sink nor stops what it has removed")
   const std::string hash = program.controller().hash();
   CHECK(program.load("test.sink \"s\" { value = 2 }\ntest.value \"new\" { }" + refusing_component)
             .contains("told to fail"));
-  CHECK(program.journal.count("update test.sink.s") == 0);
-  CHECK(program.journal.count("destroy test.value.old") == 0);
-  CHECK(program.journal.count("start test.value.new") == 0);
-  CHECK(program.eventually([&] { return program.journal.count("destroy test.value.new") == 1; }));
+  CHECK(program.journal.take().empty());
   CHECK(program.controller().has_component("test.value.old"));
   CHECK(!program.controller().has_component("test.value.new"));
   CHECK(program.controller().hash() == hash);
@@ -38,7 +35,7 @@ TEST_CASE("a refused load neither updates a sink nor stops what it has removed")
   CHECK(program.journal.count("stop test.value.old") == 1);
 }
 
-TEST_CASE("updates end at the first one that fails, and those before it are taken back") {
+TEST_CASE("no component gets the arguments or the exports of a refused load") {
   KeepingProgram program;
   const auto text = [](int value, bool fails) {
     return fmt::format(
@@ -50,10 +47,21 @@ TEST_CASE("updates end at the first one that fails, and those before it are take
   program.start(text(1, false), "test.value.v");
   const std::string arguments = program.info("test.sink.a").arguments;
   CHECK(program.load(text(2, true)).contains("told to fail"));
-  CHECK(program.journal.count("update test.sink.a") == 2);
-  CHECK(program.journal.count("update test.sink.c") == 0);
+  CHECK(program.journal.take().empty());
   CHECK(program.info("test.sink.a").arguments == arguments);
   CHECK(program.controller().unhealthy_components().empty());
+}
+
+TEST_CASE("a copy's users are tried with what it exports") {
+  KeepingProgram program;
+  const auto text = [](bool fails) {
+    return fmt::format(
+        "test.value \"v\" {{ value = {} }}\ntest.sink \"s\" {{ fail = test.value.v.value }}",
+        fails);
+  };
+  program.start(text(false), "test.value.v");
+  CHECK(program.load(text(true)).contains("told to fail"));
+  CHECK(program.journal.take().empty());
 }
 
 TEST_CASE("a refused load leaves modules, items of a foreach and switches as they were") {

@@ -102,7 +102,8 @@ class SinkComponent final : public ComponentWith<ValueArguments> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(ValueArguments arguments) override {
-    options().services.get<Journal>().add("update " + options().global_id());
+    if (auto* journal = options().services.find<Journal>())
+      journal->add("update " + options().global_id());
     if (arguments.fail) return fail("told to fail");
     return {};
   }

@@ -3,7 +3,6 @@
 
 #include "component/component.h"
 #include "component/singleton_host.h"
-#include "component/tentative_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/sharing.h"
 #include "components/prometheus/aggregate/state_file.h"
@@ -70,8 +69,6 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
     CO_TRY(Rule rule, Rule::create(written));
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
-  // The totals of a rule that is gone end with the next sample of their series.
-  if (is_restored_ && postpones_loss(options().host)) co_return Result<>();
   warn_of_hidden_rules(arguments.rules);
   aggregator_->configure(std::move(rules), arguments);
   mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "component/rehearsal.h"
 #include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/writer_input.h"
 
@@ -76,10 +77,11 @@ class EndpointSet {
   using Outbox = typename Endpoint::Outbox;
   using Endpoints = std::vector<std::unique_ptr<Endpoint>>;
 
-  // The owner and the input outlive the set, which closes the input when it ends.
+  // The owner, the input and the options outlive the set, which closes the input when it ends.
   EndpointSet(EndpointSetOwner<Endpoint>& owner, typename Endpoint::Input& input,
               const Options& component, AnyExecutor executor, queue::FinishBatch finish)
       : owner_(owner),
+        component_(component),
         input_(input),
         outboxes_(input.outboxes()),
         place_{.component = component.data_path, .inner = "queue"},
@@ -99,6 +101,7 @@ class EndpointSet {
 
   // These are the endpoints from now on.
   Result<> update(std::vector<Plan> plans) {
+    TRY(Rehearsal::check_folder_of_original(component_, place_.inner));
     const bool is_first = store() == nullptr;
     TRY(queue_.open(place_));
     std::vector<DurableQueue::Output> outputs;
@@ -110,7 +113,6 @@ class EndpointSet {
       // Endpoints that work aren't given up for a queue in memory. At first, that is all there is.
       if (!is_first) TRY(store()->prepare(outputs.back().encoding));
     }
-    if (queue_.postpones(outputs)) return {};
     outboxes_.change([&](const auto& present) { return replace(present, outputs, plans); });
     for (const auto& endpoint : endpoints_) {
       owner_.observe(*endpoint);
@@ -209,6 +211,7 @@ class EndpointSet {
   static constexpr Duration tidy_interval = 5s;
 
   EndpointSetOwner<Endpoint>& owner_;
+  const Options& component_;
   typename Endpoint::Input& input_;
   OutboxList<Outbox>& outboxes_;
   const QueuePlace place_;

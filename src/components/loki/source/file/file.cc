@@ -4,7 +4,6 @@
 #include "base/backoff.h"
 #include "base/system/private_storage.h"
 #include "component/component.h"
-#include "component/tentative_host.h"
 #include "components/loki/source/file/arguments.h"
 #include "components/loki/source/file/metrics.h"
 #include "components/shared/file_tail/file_health.h"
@@ -86,8 +85,6 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
 
 Task<Result<>> SourceFile::update(Arguments arguments) {
   if (targets_ == nullptr) CO_TRY(co_await start(arguments.legacy_positions_file));
-  // A file that is no target any more may be rotated away unread.
-  if (given_ != nullptr && postpones_loss(options().host)) co_return Result<>();
   if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);
   auto search = arguments.search();

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "component/component.h"
-#include "component/start_failures.h"
+#include "component/rehearsal.h"
 #include "component/start_rules.h"
 #include "components/loki/source/syslog/arguments.h"
 #include "components/loki/source/syslog/listener.h"
@@ -78,7 +78,7 @@ class Syslog final : public ComponentWith<Arguments> {
   using Port = Listener<incoming::LineServer, Listening>;
   using Ports = std::vector<std::unique_ptr<Port>>;
 
-  void try_new_ports();
+  void try_ports();
   Task<> reconcile();
   Ports choose_ports(const std::vector<Listening>& wanted);
   Result<std::unique_ptr<incoming::LineServer>> open(const Listening& listening);
@@ -93,7 +93,8 @@ class Syslog final : public ComponentWith<Arguments> {
   std::string problem_;  // Why a listener is missing.
   Ports ports_;
   std::vector<Listening> wanted_;  // What each port is for, also if it couldn't move there yet.
-  mutable std::mutex mutex_;       // Guards what follows.
+  std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only a copy has these.
+  mutable std::mutex mutex_;                                  // Guards what follows.
   DebugInfo shown_;
 };
 
@@ -101,24 +102,17 @@ Result<> Syslog::update(Arguments arguments) {
   TRY(check_stability(arguments, options().stability_min));
   forwarder_->set_receivers(arguments.forward_to);
   arguments_ = std::move(arguments);
-  if (options().services.find<StartFailures>() != nullptr) try_new_ports();
+  if (Rehearsal::includes(options())) try_ports();
   changed_.notify();
   return {};
 }
 
 // The ports are opened by run(), which is too late for a load that wants to know of failures.
-void Syslog::try_new_ports() {
-  const auto port_of = [](std::string_view address) {
-    return address.substr(address.rfind(':') + 1);
-  };
+void Syslog::try_ports() {
   for (const ListenerArguments& listener : arguments_.listeners) {
-    const auto opened = open({listener.address, listener, arguments_.relabel_rules});
-    if (opened) continue;
-    const bool is_own = std::ranges::any_of(wanted_, [&](const Listening& present) {
-      return port_of(present.endpoint) == port_of(listener.address);
-    });
-    if (!is_own || !net::is_address_in_use(opened.error()))
-      StartFailures::note(options(), opened.error());
+    auto opened = open({listener.address, listener, arguments_.relabel_rules});
+    if (!opened) return Rehearsal::note_failure(options(), opened.error());
+    tried_.push_back(*std::move(opened));
   }
 }
 

@@ -1,4 +1,5 @@
 // otelcol.exporter.file writes telemetry to files.
+#include "component/rehearsal.h"
 #include "components/otelcol/exporter/file/telemetry_files.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
 
@@ -63,7 +64,9 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
   Result<> update(Arguments arguments) override {
     // As in Grafana Alloy, a file that can't be opened isn't a configuration error. run() reports
     // it and ends.
-    const auto opened = input_->files().configure(arguments);
+    // A copy would empty the file of the component that runs.
+    const auto opened =
+        Rehearsal::includes(options()) ? Result<>() : input_->files().configure(arguments);
     if (!opened && is_running_) return opened;
     arguments_ = std::move(arguments);
     set_exports({.input = input_});

@@ -6,7 +6,6 @@
 
 #include "base/system/private_storage.h"
 #include "component/start_rules.h"
-#include "component/tentative_host.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
 #include "components/shared/file_tail/file_health.h"
@@ -82,8 +81,6 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     CO_TRY(file_tail::TextEncoding::find(encoding));
     CO_TRY(records_->update(arguments));
     if (!events_) CO_TRY(co_await start(arguments.storage));
-    // A file that isn't included any more may be rotated away unread.
-    if (given_ != nullptr && postpones_loss(options().host)) co_return Result<>();
     forwarder_->set_output(arguments.output);
     arguments.encoding = std::move(encoding);
     given_ = std::make_shared<const Given>(std::move(arguments), std::move(search), piece_bytes);
@@ -115,7 +112,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
 
   Task<Result<>> start(const StorageHandlerPointer& storage) {
     const std::string folder =
-        storage ? storage->claim_folder("receiver_filelog_" + options().id, options().module_path)
+        storage ? storage->claim_folder("receiver_filelog_" + options().id, options())
                 : options().data_path;
     CO_TRY(events_, FileEvents::create());
     CO_TRY(co_await open(folder, plain_));

@@ -4,17 +4,19 @@
 
 #include <fmt/format.h>
 
+#include "component/rehearsal.h"
 #include "queue/record.h"
 
 namespace alloy::otelcol {
 
-std::string StorageHandler::claim_folder(std::string_view name,
-                                         std::string_view module_path) const {
+std::string StorageHandler::claim_folder(std::string_view name, const Options& user) const {
+  // A copy must not open the files of the component that runs.
+  if (Rehearsal::includes(user)) return fmt::format("{}/{}.d", user.data_path, name);
   const std::string former = fmt::format("{}/{}", folder_, name);
   // Components of two modules can have the same name.
-  const std::string own = module_path.empty()
-                              ? former + ".d"
-                              : fmt::format("{}-{:016x}.d", former, queue::checksum(module_path));
+  const std::string own = user.module_path.empty() ? former + ".d"
+                                                   : fmt::format("{}-{:016x}.d", former,
+                                                                 queue::checksum(user.module_path));
   std::error_code error;
   bool keeps_former = false;
   if (std::filesystem::is_directory(former, error) && !std::filesystem::exists(own, error)) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/mutex.h"
+#include "component/component.h"
 #include "values/capsule.h"
 
 namespace alloy::otelcol {
@@ -22,7 +23,7 @@ class StorageHandler {
   // Returns the path of the folder for a component, without creating it. `name` is that of the file
   // that Grafana Alloy has for it. The folder has another name, so that both programs can use one
   // volume. Earlier releases used `name` itself; such a folder is renamed.
-  std::string claim_folder(std::string_view name, std::string_view module_path) const;
+  std::string claim_folder(std::string_view name, const Options& user) const;
   // Returns the paths that claim_folder() has returned.
   std::set<std::string> claimed_folders() const;
 

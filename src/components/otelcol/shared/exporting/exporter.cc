@@ -23,8 +23,11 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type,
         .place = {options.data_path, fmt::format("queue/{}", otlp::name_of(signal))},
         .context = outgoing::QueueContext::of(options, executor_, outages_),
         .observer = metrics_,
-        .storage_name = fmt::format("exporter_{}_{}_{}", type, options.id, otlp::name_of(signal)),
-        .module_path = options.module_path});
+        .claim_folder = [options,
+                         name = fmt::format("exporter_{}_{}_{}", type, options.id,
+                                            otlp::name_of(signal))](const StorageHandler& storage) {
+          return storage.claim_folder(name, options);
+        }});
   }
 }
 

@@ -84,7 +84,6 @@ void SignalQueue::configure(Settings settings) {
   const MutexLock lock(mutex_);
   if (context_.stored != nullptr) destinations_version_ = context_.stored->destinations_version();
   const auto outputs = outputs_of(settings);
-  if (queue_.postpones(outputs)) return;
   const bool has_new_destination = settings.destination != settings_.destination;
   // An open batch is for the former destination of an exporter, and is lost without any output.
   if (batcher_ &&
@@ -101,7 +100,7 @@ void SignalQueue::configure(Settings settings) {
 void SignalQueue::open_place(const Settings& settings) {
   outgoing::QueuePlace place = options_.place;
   if (const StorageHandlerPointer& storage = settings.queue.storage)
-    place.stored = storage->claim_folder(options_.storage_name, options_.module_path);
+    place.stored = options_.claim_folder(*storage);
   if (const auto opened = queue_.open(place); !opened && context_.outages)
     context_.outages->broken(this, "can't open the sending queue: " + opened.error().message());
 }
@@ -112,10 +111,8 @@ void SignalQueue::follow_destinations() {
   const uint64_t version = context_.stored->destinations_version();
   if (version == destinations_version_) return;
   const MutexLock lock(mutex_);
-  if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store()) {
-    const auto outputs = outputs_of(settings_);
-    if (!queue_.postpones(outputs)) set_outputs(outputs);
-  }
+  if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store())
+    set_outputs(outputs_of(settings_));
   destinations_version_ = version;
 }
 

@@ -51,9 +51,8 @@ class SignalQueue final : private RecordResults {
     outgoing::QueuePlace place;  // Its folder is made when the first batch comes.
     outgoing::QueueContext context;
     SendingObserver& observer;
-    // For StorageHandler::claim_folder().
-    std::string storage_name = {};
-    std::string module_path = {};
+    // Returns its folder in the storage that the settings name.
+    std::function<std::string(const StorageHandler&)> claim_folder = nullptr;
   };
 
   explicit SignalQueue(Options options);

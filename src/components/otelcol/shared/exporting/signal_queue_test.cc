@@ -119,7 +119,9 @@ class QueueFixture {
                              .place = {folder.path, "logs"},
                              .context = {"exporter", clock, {}, executor.any()},
                              .observer = observer,
-                             .storage_name = "exporter"});
+                             .claim_folder = [](const StorageHandler& storage) {
+                               return storage.folder() + "/exporter.d";
+                             }});
     queue->configure(
         {.queue = {.batch = batch_, .storage = storage}, .retry = {}, .sender = backend});
     stop_ = StopSource();

@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "base/backoff.h"
-#include "component/tentative_host.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
 
 namespace alloy::otelcol {
@@ -27,8 +26,6 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
   Result<> update(Arguments arguments) final {
     TRY(check(arguments));
-    // A receiver forgets the positions of what it no longer fetches.
-    if (std::exchange(is_configured_, true) && postpones_loss(this->options().host)) return {};
     forwarder_.set_output(arguments.output);
     arguments.output = {};  // The previous receivers must not be kept alive.
     arguments_ = std::move(arguments);
@@ -91,7 +88,6 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
   Forwarder forwarder_;
   Arguments arguments_;
-  bool is_configured_ = false;
   Event changed_;
 };
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "component/start_failures.h"
+#include "component/rehearsal.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/otelcol/shared/receiving/receiver_servers.h"
 
@@ -38,7 +38,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
     if (listening || is_running_) co_return listening;
     // As in Grafana Alloy, a receiver that can't listen isn't a configuration error. run() reports
     // it and ends.
-    StartFailures::note(this->options(), listening.error());
+    Rehearsal::note_failure(this->options(), listening.error());
     problem_ = listening.error().message();
     unheard_ = std::move(arguments);
     co_return Result<>();

@@ -87,7 +87,7 @@ Task<Result<>> ObjectReader::prepare() {
 // The file is read in each term, because another leader may have shared the volume.
 Result<> ObjectReader::open_positions() {
   folder_ = arguments_.storage
-                ? arguments_.storage->claim_folder("receiver_" + options_.id, options_.module_path)
+                ? arguments_.storage->claim_folder("receiver_" + options_.id, options_)
                 : options_.data_path;
   TRY(positions_, PositionsFile::open(folder_ + "/positions.yml",
                                       options_.services.find<outgoing::StoredData>()));

@@ -35,11 +35,16 @@ TEST_CASE("a storage keeps clear of Grafana Alloy's files, and reports queues th
   REQUIRE(storage.update("directory = \"" + folder + "\""));
   // The handler is the only member of the exports.
   const auto handler = *storage.exports<otelcol::StorageHandlerPointer>();
-  CHECK(handler->claim_folder("exporter_theirs", "") == folder + "/exporter_theirs.d");
+  const auto claim = [&](std::string_view name, std::string module_path = "") {
+    Options user = storage.make_options();
+    user.module_path = std::move(module_path);
+    return handler->claim_folder(name, user);
+  };
+  CHECK(claim("exporter_theirs") == folder + "/exporter_theirs.d");
   CHECK(std::filesystem::is_regular_file(folder + "/exporter_theirs"));
-  CHECK(std::filesystem::is_directory(handler->claim_folder("exporter_ours", "")));
+  CHECK(std::filesystem::is_directory(claim("exporter_ours")));
   CHECK_FALSE(std::filesystem::exists(folder + "/exporter_ours"));
-  CHECK(handler->claim_folder("x", "one.module") != handler->claim_folder("x", "another.module"));
+  CHECK(claim("x", "one.module") != claim("x", "another.module"));
   storage.start();
   CHECK(storage.wait_until([&] {
     storage.clock().advance(1min);

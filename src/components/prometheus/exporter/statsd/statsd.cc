@@ -1,4 +1,5 @@
 // prometheus.exporter.statsd takes StatsD lines and exposes what they add up to as metrics.
+#include "component/rehearsal.h"
 #include "components/prometheus/exporter/statsd/listeners.h"
 #include "components/shared/exporter/exporter.h"
 #include "net/tls/tls_material.h"
@@ -111,11 +112,18 @@ class Statsd final : public ComponentWith<Arguments, ExporterExports> {
 
   ExporterServer server_;
   incoming::Admission admission_{options()};
+  std::vector<std::unique_ptr<Listener>> tried_;  // Only a copy has these.
   std::shared_ptr<Session> session_;
   alloy::Event changed_;
 };
 
 Result<> Statsd::update(Arguments arguments) {
+  // The ports are opened by run(), which is too late for a reload that wants to know of failures.
+  if (Rehearsal::includes(options())) {
+    Arguments with_ports = arguments;
+    with_ports.listen_unixgram.clear();
+    TRY(tried_, listen(with_ports, {}));
+  }
   if (arguments.listen_udp.empty() && arguments.listen_tcp.empty() &&
       arguments.listen_unixgram.empty())
     return fail("at least one of UDP/TCP/Unixgram listeners must be used");

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "component/tentative_host.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -56,7 +55,6 @@ QueueContext QueueContext::of(const alloy::Options& component, AnyExecutor execu
           .clock = component.clock,
           .logger = component.logger,
           .executor = std::move(executor),
-          .host = &component.host,
           .outages = outages ? std::move(outages) : Outages::of(component),
           .grace = component.services.find<GracePeriod>(),
           .memory = component.services.find<MemoryBudget>(),
@@ -180,14 +178,6 @@ void DurableQueue::keep_without_owner(const std::string& key) {
       {{"destination", describe_reader(key)},
        {"items", left.pending[0]},
        {"folder", place.component}});
-}
-
-bool DurableQueue::postpones(const std::vector<Output>& outputs) const {
-  const std::vector<NextOutput> next = next_outputs_of(outputs);
-  const bool loses_one = std::ranges::any_of(outlets(), [&](const Outlet& outlet) {
-    return std::ranges::count(next, outlet.key, &NextOutput::key) == 0;
-  });
-  return loses_one && context_.host != nullptr && postpones_loss(*context_.host);
 }
 
 std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,

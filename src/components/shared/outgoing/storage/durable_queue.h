@@ -33,7 +33,6 @@ struct QueueContext {
   Clock& clock;
   Logger logger;
   AnyExecutor executor;
-  ComponentHost* host = nullptr;
   std::shared_ptr<Outages> outages = nullptr;
   const GracePeriod* grace = nullptr;
   MemoryBudget* memory = nullptr;
@@ -78,9 +77,6 @@ class DurableQueue {
   // Null before that.
   const std::shared_ptr<QueueStore>& store() const { return store_; }
 
-  // Tells whether these outputs have to wait until a reload is decided, because a present one would
-  // end or lead elsewhere. The component is then updated again.
-  bool postpones(const std::vector<Output>& outputs) const;
   // Returns an outlet for each output. Its sender needs a destination before start_senders().
   std::vector<Outlet> set_outputs(const std::vector<Output>& outputs);
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "component/tentative_host.h"
 #include "components/shared/outgoing/storage/durable_queue.h"
 
 namespace alloy::outgoing {
@@ -83,11 +82,7 @@ Result<> DurableQueue::make_room(const Delivery* delivery, Source source) {
 }
 
 void DurableQueue::set_age_max(std::optional<Duration> age_max) {
-  MutexLock lock(mutex_);
-  const bool is_lower = age_max.value_or(Duration::max()) < age_max_.value_or(Duration::max());
-  lock.unlock();
-  if (is_lower && context_.host != nullptr && postpones_loss(*context_.host)) return;
-  lock.lock();
+  const MutexLock lock(mutex_);
   age_max_ = age_max;
 }
 

@@ -1,0 +1,36 @@
+#include "component/rehearsal.h"
+
+#include <cstdlib>
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+namespace alloy {
+
+void Rehearsal::note_failure(const Options& component, Error why) {
+  auto* const self = component.services.find<Rehearsal>();
+  if (self == nullptr) return;
+  const MutexLock lock(self->mutex_);
+  if (!self->failure_) self->failure_ = std::move(why);
+}
+
+Result<> Rehearsal::check_folder_of_original(const Options& component, std::string_view name) {
+  const auto* const self = component.services.find<Rehearsal>();
+  if (self == nullptr) return {};
+  const std::string folder =
+      fmt::format("{}/{}/{}", self->storage_path_, component.global_id(), name);
+  if (::access(folder.c_str(), F_OK) != 0) return {};
+  std::string trial = folder + "/XXXXXX";
+  if (::mkdtemp(trial.data()) == nullptr)
+    return std::unexpected(Error::from_errno("making a folder in " + folder));
+  ::rmdir(trial.c_str());
+  return {};
+}
+
+Result<> Rehearsal::take_failure() {
+  const MutexLock lock(mutex_);
+  if (!failure_) return {};
+  return std::unexpected(*std::exchange(failure_, std::nullopt));
+}
+
+}  // namespace alloy

@@ -1,0 +1,41 @@
+// With --config.on-failure=keep, a reload first builds a copy of each component that it changes. A
+// copy never runs, has a folder of its own, and takes no port. Only copies have this service.
+//
+// Most components needn't know of it. It is for those whose update() touches files outside their
+// folder, or accepts arguments that only fail later.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/mutex.h"
+#include "component/component.h"
+
+namespace alloy {
+
+// From any thread.
+class Rehearsal {
+ public:
+  // The running components have their folders below this path.
+  explicit Rehearsal(std::string storage_path) : storage_path_(std::move(storage_path)) {}
+
+  static bool includes(const Options& component) {
+    return component.services.find<Rehearsal>() != nullptr;
+  }
+  // Refuses the reload for a failure that update() doesn't return, because Grafana Alloy doesn't.
+  // It does nothing for a component that is no copy.
+  static void note_failure(const Options& component, Error why);
+  // Fails if the running component has this folder, but can't make new ones in it.
+  static Result<> check_folder_of_original(const Options& component, std::string_view name);
+
+  // Fails with what has been noted since the last call.
+  Result<> take_failure();
+
+ private:
+  const std::string storage_path_;
+  Mutex mutex_;
+  std::optional<Error> failure_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy

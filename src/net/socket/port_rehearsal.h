@@ -1,0 +1,58 @@
+// Finds out which ports somebody needs that are in use. On an executor that has this service, a
+// bind to such a port is noted, and gets a socket that nobody knows of in its place.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/asio/execution_context.hpp>
+
+#include "base/error.h"
+#include "base/mutex.h"
+#include "base/task.h"
+
+namespace alloy::net {
+
+// From any thread.
+class PortRehearsal final : public boost::asio::execution_context::service {
+ public:
+  struct RefusedBind {
+    std::string port;  // "tcp 4317". It is empty if the address is wrong or forbidden.
+    Error error;
+  };
+  using key_type = PortRehearsal;
+  static inline boost::asio::execution_context::id id;
+  static constexpr const char* stand_in_address = "127.0.0.1:0";
+
+  explicit PortRehearsal(boost::asio::execution_context& context) : service(context) {}
+  static PortRehearsal& add_to(const AnyExecutor& executor) {
+    return boost::asio::use_service<PortRehearsal>(context_of(executor));
+  }
+  // Returns null for an executor whose binds are meant.
+  static PortRehearsal* of(const AnyExecutor& executor) {
+    return boost::asio::has_service<PortRehearsal>(context_of(executor)) ? &add_to(executor)
+                                                                         : nullptr;
+  }
+
+  void note(RefusedBind refused) {
+    const MutexLock lock(mutex_);
+    refused_.push_back(std::move(refused));
+  }
+  // Returns what has been noted since the last call.
+  std::vector<RefusedBind> take() {
+    const MutexLock lock(mutex_);
+    return std::exchange(refused_, {});
+  }
+
+ private:
+  static boost::asio::execution_context& context_of(const AnyExecutor& executor) {
+    return boost::asio::query(executor, boost::asio::execution::context);
+  }
+  void shutdown() override {}
+
+  Mutex mutex_;
+  std::vector<RefusedBind> refused_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::net

@@ -1,0 +1,28 @@
+// The services of the copies that a reload builds. Copies can read what the program knows, but none
+// of its services learns of them.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "component/rehearsal.h"
+#include "services/cluster/cluster.h"
+#include "services/http/component_http.h"
+
+namespace alloy::runtime {
+
+class CopyServices {
+ public:
+  CopyServices(const Services& of_program, std::string storage_path);
+
+  const Services& services() const { return services_; }
+  Rehearsal& rehearsal() { return rehearsal_; }
+
+ private:
+  Rehearsal rehearsal_;
+  std::unique_ptr<Cluster> cluster_;
+  std::unique_ptr<ComponentHttp> http_;
+  Services services_;
+};
+
+}  // namespace alloy::runtime

@@ -1,0 +1,57 @@
+// What the nodes of a load that is being prepared know of the running ones, and what they find out
+// (see load_or_keep.h).
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "component/rehearsal.h"
+#include "net/socket/port_rehearsal.h"
+#include "runtime/graph/structure.h"
+
+namespace alloy::runtime {
+
+class Module;
+
+struct RunningNode {
+  std::shared_ptr<Module> module;
+  Member member;
+};
+using RunningNodes = std::map<std::string, RunningNode>;  // The key is the global id.
+
+// Returns the nodes of a module and of all modules in it, except those that are switched off.
+RunningNodes nodes_of(const std::shared_ptr<Module>& root);
+
+// It is only used on the one thread that prepares.
+struct Preparation {
+  struct PortWish {
+    std::string component;  // Its global id.
+    net::PortRehearsal::RefusedBind bind;
+  };
+
+  const RunningNodes running;
+  Rehearsal& rehearsal;
+  net::PortRehearsal& ports;
+  const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
+
+  std::set<std::string> unchanged = {};  // The components that needed no copy.
+  std::vector<PortWish> port_wishes = {};
+  // The key is the name of the service's block.
+  std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
+
+  // Returns null if no node of this kind runs under the id.
+  template <class Kind>
+  Kind* find_running(const std::string& global_id) const {
+    const auto found = running.find(global_id);
+    return found == running.end() ? nullptr : dynamic_cast<Kind*>(found->second.member.node.get());
+  }
+  // Tells whether the running node has failed with the same text, so the load isn't to blame.
+  bool fails_already(const std::string& global_id, const BlockText& text) const;
+  // Takes what a copy has met while it was built. Fails unless that is only ports in use.
+  Result<> review_copy(const std::string& global_id);
+};
+
+}  // namespace alloy::runtime
