@@ -25,8 +25,7 @@ from contract.wire import Item
 SEEDS = os.environ.get("ALLOY_CONTRACT_SEEDS", "1-12").split("-")
 FIRST, LAST = int(SEEDS[0]), int(SEEDS[-1])
 MINUTES = float(os.environ.get("ALLOY_CONTRACT_MINUTES", 0))
-# The program doesn't keep the rule for refused reloads yet, so they are only drawn on request.
-WITHOUT = os.environ.get("ALLOY_CONTRACT_WITHOUT", "refused")
+WITHOUT = os.environ.get("ALLOY_CONTRACT_WITHOUT", "")
 JOBS = int(os.environ.get("ALLOY_CONTRACT_JOBS", 4))
 KEEPS_FILES = bool(os.environ.get("ALLOY_CONTRACT_KEEP"))
 

@@ -1,8 +1,10 @@
 // otelcol.storage.file sets the folder for the queues of exporters.
 #include <filesystem>
+#include <unistd.h>
 
 #include <fmt/format.h>
 
+#include "component/rehearsal.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/shared/outgoing/storage/queue_store.h"
@@ -131,6 +133,16 @@ struct Exports {
   }
 };
 
+// Tells what creating the folder would fail with, without creating it.
+std::error_code why_no_folder(std::filesystem::path folder) {
+  std::error_code error;
+  if (std::filesystem::is_directory(folder, error)) return {};
+  folder = std::filesystem::absolute(folder, error);
+  while (!std::filesystem::exists(folder, error) && folder.has_relative_path())
+    folder = folder.parent_path();
+  return {::access((folder / ".").c_str(), W_OK) == 0 ? 0 : errno, std::generic_category()};
+}
+
 class File final : public ComponentWith<Arguments, Exports> {
  public:
   using ComponentWith::ComponentWith;
@@ -140,7 +152,9 @@ class File final : public ComponentWith<Arguments, Exports> {
     const std::string folder =
         arguments.directory.empty() ? options().data_path : arguments.directory;
     std::error_code error;
-    if (std::filesystem::create_directories(folder, error)) {
+    if (Rehearsal::includes(options())) {
+      error = why_no_folder(folder);
+    } else if (std::filesystem::create_directories(folder, error)) {
       const auto mode = std::strtoul(arguments.directory_permissions.c_str(), nullptr, 8);
       std::filesystem::permissions(folder, static_cast<std::filesystem::perms>(mode), error);
     }

@@ -112,18 +112,12 @@ class Statsd final : public ComponentWith<Arguments, ExporterExports> {
 
   ExporterServer server_;
   incoming::Admission admission_{options()};
-  std::vector<std::unique_ptr<Listener>> tried_;  // Only a copy has these.
   std::shared_ptr<Session> session_;
+  std::vector<std::unique_ptr<Listener>> tried_;  // Only a copy has these.
   alloy::Event changed_;
 };
 
 Result<> Statsd::update(Arguments arguments) {
-  // The ports are opened by run(), which is too late for a reload that wants to know of failures.
-  if (Rehearsal::includes(options())) {
-    Arguments with_ports = arguments;
-    with_ports.listen_unixgram.clear();
-    TRY(tried_, listen(with_ports, {}));
-  }
   if (arguments.listen_udp.empty() && arguments.listen_tcp.empty() &&
       arguments.listen_unixgram.empty())
     return fail("at least one of UDP/TCP/Unixgram listeners must be used");
@@ -132,6 +126,13 @@ Result<> Statsd::update(Arguments arguments) {
       arguments.cache_type != "random")
     return fail("unsupported cache type \"" + arguments.cache_type + "\"");
   auto session = std::make_shared<Session>(arguments, std::move(mappings), clock());
+  // The ports are opened by run(), which is too late for a reload that wants to know of failures.
+  if (Rehearsal::includes(options())) {
+    arguments.listen_unixgram.clear();
+    TRY(tried_,
+        listen(arguments,
+               {.counters = session->counters, .queue = session->queue, .admission = admission_}));
+  }
   TRY(auto targets, server_.serve(options(), {.instance = options().global_id(),
                                               .source = session,
                                               .program = "statsd_exporter"}));

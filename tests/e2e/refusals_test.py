@@ -1,0 +1,125 @@
+"""Tests --config.on-failure=keep with every kind of listener, and with the example of every component."""
+import pathlib
+import re
+import signal
+import socket
+import subprocess
+import unittest
+
+from doors_test import PATHS, Door
+from peers import Alloy, Certificate, Story, eventually, free_port, http
+
+FLAGS = ["--config.on-failure=keep", "--stability.level=experimental", "--feature.community-components.enabled"]
+KEPT = "the former configuration goes on"
+END = 'otelcol.exporter.nop "end" { }\n'
+LOGS = "output {\nlogs = [otelcol.exporter.nop.end.input]\n}"
+# doors.txt has the listeners with a guard. These have none.
+UNGUARDED = {"loki.source.syslog": 'listener {\naddress = "127.0.0.1:%d"\n}\nforward_to = []',
+             "otelcol.receiver.fluentforward": 'endpoint = "127.0.0.1:%d"\n' + LOGS,
+             "prometheus.exporter.statsd": 'listen_udp = ""\nlisten_tcp = "127.0.0.1:%d"'}
+PAGES = pathlib.Path(__file__).parents[2] / "docs" / "components"
+NO_NETWORK = ["unshare", "--map-root-user", "--net"]
+
+
+def is_open(port):
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+class Listeners(Story):
+
+    def setUp(self):
+        super().setUp()
+        certificate = Certificate(self.folder)
+        doors = (Door(path, certificate) for path in PATHS if not path.startswith("http/"))
+        self.doors = {"/".join([door.component, *door.server_blocks]): door for door in doors}
+        self.kinds = [*self.doors, *UNGUARDED]
+        self.ports = [free_port() for _ in self.kinds]
+        self.alloy = self.enter(Alloy(self.folder, self.config("first", self.ports), FLAGS, patience=60))
+        self.await_ports(self.ports)
+
+    def text(self, kind, label, port):
+        label += re.sub(r"\W", "_", kind)
+        if kind in UNGUARDED:
+            return f'{kind} "{label}" {{\n{UNGUARDED[kind] % port}\n}}\n'
+        door = self.doors[kind]
+        door.label, door.port = label, port
+        return door.text(None)
+
+    def config(self, label, ports):
+        return END + "".join(self.text(kind, label, port) for kind, port in zip(self.kinds, ports))
+
+    def await_ports(self, ports):
+        for kind, port in zip(self.kinds, ports):
+            eventually(lambda: is_open(port), what=kind)
+        eventually(lambda: http(self.alloy.url("/-/healthy"))[0] == 200, what="all to be healthy")
+
+    def test_each_is_renamed_and_moved_and_takes_the_port_of_another(self):
+        moved = [free_port() for _ in self.kinds]
+        for ports in (self.ports, moved, moved[1:] + moved[:1]):
+            self.assertEqual(self.alloy.reload(self.config("second", ports)), (200, "config reloaded\n"))
+            self.await_ports(ports)
+        eventually(lambda: not any(map(is_open, self.ports)), what="the first ports to close")
+
+    def test_each_refuses_a_port_that_is_taken_and_keeps_its_own(self):
+        strangers = self.enter(socket.create_server(("127.0.0.1", free_port()))).getsockname()[1]
+        for index, kind in enumerate(self.kinds):
+            others = [self.text(other, "first", port) for other, port in zip(self.kinds, self.ports) if other != kind]
+            for label, port in (("first", strangers), ("second", strangers), ("first", self.ports[index - 1])):
+                with self.subTest(kind, label=label):
+                    status, answer = self.alloy.reload(END + "".join(others) + self.text(kind, label, port))
+                    self.assertEqual(status, 400)
+                    self.assertRegex(answer, f"{KEPT}.*address already in use")
+        self.assertTrue(all(map(is_open, self.ports)))
+        self.assertNotIn("node exited", self.alloy.log())
+
+
+class Failures(Story):
+
+    def test_only_new_failures_refuse_a_reload(self):
+        content = self.folder / "targets.json"
+        content.write_text("[]")
+        config = (f'local.file "f" {{\nfilename = "{content}"\npoll_frequency = "50ms"\n}}\n'
+                  'discovery.relabel "r" {\ntargets = encoding.from_json(local.file.f.content)\n}\n')
+        alloy = self.enter(Alloy(self.folder, config, FLAGS))
+        content.write_text("[")
+        eventually(lambda: alloy.component("discovery.relabel.r")["health"]["state"] == "unhealthy", what="the failure")
+        self.assertEqual(alloy.reload(config + END), (200, "config reloaded\n"))
+        self.assertTrue(alloy.component("otelcol.exporter.nop.end"))
+        self.assertIn(KEPT, alloy.reload(config + config.split("}\n", 1)[1].replace('"r"', '"new"'))[1])
+
+    def test_a_copy_leaves_the_files_of_the_running_component_alone(self):
+        path, folder = self.folder / "out.json", self.folder / "queues"
+        config = f'otelcol.exporter.file "f" {{\npath = "{path}"\n}}\n'
+        alloy = self.enter(Alloy(self.folder, config, FLAGS))
+        eventually(path.exists, what="the file")
+        path.write_text("written")
+        storage = f'otelcol.storage.file "s" {{\ndirectory = "{folder}"\n}}\n'
+        missing = f'local.file "f" {{\nfilename = "{self.folder}/none"\n}}\n'
+        self.assertIn(KEPT, alloy.reload(config.replace("}", 'format = "proto"\n}') + storage + missing)[1])
+        self.assertEqual((path.read_text(), folder.exists()), ("written", False))
+
+
+class Examples(Story):
+    """The program has no network, since the copies of some examples ask servers. It reloads at SIGHUP."""
+
+    def test_a_refused_example_leaves_no_trace(self):
+        if subprocess.run([*NO_NETWORK, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("no right to make a network namespace")
+        alloy = Alloy(self.folder, "", FLAGS, wrap=[*NO_NETWORK, "sh", "-c", 'ip link set lo up; exec "$@"', "-"])
+        self.addCleanup(alloy.start_only().stop)
+        eventually(lambda: "is running" in alloy.log(), what="the start")
+        before = sorted(alloy.storage.rglob("*"))
+        pages = sorted(PAGES.glob("*.*.md"))
+        self.assertGreater(len(pages), 200)
+        for count, page in enumerate(pages, 1):
+            example = re.search(r"```alloy\n(.*?)```", page.read_text(), re.S)[1]
+            alloy.config_path.write_text(f'{example}\nlocal.file "refused" {{\nfilename = "{self.folder}/none"\n}}\n')
+            alloy.child.send_signal(signal.SIGHUP)
+            eventually(lambda: alloy.log().count("failed to reload config") == count, 60, page.stem, step=0.01)
+            self.assertEqual(sorted(alloy.storage.rglob("*")), before, page.stem)
+        self.assertNotIn("component_id", alloy.log())
+
+
+if __name__ == "__main__":
+    unittest.main()
