@@ -51,10 +51,9 @@ class Write final : public ComponentWith<Arguments, Exports>,
 
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
   void show_queues(bool as_wal);
-  std::shared_ptr<EndpointMetrics> metrics_of(const std::string& host);
 
   SeriesStore& series_;
-  std::map<std::string, std::weak_ptr<EndpointMetrics>> metrics_by_host_;
+  std::map<std::string, std::shared_ptr<EndpointMetrics>> metrics_by_host_;
   std::shared_ptr<WriterInput> writer_input_;
   QueueMetrics queue_metrics_;
   const AnyExecutor sending_;
@@ -161,20 +160,15 @@ void Write::fill_in(Arguments& arguments) const {
 
 void Write::adopt(Endpoint& endpoint, EndpointPlan plan) {
   endpoint.plan = std::move(plan);
-  if (!endpoint.metrics || endpoint.metrics->host() != endpoint.plan.host)
-    endpoint.metrics = metrics_of(endpoint.plan.host);
+  std::shared_ptr<EndpointMetrics>& known = metrics_by_host_[endpoint.plan.host];
+  if (!known)
+    known = std::make_shared<EndpointMetrics>(options().metrics, clock(), endpoint.plan.host);
+  endpoint.metrics = known;
 }
 
-std::shared_ptr<EndpointMetrics> Write::metrics_of(const std::string& host) {
-  std::erase_if(metrics_by_host_, [](const auto& entry) { return entry.second.expired(); });
-  std::weak_ptr<EndpointMetrics>& known = metrics_by_host_[host];
-  auto metrics = known.lock();
-  if (!metrics)
-    known = metrics = std::make_shared<EndpointMetrics>(options().metrics, clock(), host);
-  return metrics;
-}
-
+// Series only go here, because a late request could take those of its endpoint's successor with it.
 void Write::housekeep() {
+  std::erase_if(metrics_by_host_, [](const auto& each) { return each.second.use_count() == 1; });
   for (const auto& endpoint : endpoint_set_.endpoints()) endpoint->metrics->forget_silent();
 }
 

@@ -152,6 +152,7 @@ void EndpointMetrics::add_dropped(std::string_view reason, const queue::Counts& 
     if (counts[i] == 0) continue;
     const std::string full = fmt::format("{}{}_dropped_total", prefix, kinds[i]);
     const auto known = std::pair(full, labels(reason));
+    const std::lock_guard lock(dropping_);
     if (std::ranges::find(registered_, known) == registered_.end()) registered_.push_back(known);
     registry_
         .counter(full, dropped_help(kinds[i]), flow_of_kind(kinds[i], flow::lost(flow::metrics)),

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "base/metrics.h"
@@ -59,6 +60,7 @@ class EndpointMetrics {
   std::string name_;
   std::string url_;
   std::shared_ptr<int> alive_ = std::make_shared<int>();  // Tells the collector when to stop.
+  std::mutex dropping_;  // Several requests may add to the following at a time.
   std::vector<std::pair<std::string, MetricLabels>> registered_;
   PerKind sent_;
   PerKind failed_;

@@ -22,6 +22,12 @@ namespace alloy::prometheus::remote_write {
 namespace {
 
 struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, MetricBatch, Outbox> {
+  std::shared_ptr<EndpointView> view;
+  std::shared_ptr<EndpointMetrics> metrics;
+};
+
+// What is shown under one name and URL, whichever endpoint has them.
+struct ShownEndpoint {
   std::shared_ptr<EndpointView> view = std::make_shared<EndpointView>();
   std::shared_ptr<EndpointMetrics> metrics;
 };
@@ -59,6 +65,7 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   std::shared_ptr<CostMeter::Writer> cost_;
   QueueMetrics queue_metrics_;
   Executor& sending_;
+  std::map<std::pair<std::string, std::string>, ShownEndpoint> shown_;
   outgoing::EndpointSet<Endpoint> endpoint_set_;
   WalArguments wal_;
   std::shared_ptr<void> relief_;  // Gives memory back when it is tight.
@@ -165,13 +172,15 @@ Result<std::vector<EndpointPlan>> RemoteWrite::plan(const Arguments& arguments) 
 }
 
 void RemoteWrite::adopt(Endpoint& endpoint, EndpointPlan plan) {
-  const bool same_labels = endpoint.metrics && endpoint.plan.remote_name == plan.remote_name &&
-                           endpoint.plan.destination->shown_url == plan.destination->shown_url;
   endpoint.plan = std::move(plan);
-  if (same_labels) return;
-  endpoint.metrics = std::make_shared<EndpointMetrics>(options().metrics, endpoint.plan.remote_name,
-                                                       endpoint.plan.destination->shown_url,
-                                                       readings_of(endpoint.view));
+  const std::string& url = endpoint.plan.destination->shown_url;
+  ShownEndpoint& shown = shown_[{endpoint.plan.remote_name, url}];
+  if (!shown.metrics) {
+    shown.metrics = std::make_shared<EndpointMetrics>(options().metrics, endpoint.plan.remote_name,
+                                                      url, readings_of(shown.view));
+  }
+  endpoint.view = shown.view;
+  endpoint.metrics = shown.metrics;
 }
 
 Logger RemoteWrite::logger_of(const EndpointPlan& plan) const {
@@ -204,7 +213,9 @@ void RemoteWrite::fill_in(Arguments& arguments) const {
   }
 }
 
+// Series only go here, because a late request could take those of its endpoint's successor with it.
 void RemoteWrite::housekeep() {
+  std::erase_if(shown_, [](const auto& each) { return each.second.metrics.use_count() == 1; });
   for (const auto& endpoint : endpoint_set_.endpoints())
     endpoint->view->set_shards(endpoint->sender->requests_allowed());
 }
