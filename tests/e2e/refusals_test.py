@@ -110,10 +110,10 @@ class Examples(Story):
         self.addCleanup(alloy.start_only().stop)
         eventually(lambda: "is running" in alloy.log(), what="the start")
         before = sorted(alloy.storage.rglob("*"))
-        pages = sorted(PAGES.glob("*.*.md"))
-        self.assertGreater(len(pages), 200)
-        for count, page in enumerate(pages, 1):
-            example = re.search(r"```alloy\n(.*?)```", page.read_text(), re.S)[1]
+        examples = [(page, example) for page in sorted(PAGES.glob("*.*.md"))
+                    for example in re.findall(r"```alloy\n(.*?)```", page.read_text(), re.S)]
+        self.assertGreater(len(examples), 200)
+        for count, (page, example) in enumerate(examples, 1):
             alloy.config_path.write_text(f'{example}\nlocal.file "refused" {{\nfilename = "{self.folder}/none"\n}}\n')
             alloy.child.send_signal(signal.SIGHUP)
             eventually(lambda: alloy.log().count("failed to reload config") == count, 60, page.stem, step=0.01)

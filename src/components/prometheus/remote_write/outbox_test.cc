@@ -232,7 +232,7 @@ TEST_CASE("samples that grew too old are taken out before sending") {
 
 // Sends 30 scrapes of 20 series, over four requests at a time.
 void check_order(Fixture& f, const void* source) {
-  f.destination->concurrency = {.min = 4, .usual = 4};
+  f.destination->concurrency = {.usual = 4};
   f.configure();
   f.start();
   std::vector<SeriesRef> series;
@@ -316,7 +316,7 @@ TEST_CASE("a backlog leaves over several requests at once, and each series stays
   Fixture f;
   f.die();
   f.settings.samples_max = 200;
-  f.destination->concurrency = {.min = 4, .usual = 4, .max = 8};
+  f.destination->concurrency = {.usual = 4, .max = 8};
   SUBCASE("as they are") {}
   SUBCASE("with external labels") { f.settings.external_labels = {{"Area", "north"}}; }
   f.open();
@@ -440,7 +440,7 @@ TEST_CASE("in a hurry nothing is tried twice, and what is left stays in the queu
   f.start();
   for (int i = 0; i < 6; ++i) f.receive(fmt::format("m_{}", i));
   f.executor.run(outgoing::Sender::drain(f.sender, 1h));
-  CHECK(f.sender->pending()[samples_count] == 6);
+  CHECK(f.sender->stats().pending[samples_count] == 6);
 }
 
 }  // namespace

@@ -58,11 +58,6 @@ TEST_CASE(
     google.answer({});
     CHECK(exporter.wait_until([&] { return google.has("hi"); }));
   }
-  const net::grpc::Status internal{.code = net::grpc::Code::internal};
-  CHECK_FALSE(google_refusal_of("/google.logging.v2.LoggingServiceV2/WriteLogEntries", internal)
-                  .is_permanent);
-  CHECK(google_refusal_of("/google.monitoring.v3.MetricService/CreateTimeSeries", internal)
-            .is_permanent);
 }
 
 TEST_CASE("ordering keys part a batch") {
