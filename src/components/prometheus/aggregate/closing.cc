@@ -122,7 +122,7 @@ class Closer {
     if (!inputs.is_waiting()) {
       closing.until_ms = std::min(timing_.end_from(inputs.newest_ms), now_ms_);
       if (!inputs.has_live)
-        closing.until_ms = std::min(std::max(group.ended_ms - 1, inputs.newest_ms), now_ms_);
+        closing.until_ms = std::min(std::max(group.ended_ms, inputs.newest_ms + 1) - 1, now_ms_);
     } else if (!progress.is_open && progress.began_ms != never) {
       // The first sum waits until each target has had its turn.
       closing.from_ms = std::max(closing.from_ms, progress.began_ms + std::max(inputs.step_ms, 1U));

@@ -22,13 +22,15 @@ constexpr Duration witness_delay_max = 100ms;
 constexpr Duration overtaking_after = 1min;
 constexpr uint64_t failures_per_overtaking = 20;
 
-// With these factors, a rate limit refuses about one request in twelve.
+// With these factors, a rate limit refuses about one request in six.
 constexpr double spacing_growth = 1.25;
-constexpr double spacing_decline = 0.98;
+constexpr double spacing_decline = 0.955;
 // After so many deliveries in a row, the limit has probably been lifted.
 constexpr size_t lifted_streak = 16;
 constexpr double lifted_decline = 0.8;
 constexpr Duration spacing_min = 2ms;
+// Slowing down doesn't help if others use up a shared limit, so it must end somewhere.
+constexpr Duration spacing_max = 250ms;
 constexpr Duration limited_pause_min = 100ms;
 // A program that is ending has no time for longer pauses.
 constexpr Duration hurried_pause_max = 1s;
@@ -189,8 +191,7 @@ Duration Schedule::slow_down(Line& line, const Request& request, const Answer& a
                              Duration pause) const {
   if (line.deliveries == 0) return pause;
   if (std::exchange(line.streak, 0) > 0)
-    line.spacing =
-        std::clamp(scaled(line.spacing, spacing_growth), spacing_min, Retries::asked_pause_max);
+    line.spacing = std::clamp(scaled(line.spacing, spacing_growth), spacing_min, spacing_max);
   if (answer.wait > 0s) return std::min(answer.wait, pause);
   const auto doublings = std::min<uint64_t>(request.retries.failures() - 1, 16);
   return std::min(pause, std::max(line.spacing, limited_pause_min) * (1 << doublings));

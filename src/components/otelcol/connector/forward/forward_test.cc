@@ -25,12 +25,13 @@ TEST_CASE("a full queue behind a processor grows if stored data would hold up an
   REQUIRE(harness.update("output { logs = [dead, test] }"));
   const std::string encoded = encode_log("x");
   const auto send = [&](bool is_stored) {
-    return harness.exports<ConsumerExports>()->input->receive(
-        {.signal = otlp::Signal::logs,
-         .encoded = encoded,
-         .items = 1,
-         .delivery = Delivery::create([](Delivery::Outcome) {}),
-         .is_stored = is_stored});
+    const DeliveryPointer delivery = Delivery::create([](Delivery::Outcome) {});
+    if (is_stored) delivery->mark_stored();
+    return harness.exports<ConsumerExports>()->input->receive({.signal = otlp::Signal::logs,
+                                                               .encoded = encoded,
+                                                               .items = 1,
+                                                               .delivery = delivery,
+                                                               .is_stored = is_stored});
   };
   CHECK(send(true));
   CHECK(send(true));

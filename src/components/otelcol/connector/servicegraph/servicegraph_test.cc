@@ -60,6 +60,7 @@ TEST_CASE("otelcol.connector.servicegraph keeps its metrics until they are taken
 
 TEST_CASE("otelcol.connector.servicegraph passes on its series before a reload ends them") {
   TestProcessor graph(otelcol_connector_servicegraph, "");
+  graph.harness().start();
   graph.passed(otlp::Signal::traces, call_to_database("orders"));
   REQUIRE(graph.update(R"(latency_histogram_buckets = ["1s"])"));
   CHECK(graph.passed().contains("orders"));

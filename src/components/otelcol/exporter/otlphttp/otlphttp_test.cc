@@ -97,19 +97,21 @@ TEST_CASE("what came in an outage is sent after it, however long it was") {
   }));
 }
 
-TEST_CASE("max_elapsed_time as the user chose it ends the attempts, also in an outage") {
+TEST_CASE("the time of an outage doesn't count towards max_elapsed_time") {
   Fixture fixture;
   fixture.endpoint.set_status(503);
   fixture.start("retry_on_failure {\n max_elapsed_time = \"1m\"\n }");
   REQUIRE(fixture.send("one"));
   REQUIRE(fixture.endpoint.wait_until([&] {
     fixture.exporter.clock().advance(10s);
-    return fixture.exporter.metric("otelcol_exporter_send_failed_log_records_total") == 1;
+    return fixture.endpoint.requests() > 20;
   }));
   fixture.endpoint.set_status(200);
-  REQUIRE(fixture.send("two"));
-  REQUIRE(fixture.endpoint.wait_until([&] { return fixture.endpoint.count("two") == 1; }));
-  CHECK(fixture.endpoint.count("one") == 0);
+  REQUIRE(fixture.endpoint.wait_until([&] {
+    fixture.exporter.clock().advance(10s);
+    return fixture.endpoint.count("one") == 1;
+  }));
+  CHECK(fixture.exporter.metric("otelcol_exporter_send_failed_log_records_total") == 0);
 }
 
 TEST_CASE("a full queue refuses, and what it has arrives") {

@@ -132,15 +132,15 @@ TEST_CASE("the end of a series is no value for Splunk") {
   CHECK(std::ranges::count(body, '\n') == 1);
 }
 
-TEST_CASE("a token that Splunk does not know ends the attempts") {
+TEST_CASE("data waits while Splunk does not know the token") {
   TestExporter exporter(otelcol_exporter_splunkhec);
   TestVendor splunk(exporter.executor());
   splunk.answer_next({.status = 401});
   exporter.start(to_splunk(splunk));
   REQUIRE(exporter.send(otlp::Signal::traces, spans_json(R"({"name":"n"})")));
   CHECK(exporter.wait_until(
-      [&] { return exporter.harness().metric("otelcol_exporter_send_failed_spans_total") == 1; }));
-  CHECK(splunk.count() == 1);
+      [&] { return exporter.harness().metric("otelcol_exporter_sent_spans_total") == 1; }));
+  CHECK(splunk.count() == 2);
 }
 
 TEST_CASE("telemetry whose own token can't be sent is given up at once") {

@@ -17,6 +17,7 @@ class TestConsumer final : public Consumer {
  public:
   Result<> receive(const otlp::Batch& batch) override {
     const std::lock_guard lock(mutex_);
+    has_refused_ |= is_full_ || refusal_.has_value();
     if (is_full_) return fail("full", ErrorKind::full);
     if (refusal_ && batch.delivery) {
       batch.delivery->fail(*refusal_);
@@ -35,6 +36,10 @@ class TestConsumer final : public Consumer {
     const std::lock_guard lock(mutex_);
     return items_;
   }
+  bool has_refused() const {
+    const std::lock_guard lock(mutex_);
+    return has_refused_;
+  }
   // From now on everything fails so; nothing: no longer.
   void refuse(std::optional<Refusal> refusal) {
     const std::lock_guard lock(mutex_);
@@ -52,6 +57,7 @@ class TestConsumer final : public Consumer {
   size_t items_ = 0;
   std::optional<Refusal> refusal_;
   bool is_full_ = false;
+  bool has_refused_ = false;
 };
 
 // Makes "test" of the configuration's expressions a consumer.

@@ -38,6 +38,11 @@ class TestProcessor {
   }
   // Returns what has passed since the last call, one line per batch.
   std::string passed() {
+    // A processor that holds data sends it from a queue. After a refusal, that waits for the clock.
+    const auto is_sent = [this] {
+      return consumer_->has_refused() || harness_.metric("otelcol_processor_unsent_items") == 0;
+    };
+    REQUIRE(harness_.wait_until(is_sent));
     std::string all;
     for (const std::string& batch : consumer_->take()) all += batch + "\n";
     if (!all.empty()) all.pop_back();

@@ -58,6 +58,7 @@ TEST_CASE("changed settings get a newer queue, and the old one is read first") {
   // Back again: what lies in the second queue must go before what comes now.
   StoreFixture::append(*fresh);
   const auto third = f.assign(1, {"a"});
+  f.store->set_current({third});
   CHECK(third != old);
   CHECK(f.store->queues_of("a") == std::vector{old, fresh, third});
 }
