@@ -12,7 +12,6 @@
 #include "schema/member_access.h"
 #include "schema/text_place.h"
 #include "schema/unsupported.h"
-#include "schema/warnings.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/parts.h"
 #include "values/value_size.h"
@@ -222,10 +221,10 @@ void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatemen
     const auto decoded = decode_into(*schema, block, evaluation(), schema->create().get());
     if (!decoded) return add(block.header_span(), decoded.error());
   }
-  check_content(*schema, block);
+  check(*schema, block);
 }
 
-void StrictChecker::check_content(const Schema& schema, const syntax::BlockStatement& block) {
+void StrictChecker::check(const Schema& schema, const syntax::BlockStatement& block) {
   const std::shared_ptr<void> object = schema.create();
   const uint64_t bytes_before = budget_.bytes();
   bool are_settings_known = true;
@@ -274,11 +273,6 @@ void StrictChecker::ask_strictly(const Schema& schema, const syntax::BlockStatem
             : place_of_text(schema, object, mistake.field, block).value_or(block.header_span());
     found_.add_error({std::string(file_), span.start, span.end}, std::move(mistake.message));
   }
-}
-
-void StrictChecker::check(const Schema& schema, const syntax::BlockStatement& block) {
-  check_content(schema, block);
-  found_.merge(find_warnings(schema, block.body, file_));
 }
 
 }  // namespace alloy

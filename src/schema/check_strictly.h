@@ -35,7 +35,7 @@ class StrictChecker {
         budget_(budget),
         found_(found) {}
 
-  // Expressions that can't be evaluated, values that don't fit, refused and ignored fields, and
+  // Expressions that can't be evaluated, values that don't fit, refused fields, and
   // structs that are refused by their own validate() or check_strictly(). The block's own label is
   // not looked at.
   void check(const Schema& schema, const syntax::BlockStatement& block);
@@ -46,8 +46,6 @@ class StrictChecker {
   // Says how much is known of an attribute's value.
   enum class Knowledge : unsigned char { known, unknown, wrong };
 
-  // Checks the statements, and then the rules of the struct.
-  void check_content(const Schema& schema, const syntax::BlockStatement& block);
   void check_block(const Schema& outer, const syntax::BlockStatement& block);
   void check_dynamic(const Schema& outer, const syntax::BlockStatement& block);
   void check_map(const syntax::BlockStatement& block);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "schema/changed_meanings.h"
 #include "schema/find_field.h"
 #include "schema/guards.h"
 #include "schema/unsupported.h"
@@ -45,6 +46,7 @@ class WarningFinder {
   syntax::Diagnostics take() { return std::move(found_); }
 
   void visit(const Schema& schema, syntax::Body body) {
+    found_.merge(find_changed_meanings(schema, body, file_));
     for (const syntax::Statement* statement : body)
       syntax::visit(*statement, [&](const auto& node) { visit(schema, node); });
   }

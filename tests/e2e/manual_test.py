@@ -91,7 +91,7 @@ class Manual(Story):
     def test_every_example_is_valid(self):
         for example in sorted((TOP / "examples").glob("*.alloy")):
             with self.subTest(example.name):
-                checked = self.validate(example, "--strict")
+                checked = self.validate(example, "--strict", "--fail-on=note")
                 self.assertEqual(checked.returncode, 0, checked.stderr)
 
     def test_the_alerts_can_be_loaded(self):

@@ -116,7 +116,7 @@ TEST_CASE("experimental flags need the stability level") {
 
 TEST_CASE("completion proposes commands, flags and the values of flags") {
   CHECK(execute({"__complete", "ru"}).out == "run\tRun Grafana Alloy with Default Engine\n:4\n");
-  CHECK(execute({"__complete", "run", "--storage"}).out ==
+  CHECK(execute({"__complete", "run", "--storage.p"}).out ==
         "--storage.path\tDirectory where components keep their data\n:4\n");
   CHECK(execute({"__complete", "run", "--stability.level", "exp"}).out == "experimental\n:4\n");
   CHECK(execute({"__complete", "run", "--stability.level=exp"}).out ==

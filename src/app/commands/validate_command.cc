@@ -19,21 +19,24 @@ namespace {
 struct ValidateCommandOptions {
   SourceOptions source;
   std::string format = "text";
+  std::string fail_on = "warning";
   bool is_strict = false;
   bool is_portable = false;
 };
 
 Result<int> validate(const ValidateCommandOptions& options, const Invocation& call) {
   TRY(const auto format, parse_diagnostics_format(options.format));
+  if (options.fail_on != "warning" && options.fail_on != "note")
+    return fail("--fail-on must be warning or note", ErrorKind::invalid);
   const auto warn = [&](const std::string& loss) { call.console.err("(Warning) " + loss + "\n"); };
   TRY(const auto source, read_any_config(options.source, call.arguments[0], warn));
-  const runtime::ValidateOptions rules = {.components = built_in_components(),
-                                          .components_left_out = components_left_out(),
-                                          .services = describe_service_blocks(),
-                                          .stability_min = options.source.stability,
-                                          .community_enabled = options.source.community_components,
-                                          .is_strict = options.is_strict,
-                                          .check_test_file = testing::check_test_file};
+  runtime::ValidateOptions rules = {.components = built_in_components(),
+                                    .components_left_out = components_left_out(),
+                                    .services = describe_service_blocks(),
+                                    .stability_min = options.source.stability,
+                                    .community_enabled = options.source.community_components,
+                                    .is_strict = options.is_strict,
+                                    .check_test_file = testing::check_test_file};
   syntax::Diagnostics diagnostics = runtime::validate(source, rules);
   if (options.is_strict && !diagnostics.has_errors())
     diagnostics.merge(find_errors_by_loading(source, rules));
@@ -44,6 +47,10 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
     print_diagnostics(diagnostics, source.files, call.console);
   }
   if (diagnostics.empty()) return 0;
+  if (options.fail_on != "note" && !diagnostics.has_errors()) {
+    rules.finds_notes = false;
+    if (runtime::validate(source, rules).empty()) return 0;
+  }
   return fail("validation failed", ErrorKind::invalid);
 }
 
@@ -52,6 +59,8 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
 Command validate_command() {
   auto options = std::make_shared<ValidateCommandOptions>();
   FlagSet flags = source_flags(options->source);
+  flags.add({"fail-on", &options->fail_on,
+             "The mildest finding of --strict that leads to exit code 1: warning or note."});
   flags.add({"format", &options->format,
              "How mistakes are printed. Supported formats: text, json, sarif, github."});
   flags.add(

@@ -34,6 +34,8 @@ struct ValidateOptions {
   Stability stability_min = Stability::generally_available;
   bool community_enabled = false;
   bool is_strict = false;
+  // Includes the warnings of find_warnings(), which fail no validation unless the user wants it.
+  bool finds_notes = true;
   // Finds what is wrong with a file of tests (see test_files.h). Null: such a file is judged as a
   // configuration, which it isn't.
   syntax::Diagnostics (*check_test_file)(const syntax::SourcePointer& source,

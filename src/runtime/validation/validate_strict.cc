@@ -7,6 +7,7 @@
 #include "base/formats/closest_name.h"
 #include "runtime/lifecycle.h"
 #include "schema/check_strictly.h"
+#include "schema/warnings.h"
 #include "values/references.h"
 #include "values/stdlib.h"
 
@@ -104,7 +105,10 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
   block.body = node.body;
   const ComponentType* type = find_type(module, node);
   if (const Schema* schema = type != nullptr ? type->arguments : node.schema) {
-    return checker.check(*schema, block);
+    checker.check(*schema, block);
+    if (options_.finds_notes)
+      found_.merge(find_warnings(*schema, block.body, node.block.file->name()));
+    return;
   }
   for (const syntax::Statement* statement : node.body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
