@@ -83,7 +83,7 @@ std::multimap<std::string_view, std::string> exporter_arguments() {
       {"zipkin", http}};
 }
 
-// A port that is bound but doesn't listen, so that no other test gets it. A server that sets
+// The port is bound but doesn't listen, so that no other test gets it. A server that sets
 // SO_REUSEADDR too can still listen there.
 class ReservedPort {
  public:

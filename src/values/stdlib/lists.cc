@@ -1,4 +1,4 @@
-// slice, zip, any and all.
+// Defines slice, zip, any and all.
 #include <algorithm>
 
 #include "values/convert.h"

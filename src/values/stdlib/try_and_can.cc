@@ -1,4 +1,4 @@
-// try and can. The evaluator does their work: it only hands them an argument that has a value.
+// Defines try and can. The evaluator does their work: it only hands them an argument with a value.
 #include "values/stdlib/library.h"
 
 namespace alloy::stdlib {

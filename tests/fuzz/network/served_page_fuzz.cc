@@ -1,6 +1,6 @@
-// Metrics of any content through otelcol.exporter.prometheus_endpoint: a scraper can read the whole
-// page in each format, because one bad line would cost it all the others. The first byte chooses
-// the naming.
+// Sends metrics of any content through otelcol.exporter.prometheus_endpoint. A scraper must be able
+// to read the whole page in each format, because one bad line would cost it all the others. The
+// first byte chooses the naming.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>

@@ -1,4 +1,4 @@
-// Errors in the arguments of receivers, as a table.
+// Tests a table of errors in the arguments of receivers.
 #include "components/otelcol/shared/testing/test_receiver.h"
 
 namespace alloy {

@@ -44,7 +44,7 @@ struct StrictBackend final : MetricsReceiver {
   NativeHistogram last_histogram;
 };
 
-// An aggregator with a clock, a disk and a backend. It adds up over the label `pod`.
+// Gives an aggregator a clock, a disk and a backend. It adds up over the label `pod`.
 class Bench : private ComponentHost {
  public:
   explicit Bench(Duration interval) : arguments_{.forward_to = {backend}, .interval = interval} {

@@ -43,7 +43,7 @@ size_t bytes_of(const std::deque<std::string>& texts) {
 
 }  // namespace
 
-// Where the records of one round go.
+// Says where the records of one round go.
 struct Sharing::Round {
   int64_t now_s = 0;
   size_t excess_bytes = 0;

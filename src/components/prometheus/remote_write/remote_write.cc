@@ -26,7 +26,7 @@ struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, MetricBatch, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
 };
 
-// What is shown under one name and URL, whichever endpoint has them.
+// The metrics belong to a name and a URL, whichever endpoint has them.
 struct ShownEndpoint {
   std::shared_ptr<EndpointView> view = std::make_shared<EndpointView>();
   std::shared_ptr<EndpointMetrics> metrics;

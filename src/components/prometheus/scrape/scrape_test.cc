@@ -49,7 +49,7 @@ struct FakeHttp final : ComponentHttp {
   }
 };
 
-// The view of the node "a", in which one node owns everything.
+// In this view of the node "a", one node owns everything.
 struct OneOwnerCluster final : Cluster {
   std::atomic<const char*> owner = "a";
   std::atomic<bool> has_listener = false;

@@ -1,4 +1,4 @@
-// The part of LogFile that keeps runs of zeros out of lines, and out of the identity of a file.
+// This part of LogFile keeps runs of zeros out of lines, and out of the identity of a file.
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/zero_runs.h"
 

@@ -1,4 +1,4 @@
-// Which of the files beside a log are its past, and which of them are wanted.
+// Tests which of the files beside a log are its past, and which of them are wanted.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

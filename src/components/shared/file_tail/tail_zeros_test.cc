@@ -1,4 +1,4 @@
-// Files with places that aren't written, or not yet.
+// Tests files with places that aren't written, or not yet.
 #include <filesystem>
 #include <fstream>
 

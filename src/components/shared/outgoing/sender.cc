@@ -285,7 +285,7 @@ void Sender::count_drops() {
   }
 }
 
-// Called for a log that takes no more records and has been read to its end.
+// This is called for a log that takes no more records and has been read to its end.
 void Sender::finish_if_sent(const QueuePointer& source) {
   count_drops();
   MutexLock lock(mutex_);

@@ -1,5 +1,5 @@
-// What a sender does with a request whose turn it is: it sends the request, halves one that is too
-// large, and gives one that has failed back to the schedule.
+// A sender sends the request whose turn it is, halves one that is too large, and gives one that has
+// failed back to the schedule.
 #include <algorithm>
 #include <utility>
 

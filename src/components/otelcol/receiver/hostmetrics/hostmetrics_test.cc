@@ -11,7 +11,7 @@ extern const ComponentType otelcol_receiver_hostmetrics;
 
 namespace {
 
-// A machine of made-up files, with two CPUs.
+// Makes up the files of a machine with two CPUs.
 struct Fixture {
   Fixture() {
     write("proc/stat", "cpu 0\ncpu0 100 1 2 100 3 4 5 6\ncpu1 200 0 0 100\nbtime 1000\n");

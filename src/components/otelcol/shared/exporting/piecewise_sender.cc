@@ -27,7 +27,7 @@ struct PiecewiseSender::Written {
   size_t bytes = 0;
 };
 
-// What is left of a request that didn't fit. It is kept from one attempt to the next.
+// Keeps the rest of a request that didn't fit from one attempt to the next.
 struct PiecewiseSender::Cutting {
   struct Piece {
     std::string encoded;

@@ -19,7 +19,7 @@ class CountingWriter final : public PieceWriter {
   }
 
   size_t postponed = 0;
-  size_t huge_bytes = 1 << 20;  // What a piece with a long resource becomes.
+  size_t huge_bytes = 1 << 20;  // A piece with a long resource grows to this size.
   size_t backend_items_max = SIZE_MAX;
   std::vector<size_t> sent;  // The numbers of items.
 

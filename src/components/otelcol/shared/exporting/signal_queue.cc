@@ -1,4 +1,4 @@
-// The settings of a signal's queue, and its life.
+// Configures, runs and stops the queue of one signal.
 #include "components/otelcol/shared/exporting/signal_queue.h"
 
 #include <algorithm>
@@ -226,7 +226,7 @@ queue::ReaderStats SignalQueue::measure() {
   return *shortest;
 }
 
-// No coroutine, so that requests can be sent from memory from the call on.
+// This is no coroutine, so that requests can be sent from memory from the call on.
 Task<> SignalQueue::run(StopToken stop) {
   follow_destinations();
   const MutexLock lock(mutex_);

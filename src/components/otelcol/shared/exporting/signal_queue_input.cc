@@ -1,4 +1,4 @@
-// What a signal's queue does with a batch, and with the source that waits for it.
+// Takes batches into the queue of one signal, and answers the sources that wait for them.
 #include <algorithm>
 #include <utility>
 
@@ -216,7 +216,7 @@ bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
 }
 
 void SignalQueue::settled(const queue::Record& record) {
-  decltype(awaited_)::node_type done;  // Let go of without the lock: its source goes on from there.
+  decltype(awaited_)::node_type done;  // It ends outside the lock, since its source then goes on.
   const MutexLock lock(mutex_);
   if (const auto found = find_awaited(record); found != awaited_.end())
     done = awaited_.extract(found);
@@ -240,8 +240,8 @@ void SignalQueue::fail_lost_records() {
   });
 }
 
-// Called when the queue ends. Whoever holds a delivery keeps the telemetry and sends it again; the
-// rest goes to the disk, even beyond the limit.
+// When the queue ends, whoever holds a delivery keeps the telemetry and sends it again. The rest
+// goes to the disk, even beyond the limit.
 void SignalQueue::give_back() {
   std::deque<Blocked> blocked;  // Both are let go of without the lock.
   std::map<uint64_t, Awaited> awaited;

@@ -39,7 +39,7 @@ std::string without_credentials(net::Url url) {
   return url.to_string();
 }
 
-// A destination in a stored key. Earlier releases didn't store its tenant and account.
+// Describes a destination in a stored key. Earlier releases didn't store its tenant and account.
 struct KnownDestination : DestinationIdentity {
   bool is_released = false;
   auto operator<=>(const KnownDestination&) const = default;
@@ -117,7 +117,7 @@ std::span<const Rule> rules_of(Inheritance inheritance) {
   return std::span(all).first(std::size(all) - (inheritance == Inheritance::by_command ? 0 : 1));
 }
 
-// The outputs that lead to each destination that has no match yet.
+// Maps each destination that has no match yet to the outputs that lead to it.
 using Unmatched = std::map<KnownDestination, std::vector<size_t>>;
 
 void match_by(Rule rule, Unmatched& former, Unmatched& next,

@@ -1,4 +1,4 @@
-// The outputs of a queue: their senders, and who inherits which backlog.
+// Gives each output of a queue a sender, and decides which output inherits which backlog.
 #include "components/shared/outgoing/storage/durable_queue.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// A queue and its disk: how much it may store, what it deletes, and when it waits for the disk.
+// Decides how much a queue may store, what it deletes, and when it waits for the disk.
 #include <algorithm>
 #include <utility>
 
