@@ -1,5 +1,6 @@
 #include "component/rehearsal.h"
 
+#include <cerrno>
 #include <cstdlib>
 #include <unistd.h>
 
@@ -21,10 +22,13 @@ Result<> Rehearsal::check_folder_of_original(const Options& component, std::stri
       fmt::format("{}/{}/{}", self->storage_path_, component.global_id(), name);
   if (::access(folder.c_str(), F_OK) != 0) return {};
   std::string trial = folder + "/XXXXXX";
-  if (::mkdtemp(trial.data()) == nullptr)
-    return std::unexpected(Error::from_errno("making a folder in " + folder));
-  ::rmdir(trial.c_str());
-  return {};
+  if (::mkdtemp(trial.data()) != nullptr) {
+    ::rmdir(trial.c_str());
+    return {};
+  }
+  // The reload may be what lets a full queue leave.
+  if (errno == ENOSPC || errno == EDQUOT) return {};
+  return std::unexpected(Error::from_errno("making a folder in " + folder));
 }
 
 Result<> Rehearsal::take_failure() {

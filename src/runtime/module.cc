@@ -217,9 +217,8 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   } else if (!lacking.empty()) {
     outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
   }
-  if (const Preparation* const preparation = environment_.preparation;
-      !outcome && preparation != nullptr &&
-      preparation->fails_already(join_path(id(), member.node->id()), member.binding->text))
+  if (environment_.preparation != nullptr &&
+      environment_.preparation->excuse(join_path(id(), member.node->id()), member.binding->text))
     outcome = {};
   member.node->has_failed = !outcome;
   {

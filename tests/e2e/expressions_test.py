@@ -15,6 +15,7 @@ class Language(Story):
         (self.folder / "checked.alloy").write_text(text)
         done = subprocess.run([ALLOY, "validate", flag, "--format=json", self.folder / "checked.alloy"],
                               capture_output=True, text=True, timeout=300)
+        self.assertIn(done.returncode, (0, 1), done.stderr)
         return done.stdout
 
     def test_no_error_quotes_a_secret(self):

@@ -88,6 +88,27 @@ class Failures(Story):
         self.assertTrue(alloy.component("otelcol.exporter.nop.end"))
         self.assertIn(KEPT, alloy.reload(config + config.split("}\n", 1)[1].replace('"r"', '"new"'))[1])
 
+    def test_an_exporter_that_could_not_start_refuses_a_reload(self):
+        config = 'otelcol.exporter.otlp "o" {\nclient {\nendpoint = "127.0.0.1:1"\ntls {\n%s\n}\n}\n}\n'
+        alloy = self.enter(Alloy(self.folder, config % "", FLAGS))
+        self.assertRegex(alloy.reload(config % f'ca_file = "{self.folder}/none"')[1], f"{KEPT}.*no such file")
+
+    def test_one_port_on_two_addresses_and_a_unix_socket_go_to_their_successors(self):
+        port, path = free_port(), self.folder / "socket"
+
+        def config(label):
+            listeners = "".join(f'listener {{\naddress = "127.0.0.{host}:{port}"\n}}\n' for host in (1, 2))
+            return (f'loki.source.syslog "{label}" {{\n{listeners}forward_to = []\n}}\n{END}'
+                    f'otelcol.receiver.otlp "{label}" {{\ngrpc {{\nendpoint = "{path}"\ntransport = "unix"\n}}\n{LOGS}\n}}\n')
+
+        def connects():
+            with socket.socket(socket.AF_UNIX) as client:
+                return client.connect_ex(str(path)) == 0 and is_open(port)
+        alloy = self.enter(Alloy(self.folder, config("first"), FLAGS))
+        eventually(connects, what="the first listeners")
+        self.assertEqual(alloy.reload(config("second")), (200, "config reloaded\n"))
+        eventually(connects, what="their successors")
+
     def test_a_copy_leaves_the_files_of_the_running_component_alone(self):
         path, folder = self.folder / "out.json", self.folder / "queues"
         config = f'otelcol.exporter.file "f" {{\npath = "{path}"\n}}\n'

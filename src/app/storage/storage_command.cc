@@ -14,6 +14,7 @@
 #include "app/storage/refused_folders.h"
 #include "app/storage_lock.h"
 #include "base/time/time_text.h"
+#include "components/shared/outgoing/storage/queue_place.h"
 
 namespace alloy::app {
 namespace {
@@ -125,7 +126,8 @@ bool is_all_sent(const std::string& storage) {
 // Data moves on from a processor's queue into that of an exporter.
 bool are_queues_empty(const fs::path& storage) {
   return std::ranges::all_of(find_component_folders(storage), [&](const std::string& folder) {
-    return has_refused_requests(folder) || is_all_sent(storage / folder);
+    return has_refused_requests(folder) || folder.contains(outgoing::removed_output_mark) ||
+           is_all_sent(storage / folder);
   });
 }
 

@@ -67,7 +67,12 @@ Result<> Server::State::listen() {
   stream_protocol::endpoint endpoint;
   if (address.size() >= sizeof(sockaddr_un::sun_path))
     return fail(fmt::format("listen unix {}: bind: invalid argument", address));
-  if (PortRehearsal::of(executor)) return {};
+  if (PortRehearsal* const rehearsal = PortRehearsal::of(executor)) {
+    const auto in_use = fail(fmt::format("listen unix {}: bind: address already in use", address));
+    if (::access(address.c_str(), F_OK) == 0)
+      rehearsal->note({"unix " + address, "", in_use.error()});
+    return {};
+  }
   endpoint.path(address);
   made.open(endpoint.protocol(), error);
   if (!error) made.bind(endpoint, error);

@@ -118,10 +118,14 @@ Result<Socket> open_or_rehearse(const AnyExecutor& executor, const std::string& 
   Result<Socket> opened = open<Protocol, Socket>(executor, address);
   PortRehearsal* const rehearsal = opened ? nullptr : PortRehearsal::of(executor);
   if (rehearsal == nullptr) return opened;
-  std::string port;
-  if (is_address_in_use(opened.error()))
-    port = fmt::format("{} {}", name_of<Protocol>(), parse_address<Protocol>(address)->port);
-  rehearsal->note({std::move(port), opened.error()});
+  PortRehearsal::RefusedBind refused{.port = {}, .host = {}, .error = opened.error()};
+  const auto endpoints = endpoints_of<Protocol>(executor, address);
+  if (endpoints && is_address_in_use(opened.error())) {
+    const auto& wanted = endpoints->front();
+    refused.port = fmt::format("{} {}", name_of<Protocol>(), wanted.port());
+    if (!wanted.address().is_unspecified()) refused.host = wanted.address().to_string();
+  }
+  rehearsal->note(std::move(refused));
   return open<Protocol, Socket>(executor, PortRehearsal::stand_in_address);
 }
 

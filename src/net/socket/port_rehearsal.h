@@ -18,8 +18,13 @@ namespace alloy::net {
 class PortRehearsal final : public boost::asio::execution_context::service {
  public:
   struct RefusedBind {
-    std::string port;  // "tcp 4317". It is empty if the address is wrong or forbidden.
+    std::string port;  // "tcp 4317" or "unix /a". It is empty if the address is wrong or forbidden.
+    std::string host;  // It is empty for all addresses.
     Error error;
+
+    bool overlaps(const RefusedBind& other) const {
+      return port == other.port && (host == other.host || host.empty() || other.host.empty());
+    }
   };
   using key_type = PortRehearsal;
   static inline boost::asio::execution_context::id id;

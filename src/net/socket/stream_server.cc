@@ -49,8 +49,12 @@ Result<tcp::acceptor> listen_unix(const AnyExecutor& executor, const std::string
   };
   sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return refuse(EINVAL);
-  if (PortRehearsal::of(executor)) return listen_tcp(executor, PortRehearsal::stand_in_address);
   path.copy(address.sun_path, path.size());
+  if (PortRehearsal* const rehearsal = PortRehearsal::of(executor)) {
+    if (::access(path.c_str(), F_OK) == 0 && !is_abandoned(address))
+      rehearsal->note({"unix " + path, "", refuse(EADDRINUSE).error()});
+    return listen_tcp(executor, PortRehearsal::stand_in_address);
+  }
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return refuse(errno);
   if (!bind_unix(socket, address) || ::listen(socket, SOMAXCONN) != 0) {

@@ -115,9 +115,12 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments) {
     accepted =
         StartRules::check(*type_.arguments, arguments.get(), environment_.options.stability_min);
   if (accepted) accepted = co_await build_instance(std::move(arguments));
+  // A copy stops if trying would use up credentials. Users of a new one then wait, and aren't
+  // tried.
+  if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};
   if (Result<> met = preparation.review_copy(global_id); accepted) accepted = std::move(met);
   // Users of a receiver needn't be copied too, since an update doesn't replace it.
-  if (running_exports && !provides_values(type_)) set_exports(std::move(running_exports));
+  if (running_exports && takes_telemetry(type_)) set_exports(std::move(running_exports));
   co_return outcome_of(running_arguments ? "updating" : "building", accepted);
 }
 

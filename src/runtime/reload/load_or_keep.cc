@@ -1,5 +1,6 @@
 #include "runtime/reload/load_or_keep.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <ranges>
 
@@ -21,6 +22,17 @@ std::unexpected<ModuleFailure> refused(std::string_view id, std::string_view mes
   return std::unexpected(std::move(failure));
 }
 
+// A full disk must not refuse the reload that would empty its queues.
+std::string make_folder_for_copies(const ControllerOptions& running) {
+  const std::string usual = fmt::format("{}/preparing{}{}", running.storage_path,
+                                        running.id.empty() ? "" : "-", running.id);
+  std::error_code problem;
+  std::filesystem::remove_all(usual, problem);
+  if (std::filesystem::create_directory(usual, problem)) return usual;
+  std::string other = std::filesystem::temp_directory_path(problem) / "alloy-preparing-XXXXXX";
+  return !problem && ::mkdtemp(other.data()) != nullptr ? other : usual;
+}
+
 // The copies run on a thread of their own, with a silent log and a folder that is deleted.
 ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
                                      const Services& services, ModuleLock* new_lock) {
@@ -33,8 +45,7 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
           .services = services,
           .configured_services = running.configured_services,
           .services_elsewhere = running.services_elsewhere,
-          .storage_path = fmt::format("{}/preparing{}{}", running.storage_path,
-                                      running.id.empty() ? "" : "-", running.id),
+          .storage_path = make_folder_for_copies(running),
           .stability_min = running.stability_min,
           .community_enabled = running.community_enabled,
           .module_lock = new_lock != nullptr ? new_lock : running.module_lock,
@@ -42,49 +53,44 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 }
 
 // A running component has those ports that a copy with its arguments finds in use.
-Task<std::set<std::string>> ports_of(Environment* copies, std::string id) {
-  std::set<std::string> ports;
+Task<std::vector<net::PortRehearsal::RefusedBind>> ports_of(Environment* copies, std::string id) {
   Preparation& preparation = *copies->preparation;
   const auto* component = preparation.find_running<ComponentNode>(id);
-  if (component == nullptr || preparation.unchanged.contains(id) || !may_listen(component->type()))
-    co_return ports;
-  co_await component->build_copy(copies);
-  for (auto& bind : preparation.ports.take()) ports.insert(std::move(bind.port));
-  co_return ports;
+  if (component != nullptr && !preparation.unchanged.contains(id) && may_listen(component->type()))
+    co_await component->build_copy(copies);
+  co_return preparation.ports.take();
 }
 
 // Each port that is in use must be with its new user already, or with a component that is changed
 // or removed. Adds the latter to `yielding`.
 Task<Loaded> settle_ports(Environment* copies, std::set<std::string>* yielding) {
   const Preparation& preparation = *copies->preparation;
-  std::map<std::string, const Preparation::PortWish*> open;
-  for (const Preparation::PortWish& wish : preparation.port_wishes) {
-    if (!open.emplace(wish.bind.port, &wish).second)
+  const std::vector<Preparation::PortWish>& wishes = preparation.port_wishes;
+  if (wishes.empty()) co_return Loaded();
+  std::vector<Preparation::PortWish> held;
+  for (const std::string& id : preparation.running | std::views::keys)
+    for (auto& bind : co_await ports_of(copies, id)) held.push_back({id, std::move(bind)});
+  for (const Preparation::PortWish& wish : wishes) {
+    const auto overlaps = [&](const auto& other) { return wish.bind.overlaps(other.bind); };
+    if (std::ranges::count_if(wishes, overlaps) > 1 || std::ranges::none_of(held, overlaps))
       co_return refused(wish.component, wish.bind.error.message());
+    for (const Preparation::PortWish& holder : held)
+      if (overlaps(holder) && holder.component != wish.component)
+        yielding->insert(holder.component);
   }
-  for (const std::string& id : preparation.running | std::views::keys) {
-    if (open.empty()) break;
-    for (const std::string& port : co_await ports_of(copies, id)) {
-      const auto wish = open.extract(port);
-      if (wish && wish.mapped()->component != id) yielding->insert(id);
-    }
-  }
-  if (open.empty()) co_return Loaded();
-  const Preparation::PortWish& wish = *open.begin()->second;
-  co_return refused(wish.component, wish.bind.error.message());
+  co_return Loaded();
 }
 
 // It runs on the executor of the copies, so that everything of them ends there.
 Task<Loaded> prepare(Environment* copies, ModuleContent next, std::set<std::string>* yielding) {
   const std::string& id = copies->options.id;
-  std::error_code ignored;
-  std::filesystem::remove_all(copies->options.storage_path, ignored);
   auto graph = Module::create(
       *copies, {.id = id, .kind = id.empty() ? ModuleKind::root : ModuleKind::isolated});
   Loaded prepared = co_await graph->load(std::move(next));
   co_await graph->stop();
   graph.reset();
   if (prepared) prepared = co_await settle_ports(copies, yielding);
+  std::error_code ignored;
   std::filesystem::remove_all(copies->options.storage_path, ignored);
   co_return prepared;
 }

@@ -20,12 +20,15 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
 }
 
 // The failure of a module is that of a node in it, which is judged by itself.
-bool Preparation::fails_already(const std::string& global_id, const BlockText& text) const {
+bool Preparation::excuse(const std::string& global_id, const BlockText& text) {
   const auto found = running.find(global_id);
   if (found == running.end()) return false;
   const Member& member = found->second.member;
-  return member.node->has_failed && member.node->modules().empty() &&
-         member.binding->text.text() == text.text();
+  if (!member.node->has_failed || !member.node->modules().empty() ||
+      member.binding->text.text() != text.text())
+    return false;
+  std::erase_if(port_wishes, [&](const PortWish& wish) { return wish.component == global_id; });
+  return true;
 }
 
 Result<> Preparation::review_copy(const std::string& global_id) {

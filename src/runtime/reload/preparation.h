@@ -48,8 +48,9 @@ struct Preparation {
     const auto found = running.find(global_id);
     return found == running.end() ? nullptr : dynamic_cast<Kind*>(found->second.member.node.get());
   }
-  // Tells whether the running node has failed with the same text, so the load isn't to blame.
-  bool fails_already(const std::string& global_id, const BlockText& text) const;
+  // Returns true if the running node has failed with the same text, so the load isn't to blame. Its
+  // ports then don't count either.
+  bool excuse(const std::string& global_id, const BlockText& text);
   // Takes what a copy has met while it was built. Fails unless that is only ports in use.
   Result<> review_copy(const std::string& global_id);
 };

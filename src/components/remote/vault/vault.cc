@@ -3,7 +3,7 @@
 #include <mutex>
 #include <random>
 
-#include "component/component.h"
+#include "component/rehearsal.h"
 #include "components/remote/vault/lease.h"
 #include "components/remote/vault/login.h"
 
@@ -76,6 +76,9 @@ Task<Result<>> Vault::update(Arguments arguments) {
   auto setup = std::make_shared<Setup>();
   CO_TRY(setup->client, Client::create(arguments, options().executor, clock()));
   CO_TRY(setup->path, Client::secret_path(arguments));
+  if (const auto& auth = arguments.auth.front();
+      Rehearsal::includes(options()) && (auth.approle || auth.aws))
+    co_return fail("this login may work only once", ErrorKind::stopped);
   setup->arguments = std::move(arguments);
   const bool is_first = setup_ == nullptr;
   setup_ = setup;

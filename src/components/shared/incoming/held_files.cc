@@ -80,7 +80,7 @@ Result<uint64_t> HeldFiles::add(std::string_view bytes) {
 Result<> HeldFiles::sync() {
   const std::lock_guard syncing(syncing_);
   std::unique_lock lock(mutex_);
-  const std::set<uint64_t> numbers = std::exchange(unsynced_, {});
+  const std::set<uint64_t> numbers = unsynced_;
   lock.unlock();
   queue::FileSystem& files = queue::real_file_system();
   for (const uint64_t number : numbers) {
@@ -88,7 +88,10 @@ Result<> HeldFiles::sync() {
     if (const auto file = files.open(path(number), queue::OpenMode::read_write))
       TRY((*file)->sync());
   }
-  return numbers.empty() ? Result<>() : files.sync_folder(folder_);
+  if (!numbers.empty()) TRY(files.sync_folder(folder_));
+  lock.lock();
+  for (const uint64_t number : numbers) unsynced_.erase(number);
+  return {};
 }
 
 Result<std::string> HeldFiles::read(uint64_t number) const {

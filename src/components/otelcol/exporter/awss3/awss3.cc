@@ -190,8 +190,10 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
  private:
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
-    destination.add_url("s3://" + arguments.s3_uploader.s3_bucket);
-    destination.add_account(arguments.s3_uploader.role_arn);
+    const UploaderArguments& to = arguments.s3_uploader;
+    for (const std::string* part : {&to.endpoint, &to.s3_bucket, &to.s3_base_prefix, &to.s3_prefix})
+      destination.add_url(*part);
+    destination.add_account(to.role_arn);
   }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {

@@ -80,6 +80,7 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
     destination.add_url(arguments.endpoint);
+    destination.add_url(arguments.database);
     destination.add_account(arguments.username);
     destination.add_secret(arguments.password.value);
   }

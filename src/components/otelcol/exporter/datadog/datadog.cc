@@ -239,7 +239,9 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
 
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
-    destination.add_url(arguments.api.site);
+    for (const std::string* part : {&arguments.api.site, &arguments.traces.endpoint,
+                                    &arguments.metrics.endpoint, &arguments.logs.endpoint})
+      destination.add_url(*part);
     destination.add_secret(arguments.api.api_key.value);
   }
 

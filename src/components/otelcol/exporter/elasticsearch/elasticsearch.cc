@@ -147,6 +147,9 @@ class ElasticsearchExporter final : public ExporterComponent<Arguments> {
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
     arguments.client.identify(destination);
+    for (const std::string& other : arguments.other_endpoints) destination.add_url(other);
+    destination.add_url(arguments.logs_index);
+    destination.add_url(arguments.traces_index);
     destination.add_account(arguments.user);
     destination.add_secret(arguments.password.value);
     destination.add_secret(arguments.api_key.value);

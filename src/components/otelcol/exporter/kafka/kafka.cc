@@ -22,6 +22,9 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
                 outgoing::DestinationIdentity& destination) const override {
     for (const std::string& broker : std::set(arguments.brokers.begin(), arguments.brokers.end()))
       destination.add_url(broker);
+    destination.add_url(arguments.topic);
+    for (const auto* signal : {&arguments.logs, &arguments.metrics, &arguments.traces})
+      if (*signal) destination.add_url((*signal)->topic);
     if (!arguments.authentication) return;
     const auto& [plaintext, sasl, tls, kerberos] = *arguments.authentication;
     if (plaintext) destination.add_account(plaintext->username);

@@ -161,6 +161,9 @@ class OpenSearchExporter final : public ExporterComponent<Arguments> {
   void identify(const Arguments& arguments,
                 outgoing::DestinationIdentity& destination) const override {
     arguments.client.identify(destination);
+    for (const std::string* part : {&arguments.dataset, &arguments.name_space,
+                                    &arguments.logs_index, &arguments.traces_index})
+      destination.add_url(*part);
   }
 
   Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "component/rehearsal.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
@@ -70,6 +71,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
       if (is_running_) return std::unexpected(std::move(sender).error());
       // As in Grafana Alloy, an exporter that can't be created isn't a configuration error. run()
       // reports it and ends, until a reload changes the arguments.
+      Rehearsal::note_failure(this->options(), sender.error());
       problem_ = sender.error().message();
     } else {
       problem_.clear();

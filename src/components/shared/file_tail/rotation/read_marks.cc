@@ -76,8 +76,8 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
       }
       // The system may have written a mark before the queue with its lines. A published position
       // was written after them.
-      if (may_have_lost_power && record->finished == 0)
-        record->offset = std::min(record->offset, record->published);
+      if (ReadMark mark(record); may_have_lost_power && !mark.is_finished())
+        mark.set_offset(std::min(mark.offset(), std::max<int64_t>(mark.published(), 0)));
       next_sequence_ = std::max(next_sequence_, record->sequence + 1);
       enter(record);
     }

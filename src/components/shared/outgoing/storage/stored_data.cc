@@ -18,9 +18,12 @@ std::vector<std::shared_ptr<StoredData::Claim>> StoredData::live_claims() const 
 }
 
 void StoredData::sync() {
-  for (const std::shared_ptr<Claim>& claim : live_claims()) {
-    const MutexLock lock(claim->mutex_);
-    if (!claim->has_ended_) claim->sync_();
+  // The second round finds what has moved from a processor's queue to a writer's during the first.
+  for (int round = 0; round < 2; ++round) {
+    for (const std::shared_ptr<Claim>& claim : live_claims()) {
+      const MutexLock lock(claim->mutex_);
+      if (!claim->has_ended_) claim->sync_();
+    }
   }
 }
 
