@@ -123,9 +123,9 @@ std::string SignalQueue::client_of(const otlp::Batch& batch) const {
   return otlp::encode_client(batch.client.get(), settings_.client_keys);
 }
 
-// One of several outputs of stored data must not make the others wait for its backend.
+// No client waits behind stored data. If its source kept it too, a stop would repeat it.
 bool SignalQueue::waits_for_result(const otlp::Batch& batch) const {
-  return settings_.queue.wait_for_result && batch.delivery && !batch.delivery->is_shared();
+  return settings_.queue.wait_for_result && batch.delivery && !is_from_store(batch);
 }
 
 void SignalQueue::add(const otlp::Batch& batch, std::string_view client) {
