@@ -145,8 +145,8 @@ OTHER_ROUTES = r"""
     /-/(ready|healthy|reload|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
   | /api/v0/component/ | /api/v1/ckit/transport/
   | /api/v0/web/((remotecfg/)?(components/?|modules/)|peers|debug/|graph/?)
-  | /api/v1/(overview|events|components/?|graph|cluster|discovery(/steps)?|configuration(/reload)?|targets(/fetch)?)
-  | /(graph/?|targets|discovery|logs|live|configuration|clustering|cost|remotecfg|manual/?|(remotecfg/)?component/|debug/)?
+  | /api/v1/(overview|events|components/?|graph|cluster|refused|discovery(/steps)?|configuration(/reload)?|targets(/fetch)?)
+  | /(graph/?|targets|discovery|logs|live|configuration|clustering|cost|refused|remotecfg|manual/?|(remotecfg/)?component/|debug/)?
   | /assets/.*
 """
 LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "app/storage_lock.h"
+#include "base/file.h"
 #include "component/component.h"
 #include "component/registry.h"
 #include "components/shared/outgoing/storage/refused_requests.h"
@@ -37,10 +38,23 @@ void add_component_folders(const fs::path& storage, const fs::path& below,
     std::error_code ignored;
     if (!fs::is_directory(entry->symlink_status(ignored))) continue;
     const std::string name = entry->path().filename();
-    if (!component_name_of(name).empty())
+    // The backends of a load balancer have ids of their own.
+    const bool is_refused_log = has_refused_requests(below.string()) &&
+                                fs::exists(entry->path() / queue::end_file_name, ignored);
+    if (!component_name_of(name).empty() || is_refused_log)
       out.push_back(below / name);
     else if (below == sending_folder ? !is_locked_by_another(*entry) : may_be_module(name))
       add_component_folders(storage, below / name, out);
+  }
+}
+
+// The note names the folder of a queue that is in an otelcol.storage.file.
+void add_queues_elsewhere(const fs::path& note, const std::string& own, FolderContents& contents) {
+  const auto folder = read_file(note);
+  if (!folder || folder->empty() || folder->starts_with(own) || own.starts_with(*folder)) return;
+  if (const auto stored = inspect_folder(*folder)) {
+    contents.waiting_items += stored->waiting_items;
+    contents.bytes += stored->bytes;
   }
 }
 
@@ -90,6 +104,7 @@ Result<FolderContents> inspect_folder(const std::string& path) {
     if (const auto size = entry->file_size(gone); !gone) contents.bytes += size;
     const std::string name = entry->path().filename();
     const fs::path parent = entry->path().parent_path();
+    if (name.ends_with(".storage")) add_queues_elsewhere(entry->path(), path, contents);
     if (queue::is_queue_file_name(name))
       queues.insert(parent);
     else if (parent.filename() == "held" || parent.filename() == "unsent")

@@ -83,6 +83,7 @@ Result<StorageLock> claim_folder(const std::string& storage, const std::string& 
   TRY(check_folder_exists(storage, folder));
   TRY(StorageLock lock, StorageLock::take(storage));
   if (!lock.is_held() && !has_refused_requests(folder) &&
+      !folder.contains(outgoing::removed_output_mark) &&
       !is_marked_unowned(fs::path(storage) / folder))
     return fail(fmt::format("{} belongs to a component that is running", folder));
   return lock;

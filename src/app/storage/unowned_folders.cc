@@ -30,12 +30,15 @@ UnownedFolders::UnownedFolders(Options options)
 }
 
 Task<> UnownedFolders::run(AnyExecutor blocking, StopToken stop) {
-  do {
+  // Queues hand backlogs over for a few seconds after a load.
+  for (Wake wake = Wake::notified; wake != Wake::stopped;
+       wake = co_await loaded_.wait(stop,
+                                    wake == Wake::notified ? settling_time_max : look_interval)) {
     const SteadyTime deadline = options_.clock.steady() + settling_time_max;
     while (!options_.stored.is_settled() && options_.clock.steady() < deadline)
       if (co_await options_.clock.sleep(20ms, stop) == Wake::stopped) co_return;
     co_await run_blocking(blocking, [this] { look(); });
-  } while (co_await loaded_.wait(stop, look_interval) != Wake::stopped);
+  }
 }
 
 void UnownedFolders::look() {

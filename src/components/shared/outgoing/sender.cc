@@ -221,6 +221,9 @@ Result<bool> Sender::read_next() {
     TRY(const bool has_read, read_from(source));
     if (has_read) return true;
     if (!is_last) finish_if_sent(source);
+    lock.lock();
+    // The later logs have moved up, and none of them may be left out.
+    if (i >= queues_.size() || queues_[i] != source) return true;
   }
 }
 

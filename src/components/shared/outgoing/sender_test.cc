@@ -21,6 +21,7 @@ class DistantTransport final : public Transport, private SendObserver {
     const Wake wake = delay > 0s ? co_await attempt.clock->sleep_until(end, stop) : Wake::elapsed;
     --sleepers;
     if (wake == Wake::stopped) co_return Answer{.verdict = Answer::Verdict::stopped};
+    if (answers == 0) first_payload = attempt.record->payload;
     ++answers;
     if (!is_down) co_return Answer{.verdict = Answer::Verdict::delivered};
     co_return Answer{.wait = attempt.record->payload == "first" ? 1s : 0s};
@@ -29,6 +30,7 @@ class DistantTransport final : public Transport, private SendObserver {
 
   Duration delay = 0s;
   std::atomic<bool> is_down = false;
+  mutable std::string first_payload;
   mutable std::atomic<size_t> answers = 0;
   mutable std::atomic<size_t> sleepers = 0;
 
@@ -76,6 +78,20 @@ struct SenderFixture {
 };
 
 }  // namespace
+
+TEST_CASE_FIXTURE(SenderFixture, "the log behind a finished one isn't overtaken by a later one") {
+  std::vector logs = {log};
+  for (const char* name : {"older", "newer"}) {
+    logs.push_back(*queue::Log::open({.folder = name, .files = &files}));
+    logs.back()->add_reader("e");
+    logs.back()->append({.counts = {1}}, name);
+  }
+  sender->set_destination(transport);
+  sender->set_queues(logs);
+  tasks.spawn(Sender::run(sender, stop.get_token()));
+  REQUIRE(eventually(1ms, [&] { return transport->answers == 2; }));
+  CHECK(transport->first_payload == "older");
+}
 
 TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and an outage fewer") {
   transport->delay = 100ms;

@@ -1,6 +1,7 @@
 #include "components/otelcol/connector/failover/levels.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -66,10 +67,16 @@ otlp::ClientKeys Levels::client_keys() const {
   return keys;
 }
 
+// Any level may get the backlog, so it only goes on if all tenants stay the same.
 outgoing::OutputIdentity Levels::destinations(Signal signal) const {
   outgoing::OutputIdentity all;
   for (const Outputs& level : outputs_)
     std::ranges::move(level.destinations(signal), std::back_inserter(all));
+  std::set<std::string> tenants;
+  for (const outgoing::DestinationIdentity& each : all) tenants.insert(each.tenant);
+  tenants.erase("");
+  for (outgoing::DestinationIdentity& each : all)
+    each.tenant = fmt::format("{}", fmt::join(tenants, ", "));
   return all;
 }
 

@@ -174,6 +174,7 @@ void Balancer::retire(Backend& backend) {
   {
     const std::lock_guard lock(mutex_);
     settings.queue = otlp_.queue.value_or(SendingQueueArguments());
+    otlp_.client.identify(settings.destination);
   }
   settings.retry = {
       .initial_interval = handover_pause, .max_interval = handover_pause, .max_elapsed_time = 0s};
@@ -196,7 +197,8 @@ void Balancer::take_up_leftovers() {
     std::filesystem::directory_iterator folders(options_.data_path + "/backends", ignored);
     for (const auto& entry : folders) {
       const std::string folder = entry.path().filename();
-      if (!folders_.contains(folder)) left.push_back(add_backend("", folder));
+      if (!folders_.contains(folder) && !folder.contains(outgoing::removed_output_mark))
+        left.push_back(add_backend("", folder));
     }
   }
   for (const BackendPointer& backend : left) retire(*backend);

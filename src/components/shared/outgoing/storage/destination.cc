@@ -149,6 +149,9 @@ void DestinationIdentity::add_url(std::string_view url) {
                           url.contains('@') ? sha256_hex(url).substr(0, 16) : std::string(url));
   }
   append_to_list(address, without_credentials(*parsed));
+  // VictoriaMetrics and others have the number of the tenant in the path.
+  for (const std::string_view part : split(parsed->path, '/'))
+    if (part.find_first_not_of("0123456789:") == std::string_view::npos) add_tenant(part);
   add_account(parsed->user);
   add_secret(parsed->password.value_or(""));
   for (const auto& [parameter, value] : net::parse_query(parsed->query))
