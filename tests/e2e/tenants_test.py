@@ -1,0 +1,67 @@
+"""Changes the tenant behind failover and the load balancer during an outage, and uses `storage send` beside a queue
+that is in an otelcol.storage.file."""
+import unittest
+
+from peers import Alloy, eventually, free_port
+from stores import FLAGS, Client, StoreStory, exporter, processor
+
+
+def for_tenant(text, tenant):
+    return text.replace("client {\n", f'client {{\nheaders = {{"X-Scope-OrgID" = "{tenant}"}}\n', 1)
+
+
+class Tenants(StoreStory):
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, FLAGS))
+
+    def test_the_backlog_of_failover_waits_for_its_tenant(self):
+        client, kind = Client("points"), "otelcol.connector.failover"
+
+        def config(tenant):
+            return (client.receiver(f"{kind}.f") + processor(kind, "f", "points", ["otelcol.exporter.otlphttp.e"]) +
+                    for_tenant(exporter("e", self.backend.url("site")), tenant))
+        self.start(config("a"))
+        client.send(3)
+        self.restart(config("b"))
+        self.backend.status = 200
+        client.send(1)
+        eventually(lambda: self.backend.taken["site/b"], what="the new item")
+        self.restart(config("a"))
+        self.check_arrivals({"site/a": client.acknowledged[:3], "site/b": client.acknowledged[3:]})
+
+    def test_restarts_leave_what_the_load_balancer_has_set_aside(self):
+        client, port = Client("spans"), free_port()
+
+        def config(tenant):
+            return client.receiver("otelcol.exporter.loadbalancing.l") + for_tenant(
+                'otelcol.exporter.loadbalancing "l" {\nprotocol {\notlp {\nclient {\ntls { insecure = true }\n}\n}\n}\n'
+                f'resolver {{\nstatic {{ hostnames = ["127.0.0.1:{port}"] }}\n}}\n}}\n', tenant)
+        self.start(config("a"))
+        client.send(3)
+        for _ in range(3):
+            self.restart(config("b"))
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual([path.name.count("-removed-") for path in self.alloy.storage.rglob("*-removed-*")], [1])
+        self.assertEqual(sum(self.listed().values()), 3)
+
+    def test_send_leaves_the_queue_in_a_storage_to_the_running_exporter(self):
+        client, identity = Client("points"), "otelcol.exporter.otlphttp.e"
+        config = (client.receiver(identity) + f'otelcol.storage.file "s" {{\ndirectory = "{self.folder}/queues"\n}}\n' +
+                  exporter("e", self.backend.url("site"), "storage = otelcol.storage.file.s.handler"))
+        self.backend.status = 400
+        self.start(config)
+        client.send(1)
+        eventually(lambda: self.listed() == {f"refused/{identity}": 1}, what="the refusal")
+        self.backend.status = 200
+        status, text = self.send_folder(f"refused/{identity}", identity)
+        self.assertEqual(status, 0, text)
+        self.backend.status = 503
+        client.send(3)
+        eventually(lambda: self.listed() == {identity: 3}, what="the list to show the backlog")
+        self.restart(config)
+        self.check_arrivals({"site": client.acknowledged})
+
+
+if __name__ == "__main__":
+    unittest.main()
