@@ -1,10 +1,11 @@
 """Tests that a backlog stays whole and with its destination when a second thing happens during an outage: an edit, a
-neighbour on the disk, a loss of power, or a dead output beside a working one."""
+neighbour on the disk, a loss of power, a memory limit, or a dead output beside a working one."""
 import base64
 import random
 import unittest
 
 from contract import wire
+from contract.program import memory_peak
 from conformlib import protowire, schemas, snappy  # The package contract has put it on the path.
 from peers import Alloy, eventually, free_port
 from simulated_disk import Disk
@@ -193,6 +194,48 @@ class SmallDisk(StoreStory):
         self.enter(Alloy(self.folder, config, storage=self.disk.path))
         eventually(lambda: lines[-1] in self.backend.taken["working"], 60, "the last line")
         self.assertEqual(self.backend.taken["working"], lines)
+
+
+class MemoryLimit(StoreStory):
+    """Large spans wait behind a batch processor, and samples have a working backend."""
+
+    def setUp(self):
+        super().setUp()
+        self.spans, self.samples = Client("spans"), Client("samples")
+        self.backend.own_status = {"samples": 200}
+        self.config = (self.spans.receiver(f"{BATCH}.all") + processor(BATCH, "all", "spans", [f"{EXPORTER}.spans"])
+                       + exporter("spans", self.backend.url("spans")) + self.samples.receiver(f"{PROMETHEUS}.out")
+                       + block(PROMETHEUS, "out", endpoint(PROMETHEUS, self.backend.url("samples"))))
+
+    def start(self, limit):
+        self.alloy = self.enter(Alloy(self.folder, self.config, wrap=["env", f"GOMEMLIMIT={limit}"]))
+
+    def send_spans(self, count, size):
+        for _ in range(count):
+            items = [wire.Item("spans_red", len(self.spans.acknowledged) + 1)]
+            request = wire.encode("spans", items, self.spans.began_ms, size)
+            eventually(lambda: self.spans.post(items, *request), what="a large span to be taken")
+
+    def check_catching_up(self, mebibytes):
+        """A control group has a ninth more than the limit that the program derives from it."""
+        self.backend.status = 200
+        eventually(lambda: len(self.backend.taken["spans"]) >= len(self.spans.acknowledged), what="the backlog")
+        self.assertLessEqual(memory_peak(self.alloy) >> 20, mebibytes / 0.9)
+        self.check_arrivals({"spans": self.spans.acknowledged, "samples": self.samples.acknowledged}, unordered=["spans"])
+
+    def test_a_backlog_leaves_the_memory_to_a_working_pipeline(self):
+        self.start("64MiB")
+        for _ in range(100):
+            self.send_spans(1, 1 << 20)
+            self.samples.send(1)
+        self.check_catching_up(64)
+
+    def test_a_backlog_that_was_stored_without_a_limit_leaves_within_one(self):
+        self.start("off")
+        self.send_spans(20, 14 << 20)
+        self.assertEqual(self.alloy.stop(), 0)
+        self.start("100MiB")
+        self.check_catching_up(100)
 
 
 class LossOfPower(StoreStory):

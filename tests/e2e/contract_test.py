@@ -7,6 +7,7 @@ contract in contract/oracle.py.
     ALLOY_CONTRACT_JOBS=2            runs so many seeds side by side
     ALLOY_CONTRACT_KEEP=1            leaves a failed seed's configurations, log, storage and history.txt
 """
+import collections
 import concurrent.futures
 import itertools
 import multiprocessing
@@ -17,7 +18,7 @@ import unittest
 from contract.drawing import FEATURES
 from contract.graph import Login
 from contract.history import Event, History, Request, Sending
-from contract.oracle import find_breaches
+from contract.oracle import count_excuses, find_breaches
 from contract.plan import EVENTS, Step, draw_plan
 from contract.verdict import try_seed
 from contract.wire import Item
@@ -28,18 +29,20 @@ MINUTES = float(os.environ.get("ALLOY_CONTRACT_MINUTES", 0))
 WITHOUT = os.environ.get("ALLOY_CONTRACT_WITHOUT", "")
 JOBS = int(os.environ.get("ALLOY_CONTRACT_JOBS", 4))
 KEEPS_FILES = bool(os.environ.get("ALLOY_CONTRACT_KEEP"))
+EXCUSED_SHARE_MAX = 0.05
 
 
-def has_passed(seed, without):
-    """Each seed has a process of its own, so that its clients and its backend don't wait for those of others."""
+def run_seed(seed, without):
+    """Each seed has a process of its own, so that its clients and its backend don't wait for those of others.
+    Returns whether it has passed, and its excuses."""
     plan = draw_plan(seed, set(EVENTS) - without, set(FEATURES) - without)
     with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-        passed, text = process.submit(try_seed, seed, plan, KEEPS_FILES).result()
+        passed, text, excuses = process.submit(try_seed, seed, plan, KEEPS_FILES).result()
     if not passed:
         text += (f"\n    to run it again in tests/e2e: ALLOY_CONTRACT_SEEDS={seed} ALLOY_CONTRACT_WITHOUT={WITHOUT} "
                  "ALLOY_CONTRACT_KEEP=1 python3 -B -m unittest contract_test")
     print(text, flush=True)
-    return passed
+    return passed, excuses
 
 
 class Contract(unittest.TestCase):
@@ -53,14 +56,19 @@ class Contract(unittest.TestCase):
             for seed in seeds:
                 if time.monotonic() > end if MINUTES else seed > LAST:
                     return
-                results[seed] = has_passed(seed, without)
+                results[seed] = run_seed(seed, without)
 
         with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
             for worker in [pool.submit(work) for _ in range(JOBS)]:
                 worker.result()
-        print(f"{sum(results.values())} of the seeds {FIRST}-{max(results)} have passed")
-        self.assertEqual([seed for seed in sorted(results) if not results[seed]], [],
-                         "these seeds have failed, as printed above")
+        failed = [seed for seed in sorted(results) if not results[seed][0]]
+        excuses = sum((own for _, own in results.values()), collections.Counter())
+        deliveries = excuses.pop("deliveries", 0)
+        print(f"{len(results) - len(failed)} of the seeds {FIRST}-{max(results)} have passed")
+        print(f"of {deliveries} deliveries, these needed an excuse: {dict(excuses)}")
+        self.assertEqual(failed, [], "these seeds have failed, as printed above")
+        if len(results) >= 10:  # One kill may be much of a single seed.
+            self.assertLessEqual(excuses.total(), EXCUSED_SHARE_MAX * deliveries)
 
 
 class Oracle(unittest.TestCase):
@@ -100,6 +108,23 @@ class Oracle(unittest.TestCase):
     def test_it_notices_a_false_loss_in_the_counters(self):
         self.history.losses[1, '{reason="queue_full"}'] = 1
         self.assertEqual(self.broken_rules(), {7})
+
+    def test_it_wants_exactly_the_rejected_items_to_be_counted(self):
+        self.history.requests[0].is_partial = True
+        for lost, rules in ((0, {7}), (1, set()), (2, {7})):
+            self.history.losses[1, '{reason="rejected"}'] = lost
+            self.assertEqual(self.broken_rules(), rules)
+
+    def test_it_notices_too_much_memory(self):
+        self.history.plan.graph.has_memory_limit = True
+        self.history.memory_peak = 1 << 30
+        self.assertEqual(self.broken_rules(), {8})
+
+    def test_it_counts_a_copy_that_a_kill_excuses(self):
+        self.history.events.append(Event(Step("kill", way="kill"), 2, 3))
+        self.history.requests.append(self.history.requests[0])
+        self.assertEqual(self.broken_rules(), set())
+        self.assertEqual(count_excuses(self.history)["copied by a kill"], 1)
 
 
 if __name__ == "__main__":

@@ -65,8 +65,6 @@ class Client:
 
     def next_request(self, team="red"):
         item = wire.Item(f"{self.feed}_{team}", len(self.acknowledged) + 1)
-        if self.feed == "profiles":
-            return [item], "/ingest?name=stored", f"{item} 1".encode(), {}
         return [item], *wire.encode(self.feed, [item], self.began_ms + item.number)
 
     def connect(self):
@@ -163,8 +161,8 @@ class Backend(Server):
             def refuse(self, status):
                 if status == SILENCE:
                     self.rfile.read()
-                elif status == ALL_REJECTED:  # This is a partial success with one rejected item.
-                    self.answer(200, b"\x0a\x02\x08\x01", "application/x-protobuf")
+                elif status == ALL_REJECTED:  # This holds if the request has one item.
+                    self.answer(200, wire.ONE_REJECTED, "application/x-protobuf")
                 else:
                     self.answer(status, REASON.encode(), "text/plain")
 
@@ -175,8 +173,6 @@ class Backend(Server):
 
 
 def items_in(path, headers, body):
-    if "/ingest" in path:
-        return [wire.Item(series, int(number)) for series, number in re.findall(r"\[(\w+):(\d+)]", body.decode())]
     encoding = "snappy" if path.endswith(("/push", "/write")) else headers.get("Content-Encoding", "")
     return wire.decode(path, compression.decompress(encoding, body))
 

@@ -3,6 +3,7 @@ a column; all stores of a row are in one process."""
 import random
 import unittest
 
+from contract.program import FAKETIME, clock_ahead
 from peers import Alloy, eventually
 from simulated_disk import Disk
 from stores import FLAGS, REASON, StoreStory, all_stores
@@ -71,6 +72,14 @@ class Stores(StoreStory):
                 eventually(lambda: set(one.client.acknowledged) <= set(taken[one.name]), what=f"the items of {one.kind}")
                 firsts = list(dict.fromkeys(taken[one.name]))
                 self.assertEqual(sorted(firsts) if one.name in UNORDERED else firsts, one.client.acknowledged)
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_a_backlog_survives_a_month_without_the_program(self):
+        self.start()
+        self.store_backlogs()
+        self.assertEqual(self.alloy.stop(), 0)
+        self.start(wrap=["env", *clock_ahead(days=30)])
+        self.assertEqual(self.check_delivery(), 0)
 
     def test_a_backlog_survives_a_restart(self):
         self.start()

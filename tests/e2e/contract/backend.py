@@ -10,7 +10,7 @@ from socketserver import ThreadingTCPServer
 from . import wire
 from .configuration import SPOILED
 from conformlib import compression
-from .graph import Login
+from .graph import STANDBY, Login
 from .history import History, Request
 
 REQUESTS_PER_SECOND, BURST = 4, 3  # Of a rate limit. Each writer wants more.
@@ -25,6 +25,7 @@ class Backend(ThreadingTCPServer):
         super().__init__(("127.0.0.1", port), _Handler)
         self.history = history
         self.outages: dict[str, str] = {}  # The event that each destination suffers from.
+        self.spared: set[str] = set()  # The outage of these leaves their standby alone.
         self.retired: set[Login] = set()  # Former urls and passwords answer 503 for ever.
         self.is_provider_slow = False  # For the running file. For a refused one it always is.
         self._lock = threading.Lock()  # Guards everything below, and the order of requests.
@@ -32,14 +33,17 @@ class Backend(ThreadingTCPServer):
         self._coin = random.Random(0)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
-    def receive(self, request: Request) -> str:
+    def receive(self, request: Request, is_standby: bool, is_otlp: bool) -> str:
         """Notes the request. Returns the outage that it meets, or ""."""
         id = self.history.owners.get(request.login, "")
         with self._lock:
-            outage = "503" if request.login in self.retired else self.outages.get(id, "")
+            outage = "" if is_standby and id in self.spared else self.outages.get(id, "")
+            if request.login in self.retired:
+                outage = "503"
+            request.is_partial = outage == "partial" and is_otlp and len(request.items) > 1
             if outage == "rate-limit":
                 outage = "" if self._take_token(id) else "429"
-            request.is_taken = (outage in ("", "slow")
+            request.is_taken = (outage in ("", "slow", "partial")
                                 or outage == "hang-up" and self._coin.random() < 0.5)
             self.history.requests.append(request)
         return outage
@@ -73,25 +77,27 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(length)
         if len(body) < length:
             raise ConnectionResetError
-        request = self._parse(body)
-        outage = self.server.receive(request)
+        _, site, protocol, *_ = self.path.split("/")
+        is_otlp = protocol == "v1"
+        request = self._parse(body, site.removesuffix(STANDBY))
+        outage = self.server.receive(request, site.endswith(STANDBY), is_otlp)
         if outage == "slow":
             time.sleep(SLOW_SECONDS)
         if outage == "hang-up" or self._has_peer_left():
             self.close_connection = True
             return
         if request.is_taken:
-            self._answer(200 if self.path.split("/")[2] == "v1" else 204)
+            self._answer(200, body=wire.ONE_REJECTED * request.is_partial)
         elif outage == "retry-after":
             self._answer(429, retry_after="1")
         else:
             self._answer(int(outage))
         request.answered = time.monotonic()
 
-    def _parse(self, body: bytes) -> Request:
-        is_otlp = self.path.split("/")[2] == "v1"
+    def _parse(self, body: bytes, site: str) -> Request:
+        is_writer = self.path.endswith(("/push", "/write"))
         try:
-            name = self.headers.get("Content-Encoding", "") if is_otlp else "snappy"
+            name = "snappy" if is_writer else self.headers.get("Content-Encoding", "")
             body = compression.decompress(name, body)
             items = wire.decode(self.path, body)
         except (ValueError, KeyError):
@@ -99,9 +105,9 @@ class _Handler(BaseHTTPRequestHandler):
         credentials = base64.b64decode(self.headers.get("Authorization", "").removeprefix("Basic "))
         account, _, password = credentials.decode().partition(":")
         tenant = ",".join(self.headers.get_all("X-Scope-OrgID", []))
-        return Request(time.monotonic(), Login(self.path.split("/")[1], tenant, account, password),
-                       items, is_ordered=not is_otlp or self.path.endswith("/metrics"),
-                       is_spoiled=SPOILED.encode() in body)
+        return Request(time.monotonic(), Login(site, tenant, account, password),
+                       items, is_ordered=is_writer or self.path.endswith("/metrics"),
+                       is_spoiled=SPOILED.encode() in body or SPOILED in self.path)
 
     def _has_peer_left(self) -> bool:
         try:
@@ -109,12 +115,14 @@ class _Handler(BaseHTTPRequestHandler):
         except BlockingIOError:
             return False
 
-    def _answer(self, status: int, retry_after: str = "") -> None:
+    def _answer(self, status: int, retry_after: str = "", body: bytes = b"") -> None:
         self.send_response_only(status)
         if retry_after:
             self.send_header("Retry-After", retry_after)
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Type", "application/x-protobuf")
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
+        self.wfile.write(body)
 
     def log_message(self, format: str, *args: object) -> None:
         pass

@@ -3,13 +3,15 @@ import itertools
 import random
 import string
 
-from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PROCESS, RECEIVE,
-                   RELABEL, REMOTE_WRITE, SOURCE_OF, TEAMS, TO_LOKI, TO_PROMETHEUS, WAITING,
-                   Destination, Graph, Login, Node)
+from .graph import (API, ATTRIBUTES, BATCH, EXPORTER, FILE, LOKI_WRITE, OTLP, PROCESS, PROFILE_RELABEL,
+                   PROFILE_WRITE, PROFILES, RECEIVE, RELABEL, REMOTE_WRITE, ROUTING, SCRAPE, SOURCE_OF,
+                   TEAMS, TO_LOKI, TO_PROMETHEUS, TOTALS, WAITING, Destination, Graph, Login, Node)
 
 FEATURES = (*SOURCE_OF, "file-match", "processor", "batch", "bridge", "one-url", "unnamed",
-            "parallel", "small-queue", "blocking", "waiting", "default-pauses", "stopped")
-PROCESSOR_FOR = {LOKI_WRITE: PROCESS, REMOTE_WRITE: RELABEL, EXPORTER: ATTRIBUTES}
+            "parallel", "small-queue", "blocking", "waiting", "default-pauses", "stopped",
+            "failover", "routing", "memory")
+PROCESSOR_FOR = {LOKI_WRITE: PROCESS, REMOTE_WRITE: RELABEL, PROFILE_WRITE: PROFILE_RELABEL,
+                 EXPORTER: ATTRIBUTES}
 
 
 class Drawing(random.Random):
@@ -44,6 +46,7 @@ class Drawing(random.Random):
         node.destinations = [self.destination(kind, is_first_graph) for _ in range(count)]
         if kind == EXPORTER and not self.chance(0.6, "parallel"):
             node.queue.append("num_consumers = 1")
+        node.has_standby = kind == EXPORTER and self.chance(0.25, "failover")
         return node
 
     def graph(self) -> Graph:
@@ -51,27 +54,40 @@ class Drawing(random.Random):
         if not possible:
             raise ValueError("no feed is left")
         feeds = self.sample(possible, min(len(possible), self.randint(2, 4)))
+        if "deltas" in feeds:  # Their processor takes no other signal.
+            feeds = [feed for feed in feeds if feed == "deltas" or SOURCE_OF[feed] != OTLP]
         loki = [self.writer(LOKI_WRITE, True) for _ in range(self.choice((1, 1, 2)))]
         prometheus = [self.writer(REMOTE_WRITE, True) for _ in range(self.choice((1, 1, 2)))]
         sources = [Node(kind, self.word(), self._fan_out(writers, processor))
                    for kind, writers, processor in
-                   ((FILE, loki, PROCESS), (API, loki, PROCESS), (RECEIVE, prometheus, RELABEL))
+                   ((FILE, loki, PROCESS), (API, loki, PROCESS), (RECEIVE, prometheus, RELABEL),
+                    (PROFILES, [self.writer(PROFILE_WRITE, True)], PROFILE_RELABEL))
                    if any(SOURCE_OF[feed] == kind for feed in feeds)]
+        if "scraped" in feeds:  # Series such as `up` have no team and no numbers.
+            numbered = Node(RELABEL, self.word(), self._fan_out(prometheus, RELABEL), drops="^$")
+            sources.append(Node(SCRAPE, self.word(), [numbered]))
         if any(SOURCE_OF[feed] == OTLP for feed in feeds):
             bridges = [Node(kind, self.word(), self._fan_out(writers, processor))
                        for feed, kind, writers, processor in
                        (("logs", TO_LOKI, loki, PROCESS),
                         ("points", TO_PROMETHEUS, prometheus, RELABEL))
                        if feed in feeds and self.chance(0.5, "bridge")]
-            sources.append(self._receiver(bridges))
+            sources.append(self._receiver(bridges, "deltas" in feeds))
         nodes = list(dict.fromkeys(node for each in sources for node in (each, *each.below())))
         self.shuffle(nodes)
         return Graph(feeds, nodes, matches_files=self.chance(0.5, "file-match"),
-                     has_default_pauses=self.chance(0.15, "default-pauses"))
+                     has_default_pauses=self.chance(0.15, "default-pauses"),
+                     has_memory_limit="spans" in feeds and self.chance(0.5, "memory"))
 
-    def _receiver(self, bridges: list[Node]) -> Node:
+    def _receiver(self, bridges: list[Node], has_deltas: bool) -> Node:
         exporters = [self.writer(EXPORTER, True) for _ in range(self.choice((1, 2, 2, 2, 3, 3)))]
         outputs = self._fan_out(exporters + bridges, ATTRIBUTES)
+        if self.chance(0.35, "routing"):
+            for output in outputs[1:]:
+                output.drops = self.choice((*TEAMS, output.drops))
+            outputs = [Node(ROUTING, self.word(), outputs)]
+        if has_deltas:
+            outputs = [Node(TOTALS, self.word(), outputs)]
         if self.chance(0.75, "batch"):
             outputs = [Node(BATCH, self.word(), outputs)]
             # Only here: without a batch, a full queue rightly refuses the clients.

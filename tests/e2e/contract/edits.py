@@ -4,7 +4,7 @@ An accepted edit never changes which series a remaining destination gets, never 
 login, and never changes both the name and the url of a destination.
 """
 from .drawing import PROCESSOR_FOR, Drawing
-from .graph import ATTRIBUTES, BATCH, EXPORTER, PROCESS, RELABEL, Graph, Node
+from .graph import BATCH, EXPORTER, Graph, Node
 
 EDITS = ("add", "remove", "replace", "reorder", "rename", "insert", "move", "password")
 
@@ -26,7 +26,7 @@ class Editor:
             return f"endpoint {new.id} of {kind}.{self.writer.label}"
         parent = self.draw.choice(self.graph.parents(self.writer))
         # It is open whether what waits in a batch for this processor is meant for a new output.
-        if parent.kind == ATTRIBUTES and any(node.is_small() for node in parent.below()):
+        if parent.kind != BATCH and any(node.is_small() for node in parent.below()):
             return None
         writer = self.draw.writer(kind)
         self._put(parent.outputs, writer)
@@ -68,7 +68,7 @@ class Editor:
         for writer in writers:
             is_batch = writer.kind == EXPORTER and self.draw.chance(0.25, "batch")
             kind = BATCH if is_batch else PROCESSOR_FOR[writer.kind]
-            new = Node(kind, self.draw.word(), [writer])
+            new = Node(kind, self.draw.word(), [writer], drops=writer.drops)
             for parent in self.graph.parents(writer):
                 parent.outputs[parent.outputs.index(writer)] = new
             self._put(self.graph.nodes, new)
@@ -96,7 +96,7 @@ class Editor:
             self.insert()
             self.add()
         for node in graph.nodes:
-            if "stages" in harms and node.kind in (PROCESS, RELABEL, ATTRIBUTES):
+            if "stages" in harms and node.kind in PROCESSOR_FOR.values():
                 node.spoils = True
                 node.drops = draw.choice((node.drops, ".*"))
             if "names" in harms and node.destinations:

@@ -4,18 +4,21 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 FILE, API, RECEIVE = "loki.source.file", "loki.source.api", "prometheus.receive_http"
-OTLP = "otelcol.receiver.otlp"
-PROCESS, RELABEL = "loki.process", "prometheus.relabel"
+OTLP, SCRAPE, PROFILES = "otelcol.receiver.otlp", "prometheus.scrape", "pyroscope.receive_http"
+PROCESS, RELABEL, PROFILE_RELABEL = "loki.process", "prometheus.relabel", "pyroscope.relabel"
 BATCH, ATTRIBUTES = "otelcol.processor.batch", "otelcol.processor.attributes"
+ROUTING, TOTALS = "otelcol.connector.routing", "otelcol.processor.deltatocumulative"
 TO_LOKI, TO_PROMETHEUS = "otelcol.exporter.loki", "otelcol.exporter.prometheus"
-LOKI_WRITE, REMOTE_WRITE = "loki.write", "prometheus.remote_write"
-EXPORTER = "otelcol.exporter.otlphttp"
+LOKI_WRITE, REMOTE_WRITE, PROFILE_WRITE = "loki.write", "prometheus.remote_write", "pyroscope.write"
+EXPORTER, FAILOVER = "otelcol.exporter.otlphttp", "otelcol.connector.failover"
 
 # A feed is what one client sends. It has a series for each team, such as "api_red".
-SOURCE_OF = {"file": FILE, "api": API, "samples": RECEIVE,
-             "logs": OTLP, "spans": OTLP, "points": OTLP}
+SOURCE_OF = {"file": FILE, "api": API, "samples": RECEIVE, "scraped": SCRAPE, "profiles": PROFILES,
+             "logs": OTLP, "spans": OTLP, "points": OTLP, "deltas": OTLP}
 TEAMS = ("red", "blue")
 WAITING = ("wait_for_result = true", "enabled = false")  # Senders of such a queue wait for the backend.
+STANDBY = "_standby"  # The site of a failover's second level ends with this.
+MEMORY_MEBIBYTES = 64  # A few seconds of large spans are more than this limit.
 
 
 class Login(NamedTuple):
@@ -40,9 +43,10 @@ class Node:
     label: str
     outputs: list["Node"] = field(default_factory=list)
     destinations: list[Destination] = field(default_factory=list)
-    drops: str = "nobody"  # A pattern for the teams that a processor leaves out.
+    drops: str = "nobody"  # A pattern for the teams that it leaves out, or that the route to it does.
     spoils: bool = False  # A processor of a refused file marks all that passes.
     queue: list[str] = field(default_factory=list)  # An exporter's lines in sending_queue.
+    has_standby: bool = False  # The exporter is a failover with two levels, which are one destination.
 
     def below(self) -> Iterator["Node"]:
         for output in self.outputs:
@@ -66,6 +70,7 @@ class Graph:
     nodes: list[Node]  # In the order of the file.
     matches_files: bool = False  # The targets come from local.file_match.
     has_default_pauses: bool = False  # Between attempts. Otherwise they are short.
+    has_memory_limit: bool = False  # Then spans are large.
     files: str = "app"  # A refused file may name the "private" ones.
     failure: str = ""  # Why this configuration has to be refused.
 

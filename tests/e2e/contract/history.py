@@ -26,6 +26,7 @@ class Request:
     is_spoiled: bool  # Whether it has the mark of a refused file's processor.
     is_taken: bool = False
     answered: float = math.inf  # It stays so if either side hangs up first.
+    is_partial: bool = False  # The answer says that one item was rejected.
 
 
 @dataclass
@@ -44,6 +45,8 @@ class History:
     requests: list[Request] = field(default_factory=list)
     starved: list[str] = field(default_factory=list)  # What didn't arrive beside an outage.
     losses: dict[tuple[int, str], float] = field(default_factory=dict)  # By process and labels.
+    memory_peak: int = 0  # The most resident bytes that a process has had.
+    is_over: bool = False  # The program has ended for good.
 
     def __post_init__(self) -> None:
         graphs = self.plan.accepted()

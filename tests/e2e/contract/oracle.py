@@ -16,20 +16,24 @@
 5. A refused reload leaves no trace. Its urls, tenants, stages and files are never used.
 6. An outage stays with its destination. Before it ends, each working destination gets fresh items of each series.
 7. The counters agree. alloy_data_lost_total, read before each event and at the end, shows no loss beyond that of
-   removed destinations.
+   removed destinations and what partial successes have rejected. It shows all of the latter since the last edit or start.
+8. Memory stays below its limit, apart from the tenth that a control group leaves, however large a backlog is.
+
+The two levels of a failover are one destination, which works while one of them does. No rule depends on the clock.
 """
 import math
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from .graph import Login
+from .graph import MEMORY_MEBIBYTES, Login
 from .history import Event, History, Request
 from .wire import Item
 
 UNDER_WAY_SECONDS = 2
 HANDED_OVER_MAX = 10  # Older items of a series that a kill may catch between two components.
 COPIES_PER_KILL = 3  # Each queue on the way may repeat an item, and there are at most so many.
+EXCUSED = 0  # This stands for the rule of what would be a breach without an excuse.
 
 
 class Breach(NamedTuple):
@@ -39,7 +43,18 @@ class Breach(NamedTuple):
 
 
 def find_breaches(history: History) -> list[Breach]:
-    rules = (_lost, _misdirected, _out_of_order, _copied, _refused_but_run, _starved, _counted)
+    return [breach for breach in _judge(history) if breach.rule != EXCUSED]
+
+
+def count_excuses(history: History) -> Counter[str]:
+    """Also counts all items that were due at a destination, as "deliveries"."""
+    return Counter((breach.what for breach in _judge(history) if breach.rule == EXCUSED),
+                   deliveries=sum(map(len, history.arrivals().values())))
+
+
+def _judge(history: History) -> list[Breach]:
+    rules = (_lost, _misdirected, _out_of_order, _copied, _refused_but_run, _starved, _counted,
+             _uncounted, _too_large)
     return [breach for rule in rules for breach in rule(history)]
 
 
@@ -60,14 +75,16 @@ def _misdirected(history: History) -> Iterator[Breach]:
                 yield Breach(2, "never sent by a client", item)
             elif id is None:
                 yield Breach(2, f"sent with {request.login}, which no configuration has", item)
-            elif not _is_meant(history, item, id, passed):
+            elif any(id in choice for choice in history.choices(item)):
+                continue
+            elif not _may_be_held(history, item, id, passed):
                 yield Breach(2, f"sent to {id}, but not meant for it", item)
+            elif request.is_taken:
+                yield Breach(EXCUSED, "held until a destination was added", item)
 
 
-def _is_meant(history: History, item: Item, id: str, passed: list[dict[str, int]]) -> bool:
-    if any(id in choice for choice in history.choices(item)):
-        return True
-    # What a file or a batch still holds may also go to a destination that is added behind it.
+def _may_be_held(history: History, item: Item, id: str, passed: list[dict[str, int]]) -> bool:
+    """What a file or a batch still holds may also go to a destination that is added behind it."""
     return any(after[item.series].get(id) and item.number > newest[item.series]
                for after, newest in zip(history.routes[1:], passed))
 
@@ -112,6 +129,8 @@ def _copied(history: History) -> Iterator[Breach]:
                     allowed += COPIES_PER_KILL * sent
             if answered > allowed:
                 yield Breach(4, f"arrived at {id} too often", item)
+            elif answered > sent:
+                yield Breach(EXCUSED, "copied by a kill", item)
 
 
 def _is_under_way(history: History, item: Item, items: dict[Item, list[Request]],
@@ -149,7 +168,7 @@ def _starved(history: History) -> Iterator[Breach]:
 
 
 def _counted(history: History) -> Iterator[Breach]:
-    arrivals, excused = history.arrivals(), 0
+    arrivals, excused = history.arrivals(), sum(request.is_partial for request in history.requests)
     for edit, before, after in zip(history.edits(), history.routes, history.routes[1:]):
         since = edit.begun - UNDER_WAY_SECONDS
         for item, sending in history.sent.items():
@@ -161,6 +180,20 @@ def _counted(history: History) -> Iterator[Breach]:
         for (_, labels), value in history.losses.items():
             if value:
                 yield Breach(7, f"alloy_data_lost_total{labels} was {value:g}")
+
+
+def _uncounted(history: History) -> Iterator[Breach]:
+    since = max((event.done for event in history.events if event.step.way), default=0)
+    rejected = sum(request.is_partial and request.answered < math.inf
+                   and all(item in history.sent and history.sent[item].begun > since for item in request.items)
+                   for request in history.requests)
+    if (lost := sum(history.losses.values())) < rejected:
+        yield Breach(7, f"partial successes rejected {rejected} items, but only {lost:g} were counted as lost")
+
+
+def _too_large(history: History) -> Iterator[Breach]:
+    if history.plan.graph.has_memory_limit and 0.9 * history.memory_peak > MEMORY_MEBIBYTES << 20:
+        yield Breach(8, f"it had {history.memory_peak >> 20} MiB under a limit of {MEMORY_MEBIBYTES}")
 
 
 def _is_settled(requests: list[Request], since: float) -> bool:

@@ -6,8 +6,8 @@ from .drawing import Drawing
 from .edits import EDITS, Editor
 from .graph import Graph
 
-OUTAGES = ("503", "500", "hang-up", "401", "403", "404", "429", "retry-after", "rate-limit", "slow")
-EVENTS = (*OUTAGES, *EDITS, "refused", "restart", "kill")
+OUTAGES = ("503", "500", "hang-up", "401", "403", "404", "429", "retry-after", "rate-limit", "slow", "partial")
+EVENTS = (*OUTAGES, *EDITS, "refused", "restart", "kill", "clock")
 WEIGHTS = {"503": 5, "hang-up": 2, "refused": 3, "kill": 2, "insert": 2, "rename": 2,
            "replace": 2}  # All others have 1.
 
@@ -18,6 +18,7 @@ class Step:
     detail: str = ""
     pause: float = 0  # Seconds before it.
     down: set[str] = field(default_factory=set)  # Whom an outage hits.
+    spared: set[str] = field(default_factory=set)  # Those of them whose standby goes on.
     graph: Graph | None = None
     way: str = ""  # How the program meets it: "reload", "restart" or "kill".
 
@@ -86,9 +87,12 @@ def _draw_step(draw: Drawing, event: str, graph: Graph, down: set[str]) -> Step 
         hit = ids if draw.chance(0.45) else [draw.choice(ids)]
         if small and draw.chance(0.6):  # Its backlog then waits in the batch.
             hit = [draw.choice(small)]
-        return Step(event, "for " + ("all" if hit == ids else hit[0]), down=set(hit))
-    if event in ("restart", "kill"):
-        return Step(event, way=event)
+        standbys = [node.destinations[0].id for node in graph.writers() if node.has_standby]
+        spared = [id for id in hit if id in standbys and draw.chance(0.6)]
+        detail = "for " + ("all" if hit == ids else hit[0]) + "".join(f", not the standby of {id}" for id in spared)
+        return Step(event, detail, down=set(hit), spared=set(spared))
+    if event in ("restart", "kill", "clock"):  # After "clock", the program finds that three days have passed.
+        return Step(event, way="kill" if event == "kill" else "restart")
     editor = Editor(copy.deepcopy(graph), draw, down)
     if event == "refused":
         return Step(event, editor.spoil(), graph=editor.graph, way="reload")

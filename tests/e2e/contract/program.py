@@ -1,16 +1,40 @@
 """The program under test. Each method fails with an AssertionError if a run can't go on."""
+import re
 from pathlib import Path
 
-from peers import Alloy
+from peers import ALLOY, Alloy
+
+from .graph import MEMORY_MEBIBYTES
+from .plan import Plan
 
 PATIENCE_SECONDS = 90
+FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"), None)
+
+
+def clock_ahead(days: int) -> list[str]:
+    """Returns the variables for `env`. Timers and the times of files stay as they are."""
+    return [f"LD_PRELOAD={FAKETIME}", f"FAKETIME=+{days}d", "NO_FAKE_STAT=1",
+            "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"]
+
+
+def memory_peak(alloy: Alloy) -> int:
+    status = Path(f"/proc/{alloy.child.pid}/status").read_text()
+    return int(re.findall(r"VmHWM:\s*(\d+) kB", status)[0]) << 10
 
 
 class Program(Alloy):
-    def __init__(self, folder: Path, config: str, keeps: bool) -> None:
-        flags = ["--stability.level=experimental", *(["--config.on-failure=keep"] if keeps else [])]
-        super().__init__(folder, config, flags, wrap=["env", "-C", folder])
-        self.starts = 0
+    def __init__(self, folder: Path, config: str, plan: Plan) -> None:
+        flags = ["--stability.level=experimental", *(["--config.on-failure=keep"] if plan.keeps else [])]
+        limit = f"{MEMORY_MEBIBYTES}MiB" if plan.graph.has_memory_limit else "off"
+        super().__init__(folder, config, flags, wrap=["env", "-C", folder, f"GOMEMLIMIT={limit}"])
+        self.starts = self._days_ahead = 0
+
+    def put_clock_ahead(self) -> None:
+        """It takes effect at the next start. Without libfaketime, that is a plain restart."""
+        self._days_ahead += 3
+        if FAKETIME:  # The last value of a variable counts.
+            at = self._argv.index(ALLOY)
+            self._argv[at:at] = clock_ahead(self._days_ahead)
 
     def start(self) -> "Program":
         self.starts += 1

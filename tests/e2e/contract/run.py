@@ -11,7 +11,7 @@ from .configuration import Ports, render
 from .graph import TEAMS, Graph
 from .history import Event, History
 from .plan import OUTAGES, Step
-from .program import PATIENCE_SECONDS, Program
+from .program import PATIENCE_SECONDS, Program, memory_peak
 
 STANDSTILL_SECONDS = 30
 DEFAULT_PAUSE_SECONDS_MAX = 45  # That of an exporter, with its jitter.
@@ -24,7 +24,7 @@ class Run:
         self.history, self.folder, self.ports = history, folder, ports
         self.graph = history.plan.graph
         self.backend = Backend(ports.backend, history)
-        self.program = Program(folder, self._render(self.graph), history.plan.keeps)
+        self.program = Program(folder, self._render(self.graph), history.plan)
         self.clients = [Client(feed, ports, str(folder), history) for feed in self.graph.feeds]
 
     def carry_out(self) -> None:
@@ -40,6 +40,7 @@ class Run:
                     self._take(step)
                 self._drain()
         finally:
+            self.history.is_over = True
             for client in self.clients:
                 client.is_ending.set()
 
@@ -53,10 +54,13 @@ class Run:
         if step.event == "recover":
             self.backend.outages = {}
         elif step.event in OUTAGES:
+            self.backend.spared = self.backend.spared - step.down | step.spared
             self.backend.outages |= dict.fromkeys(step.down, step.event)
         elif step.graph and step.graph.failure:
             self._refuse(step.graph)
         else:
+            if step.event == "clock":
+                self.program.put_clock_ahead()
             self._change(step.graph or self.graph, step.way)
         event.done = time.monotonic()
 
@@ -82,7 +86,7 @@ class Run:
         """Waits until each working destination gets something newer than now, of each series."""
         newest = {f"{each.feed}_{team}": each.number for each in self.clients for team in TEAMS}
         wanted = {(id, series) for series, ids in self.graph.routes().items()
-                  for id in ids if id not in self.backend.outages}
+                  for id in ids if id not in self.backend.outages or id in self.backend.spared}
 
         def progress() -> int | None:
             arrivals = self.history.arrivals()
@@ -103,6 +107,7 @@ class Run:
             client.join(PATIENCE_SECONDS)
             assert not client.is_alive(), f"it doesn't take {client.feed} although all backends work"
         self._await(lambda: len(self.history.missing()) or None, is_idle=self._is_idle)
+        self._await(lambda: sum(self.program.metric("alloy_data_waiting").values()) or None)
         # Copies and strays may come last.
         count, deadline = -1, time.monotonic() + STANDSTILL_SECONDS
         while count != len(self.history.requests) and time.monotonic() < deadline:
@@ -133,6 +138,7 @@ class Run:
         for labels, value in self.program.metric("alloy_data_lost_total").items():
             key = (self.program.starts, labels)
             self.history.losses[key] = max(value, self.history.losses.get(key, 0))
+        self.history.memory_peak = max(self.history.memory_peak, memory_peak(self.program))
 
     def _render(self, graph: Graph) -> str:
         """Also leaves a copy of each event's configuration for whoever looks into a failure."""

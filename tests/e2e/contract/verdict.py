@@ -2,19 +2,19 @@
 import shutil
 import tempfile
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from pathlib import Path
 
 from .history import History
-from .oracle import Breach, find_breaches
+from .oracle import Breach, count_excuses, find_breaches
 from .plan import Plan
 from .run import Run
 
 KINDS_PER_RULE, EXAMPLES = 4, 3
 
 
-def try_seed(seed: int, plan: Plan, keeps_files: bool) -> tuple[bool, str]:
-    """Returns whether the seed passed, and the text to print."""
+def try_seed(seed: int, plan: Plan, keeps_files: bool) -> tuple[bool, str, Counter[str]]:
+    """Returns whether the seed passed, the text to print, and the excuses that it needed."""
     folder, begun = Path(tempfile.mkdtemp(prefix=f"alloy-contract-{seed}-")), time.monotonic()
     history = History(plan)
     try:
@@ -34,7 +34,7 @@ def try_seed(seed: int, plan: Plan, keeps_files: bool) -> tuple[bool, str]:
         lines.append(f"kept in {folder}")
     else:
         shutil.rmtree(folder)
-    return not faults, "\n    ".join(lines)
+    return not faults, "\n    ".join(lines), count_excuses(history)
 
 
 def _describe(breaches: list[Breach], history: History) -> list[str]:
