@@ -27,13 +27,21 @@ class Account:
         with self.endpoint.changed:
             return set(self.endpoint.answered)
 
-    def note_kill(self):
-        self.may_repeat |= self.so_far()
+    def oldest_open(self):
+        """Returns a number below which each acknowledged item has been delivered or rejected."""
+        acknowledged = set(self.client.acknowledged)
+        with self.endpoint.changed:
+            still_open = acknowledged - self.endpoint.answered - self.endpoint.rejected
+        return min(still_open, default=max(acknowledged, default=0))
+
+    def note_kill(self, oldest_open):
+        """What is newer than `oldest_open` was under way, or has overtaken something that was."""
+        self.may_repeat |= self.so_far() - {number for number in self.client.acknowledged if number < oldest_open}
         if self.pipeline.has("tail_sampling"):
             self.may_miss |= self.so_far()  # It holds undecided traces in memory.
 
     def note_loss_of_power(self):
-        self.note_kill()
+        self.note_kill(oldest_open=0)
         if not self.pipeline.has_fsync:
             self.may_miss |= self.so_far()
             self.may_be_late |= self.so_far()  # A queue in front may bring back what a later one has lost.

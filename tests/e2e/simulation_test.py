@@ -38,6 +38,7 @@ EVENTS = 7
 LONG_OUTAGE_EVERY = 40  # One of so many seeds waits for a component to become unhealthy.
 PATIENCE = 60  # A component is healthy for so many seconds of an outage.
 FLOOD_REQUESTS = 12_000  # More than any queue holds by default.
+UNDER_WAY_SECONDS = 3  # So long after an answer, the program has surely noted it.
 FLAGS = ["--stability.level=experimental"]
 
 
@@ -56,6 +57,7 @@ class Round:
         self.events = []
         self.problems = []
         self.troubled_since = {}  # When the backend of a signal had its first bad mood.
+        self.progress = []  # Each is a time, and the oldest item of each signal that was open then.
 
     def start(self, folder, processes):
         self.backend = processes.enter_context(Backend([one.name for one in self.graph.destinations], self.seed))
@@ -97,6 +99,14 @@ class Round:
             event()
             time.sleep(self.chance.uniform(0.2, 2))
             self.check_health()
+            self.note_progress()
+
+    def note_progress(self):
+        """Outputs may share a position, so the slowest one counts. A full disk has no room for positions."""
+        oldest = {signal: min(one.oldest_open() for one in self.accounts if one.pipeline.signal == signal)
+                  for signal in self.clients}
+        if not self.disk.is_full():
+            self.progress.append((time.monotonic(), oldest))
 
     def change_mood(self, mood=None, destination=None):
         destination = destination or self.chance.choice(self.graph.destinations)
@@ -167,9 +177,11 @@ class Round:
 
     def kill(self):
         self.events.append("kill")
+        since = time.monotonic() - UNDER_WAY_SECONDS
+        oldest = next((oldest for at, oldest in reversed(self.progress) if at < since), {})
         self.alloy.kill()
         for account in self.accounts:
-            account.note_kill()
+            account.note_kill(oldest.get(account.pipeline.signal, 0))
         self.alloy.start()
 
     def lose_power(self):
