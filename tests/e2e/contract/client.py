@@ -66,7 +66,9 @@ class Client(threading.Thread):
                     self.previous = None
                     return self.answer(200, b"", "text/plain")
                 self.previous = client._begin(items := client._next_items(), attempts=1)
-                self.answer(200, wire.exposition(items, client._time_ms(items)), "text/plain")
+                # The program rightly drops what a target dates long before its start.
+                time_ms = client._time_ms(items) + client.history.days_ahead * 86_400_000
+                self.answer(200, wire.exposition(items, time_ms), "text/plain")
 
         with Server(Target, port=self._port):
             self.is_ending.wait()

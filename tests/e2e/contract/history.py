@@ -46,6 +46,7 @@ class History:
     starved: list[str] = field(default_factory=list)  # What didn't arrive beside an outage.
     losses: dict[tuple[int, str], float] = field(default_factory=dict)  # By process and labels.
     memory_peak: int = 0  # The most resident bytes that a process has had.
+    days_ahead: int = 0  # Of the clocks of the program and of its scrape target.
     is_over: bool = False  # The program has ended for good.
 
     def __post_init__(self) -> None:

@@ -27,14 +27,12 @@ class Program(Alloy):
         flags = ["--stability.level=experimental", *(["--config.on-failure=keep"] if plan.keeps else [])]
         limit = f"{MEMORY_MEBIBYTES}MiB" if plan.graph.has_memory_limit else "off"
         super().__init__(folder, config, flags, wrap=["env", "-C", folder, f"GOMEMLIMIT={limit}"])
-        self.starts = self._days_ahead = 0
+        self.starts = 0
 
-    def put_clock_ahead(self) -> None:
-        """It takes effect at the next start. Without libfaketime, that is a plain restart."""
-        self._days_ahead += 3
-        if FAKETIME:  # The last value of a variable counts.
-            at = self._argv.index(ALLOY)
-            self._argv[at:at] = clock_ahead(self._days_ahead)
+    def put_clock_ahead(self, days: int) -> None:
+        """It takes effect at the next start. The last value of a variable counts."""
+        at = self._argv.index(ALLOY)
+        self._argv[at:at] = clock_ahead(days)
 
     def start(self) -> "Program":
         self.starts += 1

@@ -11,7 +11,7 @@ from .configuration import Ports, render
 from .graph import TEAMS, Graph
 from .history import Event, History
 from .plan import OUTAGES, Step
-from .program import PATIENCE_SECONDS, Program, memory_peak
+from .program import FAKETIME, PATIENCE_SECONDS, Program, memory_peak
 
 STANDSTILL_SECONDS = 30
 DEFAULT_PAUSE_SECONDS_MAX = 45  # That of an exporter, with its jitter.
@@ -59,9 +59,7 @@ class Run:
         elif step.graph and step.graph.failure:
             self._refuse(step.graph)
         else:
-            if step.event == "clock":
-                self.program.put_clock_ahead()
-            self._change(step.graph or self.graph, step.way)
+            self._change(step.graph or self.graph, step)
         event.done = time.monotonic()
 
     def _refuse(self, graph: Graph) -> None:
@@ -70,11 +68,14 @@ class Run:
         self.backend.is_provider_slow = False
         self.program.config_path.write_text(self._render(self.graph))
 
-    def _change(self, graph: Graph, way: str) -> None:
-        if way == "reload":
+    def _change(self, graph: Graph, step: Step) -> None:
+        if step.way == "reload":
             self.program.check_reload(self._render(graph), expected=200)
         else:
-            (self.program.kill if way == "kill" else self.program.terminate)()
+            (self.program.kill if step.way == "kill" else self.program.terminate)()
+            if step.event == "clock" and FAKETIME:
+                self.history.days_ahead += 3
+                self.program.put_clock_ahead(self.history.days_ahead)
             self.program.config_path.write_text(self._render(graph))
             self.program.start()
         now = graph.destinations()
