@@ -399,7 +399,7 @@ class Plan(WithWaitingLines):
                      f"restart loki.source.api.in: its server starts anew\n    ~ http.listen_port = {port} -> {other}\n",
                      f'    - endpoint[1].url = "{self.second.url}"\n', "remove pair.a/discovery.relabel.inner\n",
                      "1 to add, 2 to change, 1 to restart, 1 to remove.\n",
-                     "Data waits in loki.write.out (50 items): what waits for a removed endpoint is dropped.\n"):
+                     "Data waits in loki.write.out (50 items): what waits for a removed endpoint loses its owner.\n"):
             self.assertIn(line, text)
         text = self.plan((self.source + self.both).replace('"out"', '"new"').replace(".out.", ".new."))[1]
         self.assertIn("~ forward_to = [loki.write.out.receiver] -> [loki.write.new.receiver]", text)

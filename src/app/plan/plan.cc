@@ -71,15 +71,16 @@ std::string_view fate_of(const std::string& id, const Outline& before, const Out
     const auto was = before.find(block);
     if (was == before.end()) break;
     const auto is = after.find(block);
-    if (is == after.end()) return "it loses its owner, and what the stop can't send stays on disk";
+    if (is == after.end())
+      return "it loses its owner, unless a new component has the same destination";
     if (count_endpoints(is->second) < count_endpoints(was->second))
-      return "what waits for a removed endpoint is dropped";
+      return "what waits for a removed endpoint loses its owner";
     for (const ChangedArgument& argument : changed_arguments(was->second, is->second)) {
       if (was->second.has_hidden_components || argument.path == "lifecycle.enabled" ||
           argument.path.ends_with(".for_each"))
         fate = "it may lose its owner; only the reload can tell";
       else if (was->second.name == "otelcol.processor.batch" && argument.path.starts_with("output"))
-        fate = "what waits for an output is dropped if no other one takes its place";
+        fate = "what waits for an output loses its owner if none leads to the same destination";
     }
   }
   return fate;

@@ -94,7 +94,9 @@ bool has_kept_name(const KnownDestination& former, const KnownDestination& next)
   return !former.name.empty() && former.name == next.name && has_same_owner(former, next);
 }
 bool has_new_secret(const KnownDestination& former, const KnownDestination& next) {
-  return has_same_address(former, next) && has_same_owner(former, next);
+  const bool has_other_name =
+      !former.name.empty() && !next.name.empty() && former.name != next.name;
+  return has_same_address(former, next) && has_same_owner(former, next) && !has_other_name;
 }
 // The backend has answered 401, and the user has added the credentials that it wants.
 bool has_first_login(const KnownDestination& former, const KnownDestination& next) {

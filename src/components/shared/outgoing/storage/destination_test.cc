@@ -38,6 +38,8 @@ TEST_CASE("a backlog follows its tenant, wherever that stands in the list") {
   CHECK(heirs_of({{for_a}, {for_b}}, {{for_b}, {for_a}}) == "1 0");
   CHECK(heirs_of({{for_a}, {for_b}}, {{for_b}}) == "- 0");
   CHECK(heirs_of({{for_a}}, {{for_b}}) == "-");
+  CHECK(heirs_of({{destination_at("http://loki", "", "A", "acme")}},
+                 {{destination_at("http://loki", "", "C", "corp")}}) == "-");
   CHECK(heirs_of({{destination_at("http://vm/insert/1/a")}},
                  {{destination_at("http://vm/insert/2/a")}}) == "-");
 }
