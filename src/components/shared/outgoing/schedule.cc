@@ -282,7 +282,9 @@ bool Schedule::is_down(const std::string& tenant) const {
 }
 
 bool Schedule::has_failed_request() const {
-  return std::ranges::any_of(lines_, [](const auto& each) { return !each.second.failed.empty(); });
+  return std::ranges::any_of(lines_ | std::views::values, [](const Line& line) {
+    return !line.failed.empty() || line.failures > 0;
+  });
 }
 
 std::vector<RequestPointer> Schedule::unqueued() const {

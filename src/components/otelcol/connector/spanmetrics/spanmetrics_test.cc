@@ -193,6 +193,7 @@ TEST_CASE("otelcol.connector.spanmetrics loses no count in a reload") {
   metrics.passed(otlp::Signal::traces, spans_json("{}"));
   CHECK(renamed->take().empty());
   REQUIRE(harness.update(arguments + "namespace = \"other\""));
+  REQUIRE(harness.wait_until([&] { return renamed->items() > 0; }));
   const std::vector<std::string> flushed = renamed->take();
   REQUIRE(flushed.size() == 1);
   CHECK(flushed[0].contains("traces.span.metrics.calls"));
