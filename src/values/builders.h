@@ -67,7 +67,7 @@ class ListBuilder {
   uint64_t unshared_bytes_ = 0;
 };
 
-// Of several members with one key, the last one stays.
+// Builds an object. A later member replaces an earlier one with the same key.
 class ObjectBuilder {
  public:
   explicit ObjectBuilder(EvaluationBudget& budget) : budget_(budget) {}

@@ -183,7 +183,7 @@ TEST_CASE("long chains of texts, and joins of long lists, take linear work") {
   CHECK(fits("length(" + chain + ")") == "240000");
   CHECK(fits("[for l in [[for i in range(3000) : {id = i}]] : "
              "length(array.combine_maps(l, l, [\"id\"]))]") == "[3000]");
-  // What a loop only makes on the way is no longer counted.
+  // The budget gets back the memory of the values that a loop makes and discards.
   CHECK(fits("length([for i in range(20) : 1 if range(100000) != []])") == "20");
 }
 

@@ -100,7 +100,7 @@ class Evaluator {
   }
   Evaluated<Value> operator()(const syntax::LoopExpression& node);
 
-  // Of all that the parts of an expression have made, only its value stays in memory.
+  // The budget goes on counting only the result, because the values of the parts are freed.
   Evaluated<Value> run(const Expression& node) {
     if (!budget_.take_steps(1)) return refuse(node);
     const uint64_t before = budget_.bytes();

@@ -163,7 +163,7 @@ CallResult combine_maps(Arguments arguments, EvaluationBudget& budget) {
   for (size_t i = 0; i < lefts.size() && !budget.is_spent(); ++i) {
     const Value unmatched = keeps_unmatched ? arguments[0].as_array()->at(i) : Value();
     size_t next = 0;
-    // As in Grafana Alloy, the left object is kept once for each right one that doesn't match.
+    // This keeps the left object once for each right one that doesn't match, as Grafana Alloy does.
     const auto pass_over_until = [&](size_t end) {
       while (keeps_unmatched && next < end && combined.add(unmatched)) ++next;
     };
