@@ -1,6 +1,6 @@
 // The last step of `validate --strict`: loads a configuration as `alloy test` does, to find what
 // components only refuse when they are built. Only those that compute are built; of the others, the
-// StartRules are asked. Nothing is written or sent.
+// rules of check_start are applied. Nothing is written or sent.
 #pragma once
 
 #include "runtime/config_source.h"

@@ -194,13 +194,30 @@ struct ComponentType {
   std::string_view doc;  // One sentence.
   Stability stability = Stability::generally_available;
   bool is_community = false;
+  bool is_ours = false;                  // Grafana Alloy doesn't have it.
   bool supports_live_debugging = false;  // Can show the data that passes through it.
   // Works only on the data that it is given, without network or files, so `alloy test` runs it.
   bool is_pure = false;
   const Schema* arguments = nullptr;
   const Schema* exports = nullptr;  // Null: exports nothing.
   std::unique_ptr<Component> (*create)(Options options) = nullptr;
+  // Finds arguments that the component only refuses when it starts, so that `validate --strict`
+  // can name them. Plain `validate` has to accept them, so validate() can't have these rules.
+  Result<> (*check_start)(const void* arguments, Stability allowed) = nullptr;
 };
+
+// ComponentType::check_start for a function that update() calls too. It takes the arguments, and
+// the allowed stability level if it needs that. It must not depend on files, the environment, the
+// network or the exports of other components.
+template <class Arguments, auto rules>
+Result<> start_check(const void* object, Stability allowed) {
+  const auto& arguments = *static_cast<const Arguments*>(object);
+  if constexpr (std::is_invocable_v<decltype(rules), const Arguments&>) {
+    return std::invoke(rules, arguments);
+  } else {
+    return std::invoke(rules, arguments, allowed);
+  }
+}
 
 // ComponentType::create for the class T.
 template <class T>

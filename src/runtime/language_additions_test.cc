@@ -139,7 +139,7 @@ TEST_CASE("an argument of a wrong type is reported at the caller") {
 TEST_CASE("everything that Grafana Alloy would refuse is named, and nothing else") {
   const auto unportable = [](std::string text) {
     std::string lines;
-    for (const auto& each : find_unportable(config_from_text("f", std::move(text))))
+    for (const auto& each : find_unportable(config_from_text("f", std::move(text)), {}))
       lines += fmt::format("{} {}\n", each.range.start.line, each.message);
     return lines;
   };

@@ -1,17 +1,13 @@
 // Provides information about a module for the API.
-#include <array>
 #include <set>
 #include <unordered_map>
 
+#include "component/role.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
 
 namespace alloy::runtime {
 namespace {
-
-// Types whose exporter is at the end of the data's way, not at its beginning.
-constexpr std::array<std::string_view, 4> receiver_types = {
-    "storage.Appendable", "loki.LogsReceiver", "otelcol.Consumer", "pyroscope.Appendable"};
 
 const Field* find_export(const Node& node, std::string_view name) {
   const auto* component = dynamic_cast<const ComponentNode*>(&node);
@@ -35,9 +31,7 @@ static void each_data_flow(const Member& member, Visit visit) {
   for (const auto& use : member.binding->uses) {
     const Field* field = find_export(*use.node, use.field);
     if (field == nullptr) continue;
-    const bool forward =
-        std::ranges::find(receiver_types, field->type->name) != receiver_types.end();
-    visit(*use.node, forward);
+    visit(*use.node, is_receiver_type(*field->type));
   }
 }
 

@@ -76,7 +76,9 @@ struct Field {
   Secrecy secrecy = Secrecy::none;
   // A guard decides who is let in. If it is written but empty, it refuses everybody.
   bool is_guard = false;
-  std::string_view reason = {};  // Says why the field is ignored or refused.
+  bool is_ours = false;               // Grafana Alloy doesn't have it.
+  bool is_listening_address = false;  // It says where the component listens.
+  std::string_view reason = {};       // Says why the field is ignored or refused.
 
   // Marks follow the declaration: optional<&A::token>("token", "...").hidden().
   consteval Field ignored(std::string_view why) const { return with(Support::ignored, why); }
@@ -89,6 +91,17 @@ struct Field {
   consteval Field guard() const {
     Field marked = *this;
     marked.is_guard = true;
+    return marked;
+  }
+
+  consteval Field ours() const {
+    Field marked = *this;
+    marked.is_ours = true;
+    return marked;
+  }
+  consteval Field listens() const {
+    Field marked = *this;
+    marked.is_listening_address = true;
     return marked;
   }
 

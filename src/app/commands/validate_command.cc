@@ -40,7 +40,7 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
   syntax::Diagnostics diagnostics = runtime::validate(source, rules);
   if (options.is_strict && !diagnostics.has_errors())
     diagnostics.merge(find_errors_by_loading(source, rules));
-  if (options.is_portable) diagnostics.merge(runtime::find_unportable(source));
+  if (options.is_portable) diagnostics.merge(runtime::find_unportable(source, rules.components));
   if (format != DiagnosticsFormat::text) {
     call.console.out(format_diagnostics(diagnostics, format));
   } else if (!diagnostics.empty()) {

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "component/registry.h"
-#include "runtime/component_roles.h"
+#include "component/role.h"
 
 namespace alloy::app::plan {
 namespace {
@@ -33,11 +33,8 @@ std::string_view first_name_of(std::string_view path) {
 bool reopens_port(const std::string& name, const std::vector<ChangedArgument>& changed) {
   const auto types = built_in_components();
   const auto type = std::ranges::find(types, name, &ComponentType::name);
-  // Others have an address in their arguments because they connect to it.
-  const bool may_listen = name.contains("receive") || name.starts_with("loki.source.");
-  return may_listen && type != types.end() &&
-         std::ranges::any_of(changed, [&](const ChangedArgument& argument) {
-           return runtime::is_listening_argument(**type, first_name_of(argument.path));
+  return type != types.end() && std::ranges::any_of(changed, [&](const ChangedArgument& argument) {
+           return is_listening_argument(**type, first_name_of(argument.path));
          });
 }
 

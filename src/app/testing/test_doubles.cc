@@ -9,7 +9,6 @@
 #include "base/formats/closest_name.h"
 #include "base/text.h"
 #include "component/registry.h"
-#include "component/start_rules.h"
 #include "runtime/graph/blocks.h"
 #include "schema/decode.h"
 
@@ -122,8 +121,8 @@ class TestDoubles::Stub final : public Component {
   Task<Result<>> apply(std::shared_ptr<const void> arguments) override {
     if (role_.exports == nullptr && options().id.starts_with("import."))
       co_return fail("a test has no network: say with `modules` where the module lies");
-    if (role_.has_start_rules)
-      CO_TRY(StartRules::check(*type_.arguments, arguments.get(), options().stability_min));
+    if (role_.has_start_rules && type_.check_start != nullptr)
+      CO_TRY(type_.check_start(arguments.get(), options().stability_min));
     *arguments_ = encode(*type_.arguments, arguments.get());
     co_return publish();
   }

@@ -39,7 +39,7 @@ class TestDoubles {
   // Notes what arrives at the component from now on, though it is a real one.
   void watch(const std::string& id) { watched_.insert(id); }
   // Makes the stand-ins of these ids ("local.file.c", in any module) refuse the arguments that the
-  // StartRules of their components refuse.
+  // start checks of their components refuse.
   void apply_start_rules(std::set<std::string, std::less<>> ids) { ruled_ = std::move(ids); }
   // Returns the items that have arrived since the last call.
   std::vector<Item> take_arrivals(const std::string& id);

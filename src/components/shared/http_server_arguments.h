@@ -126,9 +126,11 @@ struct HttpListenerArguments {
     using T = HttpListenerArguments;
     return fields(
         optional<&T::listen_address>("listen_address",
-                                     "Address to listen on; all interfaces by default."),
+                                     "Address to listen on; all interfaces by default.")
+            .listens(),
         optional<&T::listen_port>("listen_port",
-                                  "Port to listen on; 8080 by default. 0 means any free port."),
+                                  "Port to listen on; 8080 by default. 0 means any free port.")
+            .listens(),
         optional<&T::conn_limit>("conn_limit", "Maximum number of connections; 0 means 10,000."),
         optional<&T::server_read_timeout>(
             "server_read_timeout", "Maximum pause while a request is received; 30 s by default."),
@@ -158,8 +160,8 @@ struct GrpcListenerArguments {
   static constexpr auto schema() {
     using T = GrpcListenerArguments;
     return fields(
-        optional<&T::listen_address>("listen_address", "Address to listen on."),
-        optional<&T::listen_port>("listen_port", "Port to listen on."),
+        optional<&T::listen_address>("listen_address", "Address to listen on.").listens(),
+        optional<&T::listen_port>("listen_port", "Port to listen on.").listens(),
         optional<&T::conn_limit>("conn_limit", "Maximum number of connections."),
         optional<&T::max_connection_age>("max_connection_age", "Maximum age of a connection."),
         optional<&T::max_connection_age_grace>("max_connection_age_grace",

@@ -1,8 +1,7 @@
 #include "runtime/nodes/component_node.h"
 
 #include "base/formats/url_credentials.h"
-#include "component/start_rules.h"
-#include "runtime/component_roles.h"
+#include "component/role.h"
 #include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -111,9 +110,8 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments) {
     co_return Outcome();
   }
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
-  if (accepted)
-    accepted =
-        StartRules::check(*type_.arguments, arguments.get(), environment_.options.stability_min);
+  if (accepted && type_.check_start != nullptr)
+    accepted = type_.check_start(arguments.get(), environment_.options.stability_min);
   if (accepted) accepted = co_await build_instance(std::move(arguments));
   // A copy stops if trying would use up credentials. Users of a new one then wait, and aren't
   // tried.

@@ -18,7 +18,7 @@ struct ArgumentBlock {
         optional<&ArgumentBlock::is_optional>("optional", "Whether the argument can be omitted."),
         optional<&ArgumentBlock::default_value>("default", "Value of an omitted argument."),
         optional<&ArgumentBlock::comment>("comment", "Description of the argument."),
-        optional<&ArgumentBlock::type>("type", "The type that a value must have."));
+        optional<&ArgumentBlock::type>("type", "The type that a value must have.").ours());
   }
 
   Result<> validate() const {

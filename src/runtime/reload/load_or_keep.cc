@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <ranges>
 
-#include "runtime/component_roles.h"
+#include "component/role.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
@@ -56,7 +56,7 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 Task<std::vector<net::PortRehearsal::RefusedBind>> ports_of(Environment* copies, std::string id) {
   Preparation& preparation = *copies->preparation;
   const auto* component = preparation.find_running<ComponentNode>(id);
-  if (component != nullptr && !preparation.unchanged.contains(id) && may_listen(component->type()))
+  if (component != nullptr && !preparation.unchanged.contains(id) && listens(component->type()))
     co_await component->build_copy(copies);
   co_return preparation.ports.take();
 }

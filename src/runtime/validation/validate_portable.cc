@@ -1,12 +1,11 @@
 #include "runtime/validation/validate_portable.h"
 
-#include <array>
 #include <set>
 
-#include "base/contains.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
+#include "schema/find_field.h"
 #include "syntax/dynamic_block.h"
 #include "syntax/literal.h"
 #include "syntax/parser.h"
@@ -17,74 +16,6 @@
 
 namespace alloy::runtime {
 namespace {
-
-// The components and settings that the release of Grafana Alloy which we match doesn't have.
-constexpr std::array additions = std::to_array<std::string_view>({
-    "argument/type",
-    "beyla.ebpf/beyla_path",
-    "beyla.ebpf/discovery/default_exclude_instrument/target_pids",
-    "beyla.ebpf/discovery/default_exclude_services/target_pids",
-    "beyla.ebpf/discovery/exclude_instrument/target_pids",
-    "beyla.ebpf/discovery/exclude_services/target_pids",
-    "beyla.ebpf/discovery/instrument/target_pids",
-    "beyla.ebpf/discovery/services/target_pids",
-    "beyla.ebpf/discovery/survey/target_pids",
-    "beyla.ebpf/ebpf/log_enricher/services/service/target_pids",
-    "beyla.ebpf/ebpf/payload_extraction/http/enrichment/rule",
-    "beyla.ebpf/ebpf/payload_extraction/http/genai",
-    "beyla.ebpf/injector/exclude_instrument/target_pids",
-    "beyla.ebpf/injector/instrument/target_pids",
-    "beyla.ebpf/injector/propagators",
-    "beyla.ebpf/injector/sampler",
-    "beyla.ebpf/metrics/buckets/gen_ai_client_duration_histogram",
-    "beyla.ebpf/metrics/buckets/gen_ai_token_usage_histogram",
-    "beyla.ebpf/metrics/native_histograms",
-    "beyla.ebpf/metrics/network/geo_ip/cache_ttl",
-    "beyla.ebpf/metrics/network/geo_ip/ipinfo_path",
-    "beyla.ebpf/metrics/network/geo_ip/maxmind_asn_path",
-    "beyla.ebpf/metrics/network/geo_ip/maxmind_country_path",
-    "beyla.ebpf/metrics/network/reverse_dns/cache_ttl",
-    "beyla.ebpf/metrics/span_service_cache_size",
-    "beyla.ebpf/stats/geo_ip/cache_ttl",
-    "beyla.ebpf/stats/geo_ip/ipinfo_path",
-    "beyla.ebpf/stats/geo_ip/maxmind_asn_path",
-    "beyla.ebpf/stats/geo_ip/maxmind_country_path",
-    "beyla.ebpf/stats/reverse_dns/cache_ttl",
-    "otelcol.connector.failover",
-    "otelcol.connector.forward",
-    "otelcol.connector.routing",
-    "otelcol.connector.spanlogs/debug_metrics",
-    "otelcol.exporter.clickhouse",
-    "otelcol.exporter.elasticsearch",
-    "otelcol.exporter.googlecloud/metric/managed_prometheus",
-    "otelcol.exporter.jaeger",
-    "otelcol.exporter.nop",
-    "otelcol.exporter.opensearch",
-    "otelcol.exporter.prometheus_endpoint",
-    "otelcol.exporter.zipkin",
-    "otelcol.extension.health_check",
-    "otelcol.extension.k8s_leader_elector",
-    "otelcol.extension.own_metrics",
-    "otelcol.extension.pprof",
-    "otelcol.extension.zpages",
-    "otelcol.processor.gen_ai_normalizer",
-    "otelcol.processor.tail_sampling/clustering",
-    "otelcol.processor.tail_sampling/waiting_traces",
-    "otelcol.receiver.docker_stats",
-    "otelcol.receiver.hostmetrics",
-    "otelcol.receiver.httpcheck",
-    "otelcol.receiver.k8s_cluster",
-    "otelcol.receiver.k8s_events",
-    "otelcol.receiver.k8sobjects",
-    "otelcol.receiver.kafkametrics",
-    "otelcol.receiver.kubeletstats",
-    "otelcol.receiver.postgresql",
-    "otelcol.receiver.redis",
-    "prometheus.aggregate",
-    "prometheus.budget",
-    "prometheus.remote_write/endpoint/tenant",
-    "remote.kubernetes.lease",
-});
 
 // Recognises `x != null && x.a`: the right side looks into what the left one compares with null.
 // Other uses only differ from Grafana Alloy for certain values, which the text doesn't show.
@@ -106,6 +37,8 @@ bool relies_on_stopping_early(const syntax::BinaryExpression& step) {
 
 class UnportableFinder {
  public:
+  explicit UnportableFinder(std::span<const ComponentType* const> types) : types_(types) {}
+
   // The names that the files define hide the functions and blocks that we have added.
   void learn_names(syntax::Body body) {
     for (const syntax::Statement* statement : body) {
@@ -137,15 +70,29 @@ class UnportableFinder {
       }
       const bool is_custom = defined_.contains(block->name.substr(0, block->name.find('.'))) &&
                              !is_config_block(block->name);
-      if (!is_custom && (block->name == locals_name || is_addition(block->name)))
+      const ComponentType* const type = is_custom ? nullptr : find_type(block->name);
+      if ((!is_custom && block->name == locals_name) || (type != nullptr && type->is_ours))
         add(block->name_span(), block->name);
       if (block->name == "import.string") visit_imported(*block);
-      visit_settings(block->body, is_custom ? "" : std::string(block->name));
+      const Schema* const schema =
+          type != nullptr ? type->arguments : config_block_schema(block->name);
+      visit_settings(block->body, is_custom ? "" : std::string(block->name), schema);
       if (block->name != "foreach") visit_references(block->body);
     }
   }
 
-  void visit_settings(syntax::Body body, const std::string& path) {
+  const ComponentType* find_type(std::string_view name) const {
+    const auto found = std::ranges::find(types_, name, &ComponentType::name);
+    return found == types_.end() ? nullptr : *found;
+  }
+
+  // The schema is null if it isn't known.
+  void visit_settings(syntax::Body body, const std::string& path, const Schema* schema) {
+    const auto field_of = [schema](std::string_view name) -> const Field* {
+      const FoundField found =
+          schema == nullptr ? FoundField() : find_field(*schema, nullptr, name);
+      return found.alternative != nullptr ? found.alternative : found.field;
+    };
     for (const syntax::Statement* const& statement : body) {
       const auto* block = syntax::as<syntax::BlockStatement>(*statement);
       if (path == "foreach" && block != nullptr && block->name == "template") {
@@ -154,16 +101,17 @@ class UnportableFinder {
       }
       if (path == "foreach") visit_references({&statement, 1});
       if (const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement)) {
-        if (is_addition(fmt::format("{}/{}", path, attribute->name.name)))
+        if (const Field* field = field_of(attribute->name.name); field != nullptr && field->is_ours)
           add({attribute->name.position, attribute->name.end()},
               fmt::format("argument \"{}\" in {}", attribute->name.name, path));
         visit(*attribute->value);
         continue;
       }
-      const std::string inner = fmt::format("{}/{}", path, block->name);
-      if (syntax::is_dynamic(*block) || is_lifecycle(block) || is_addition(inner))
+      const Field* const field = field_of(block->name);
+      if (syntax::is_dynamic(*block) || is_lifecycle(block) || (field != nullptr && field->is_ours))
         add(block->name_span(), fmt::format("block \"{}\"", block->name));
-      visit_settings(block->body, inner);
+      visit_settings(block->body, fmt::format("{}/{}", path, block->name),
+                     field != nullptr ? schema_inside(*field) : nullptr);
     }
   }
 
@@ -173,7 +121,7 @@ class UnportableFinder {
     const auto file =
         syntax::parse_file(std::string(import.label), syntax::unquote(content->text).value_or(""));
     if (!file) return;
-    UnportableFinder inside;
+    UnportableFinder inside(types_);
     inside.learn_names((*file)->body());
     for (const syntax::Diagnostic& found : inside.find_in(**file))
       found_.add_error({file_, import.start, import.left_curly},
@@ -205,6 +153,7 @@ class UnportableFinder {
     found_.add_error({file_, span.start, span.end}, fmt::format("Grafana Alloy has no {}", what));
   }
 
+  const std::span<const ComponentType* const> types_;  // The registry owns them.
   std::set<std::string, std::less<>> defined_;
   std::string file_;
   syntax::Diagnostics found_;
@@ -212,10 +161,9 @@ class UnportableFinder {
 
 }  // namespace
 
-bool is_addition(std::string_view path) { return contains(additions, path); }
-
-syntax::Diagnostics find_unportable(const ConfigSource& source) {
-  UnportableFinder finder;
+syntax::Diagnostics find_unportable(const ConfigSource& source,
+                                    std::span<const ComponentType* const> types) {
+  UnportableFinder finder(types);
   std::vector<syntax::FilePointer> files;
   syntax::Diagnostics found;
   for (const syntax::SourcePointer& text : source.files) {

@@ -188,7 +188,8 @@ struct Arguments {
     using T = Arguments;
     return fields(
         optional<&T::beyla_path>(
-            "beyla_path", "Path of the Beyla program; by default it is searched for in PATH."),
+            "beyla_path", "Path of the Beyla program; by default it is searched for in PATH.")
+            .ours(),
         optional<&T::open_port>("open_port", "Deprecated: use `discovery`. Port of the service."),
         optional<&T::executable_name>("executable_name",
                                       "Deprecated: use `discovery`. Executable of the service."),

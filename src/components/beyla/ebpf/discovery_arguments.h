@@ -160,8 +160,8 @@ struct Injector {
         block<&T::webhook>("webhook", "The webhook that changes pods."),
         optional<&T::disable_auto_restart>(
             "disable_auto_restart", "Whether to leave running pods unchanged until they restart."),
-        optional<&T::propagators>("propagators", "Another name of `trace_propagators`."),
-        block<&T::sampler>("sampler", "Another name of `trace_sampler`."));
+        optional<&T::propagators>("propagators", "Another name of `trace_propagators`.").ours(),
+        block<&T::sampler>("sampler", "Another name of `trace_sampler`.").ours());
   }
 };
 

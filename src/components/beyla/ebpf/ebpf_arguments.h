@@ -151,7 +151,7 @@ struct Enrichment {
     return fields(optional<&T::enabled>("enabled", "Whether the feature is enabled."),
                   block<&T::policy>("policy", "The default policy."),
                   blocks<&T::rules>("rules", "Rules for parts of messages."),
-                  blocks<&T::rule>("rule", "Another name of `rules`."));
+                  blocks<&T::rule>("rule", "Another name of `rules`.").ours());
   }
 };
 
@@ -213,8 +213,8 @@ struct HttpPayloads {
         block<&T::jsonrpc>("jsonrpc", "JSON-RPC requests."),
         block<&T::sqlpp>("sqlpp", "SQL++ queries."),
         block<&T::genai>(
-            "genai",
-            "Requests to language models; these blocks can also stand directly in `http`."));
+            "genai", "Requests to language models; these blocks can also stand directly in `http`.")
+            .ours());
   }
 };
 

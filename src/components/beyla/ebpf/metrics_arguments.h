@@ -161,10 +161,12 @@ struct Buckets {
                       "Buckets for the token usage of calls to language models."),
                   optional<&T::gen_ai_client_duration_histogram>(
                       "gen_ai_client_duration_histogram",
-                      "Another name of `gen_ai_client_operation_duration_histogram`."),
+                      "Another name of `gen_ai_client_operation_duration_histogram`.")
+                      .ours(),
                   optional<&T::gen_ai_token_usage_histogram>(
                       "gen_ai_token_usage_histogram",
-                      "Another name of `gen_ai_client_token_usage_histogram`."));
+                      "Another name of `gen_ai_client_token_usage_histogram`.")
+                      .ours());
   }
 };
 
@@ -220,8 +222,10 @@ struct Metrics {
             "Which measurements get exemplars: always_on, always_off or trace_based."),
         optional<&T::ttl>("ttl", "How long to export a series that no longer changes."),
         optional<&T::span_service_cache_size>(
-            "span_service_cache_size", "Number of services whose span metrics are remembered."),
+            "span_service_cache_size", "Number of services whose span metrics are remembered.")
+            .ours(),
         optional<&T::native_histograms>("native_histograms", "Whether to offer native histograms.")
+            .ours()
             .ignored("Each scrape that asks for native histograms gets them."),
         block<&T::buckets>("buckets", "Bucket boundaries of histograms."),
         block<&T::native_histogram>("native_histogram", "Settings of native histograms."));

@@ -47,11 +47,13 @@ struct GeoIp {
         optional<&T::cache_len>("cache_len", "Number of results in the cache."),
         block<&T::ipinfo>("ipinfo", "An IPinfo database."),
         block<&T::maxmind>("maxmind", "MaxMind databases."),
-        optional<&T::cache_ttl>("cache_ttl", "Another name of `cache_expiry`."),
-        optional<&T::ipinfo_path>("ipinfo_path", "The same as `path` in `ipinfo`."),
-        optional<&T::maxmind_asn_path>("maxmind_asn_path", "The same as `asn_path` in `maxmind`."),
+        optional<&T::cache_ttl>("cache_ttl", "Another name of `cache_expiry`.").ours(),
+        optional<&T::ipinfo_path>("ipinfo_path", "The same as `path` in `ipinfo`.").ours(),
+        optional<&T::maxmind_asn_path>("maxmind_asn_path", "The same as `asn_path` in `maxmind`.")
+            .ours(),
         optional<&T::maxmind_country_path>("maxmind_country_path",
-                                           "The same as `country_path` in `maxmind`."));
+                                           "The same as `country_path` in `maxmind`.")
+            .ours());
   }
 };
 
@@ -66,7 +68,7 @@ struct ReverseDns {
     return fields(optional<&T::cache_expiry>("cache_expiry", "How long results stay in the cache."),
                   optional<&T::cache_len>("cache_len", "Number of results in the cache."),
                   optional<&T::type>("type", "How to look up names: none, local or ebpf."),
-                  optional<&T::cache_ttl>("cache_ttl", "Another name of `cache_expiry`."));
+                  optional<&T::cache_ttl>("cache_ttl", "Another name of `cache_expiry`.").ours());
   }
 };
 

@@ -77,7 +77,7 @@ struct ServiceSelector {
         optional<&T::exports>("exports", "What to export: metrics, traces; both by default."),
         block<&T::sampler>("sampler", "Which traces to keep."),
         optional<&T::languages>("languages", "Pattern for the programming language."),
-        optional<&T::target_pids>("target_pids", "Ids of the processes."));
+        optional<&T::target_pids>("target_pids", "Ids of the processes.").ours());
   }
 };
 

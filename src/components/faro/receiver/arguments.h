@@ -59,8 +59,8 @@ struct ServerArguments {
   static constexpr auto schema() {
     using T = ServerArguments;
     return fields(
-        optional<&T::listen_address>("listen_address", "Address to listen on."),
-        optional<&T::listen_port>("listen_port", "Port to listen on."),
+        optional<&T::listen_address>("listen_address", "Address to listen on.").listens(),
+        optional<&T::listen_port>("listen_port", "Port to listen on.").listens(),
         optional<&T::cors_allowed_origins>(
             "cors_allowed_origins", "Origins of the pages that may send data; * matches any text."),
         optional<&T::api_key>("api_key", "Key that payloads must have in the header x-api-key.")

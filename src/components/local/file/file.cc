@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "component/component.h"
-#include "component/start_rules.h"
 
 namespace alloy::local::file {
 namespace {
@@ -167,8 +166,6 @@ Task<> File::watch(std::string filename, Duration frequency, StopToken stop) {
   }
 }
 
-const StartRules start_rules = StartRules::of<Arguments, check_frequency>();
-
 }  // namespace
 }  // namespace alloy::local::file
 
@@ -180,6 +177,7 @@ extern constexpr ComponentType local_file = {
     .arguments = &schema_of<local::file::Arguments>,
     .exports = &schema_of<local::file::Exports>,
     .create = create<local::file::File>,
+    .check_start = start_check<local::file::Arguments, local::file::check_frequency>,
 };
 
 }  // namespace alloy

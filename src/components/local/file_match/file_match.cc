@@ -1,7 +1,6 @@
 // local.file_match finds the files that match patterns and exports them as targets, again and
 // again.
 #include "component/component.h"
-#include "component/start_rules.h"
 #include "components/local/file_match/search.h"
 #include "components/shared/file_tail/file_health.h"
 #include "signals/targets.h"
@@ -99,8 +98,6 @@ Task<> FileMatch::pause(file_tail::SearchedFolders folders, Duration duration, S
   co_await folders.wait_for_change({clock(), options().executor, duration}, pause_.get_token());
 }
 
-const StartRules start_rules = StartRules::of<Arguments, check_period>();
-
 }  // namespace
 }  // namespace alloy::local::file_match
 
@@ -112,6 +109,7 @@ extern constexpr ComponentType local_file_match = {
     .arguments = &schema_of<local::file_match::Arguments>,
     .exports = &schema_of<local::file_match::Exports>,
     .create = create<local::file_match::FileMatch>,
+    .check_start = start_check<local::file_match::Arguments, local::file_match::check_period>,
 };
 
 }  // namespace alloy

@@ -176,6 +176,7 @@ extern constexpr ComponentType prometheus_aggregate = {
     .name = "prometheus.aggregate",
     .doc = "Replaces many series by their sums, or other results, before they are sent.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .is_pure = true,
     .arguments = &schema_of<prometheus::aggregate::Arguments>,

@@ -330,6 +330,7 @@ extern constexpr ComponentType prometheus_budget = {
     .name = "prometheus.budget",
     .doc = "Limits the number of active series for each value of a label.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .is_pure = true,
     .arguments = &schema_of<prometheus::budget::Arguments>,
     .exports = &schema_of<prometheus::budget::Exports>,

@@ -1,6 +1,5 @@
 // prometheus.receive_http takes Prometheus remote write requests and passes their metrics on.
 #include "component/component.h"
-#include "component/start_rules.h"
 #include "components/prometheus/receive_http/arguments.h"
 #include "components/prometheus/receive_http/write_handler.h"
 #include "components/shared/own_http_server.h"
@@ -45,8 +44,6 @@ class ReceiveHttp final : public AwaitingComponentWith<Arguments> {
   OwnHttpServer server_;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::prometheus::receive_http
 
@@ -58,6 +55,8 @@ extern constexpr ComponentType prometheus_receive_http = {
     .stability = Stability::generally_available,
     .arguments = &schema_of<prometheus::receive_http::Arguments>,
     .create = create<prometheus::receive_http::ReceiveHttp>,
+    .check_start = start_check<prometheus::receive_http::Arguments,
+                               &prometheus::receive_http::Arguments::check>,
 };
 
 }  // namespace alloy

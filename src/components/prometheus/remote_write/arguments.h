@@ -239,7 +239,7 @@ struct EndpointArguments {
         block<&T::sigv4>("sigv4", "Signs requests for AWS."),
         block<&T::azuread>("azuread", "Authenticates with Azure Active Directory."),
         block<&T::google_iam>("google_iam", "Authenticates with Google Cloud."),
-        block<&T::tenant>("tenant", "Sends each series to the tenant in one of its labels."),
+        block<&T::tenant>("tenant", "Sends each series to the tenant in one of its labels.").ours(),
         optional<&T::round_robin_dns>(
             "round_robin_dns", "Whether to distribute requests over all addresses of the host."));
   }

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
-#include "component/start_rules.h"
 #include "components/prometheus/remote_write/address_rotation.h"
 #include "components/prometheus/remote_write/aws_authorizer.h"
 #include "components/prometheus/remote_write/azure_token.h"
@@ -202,12 +201,10 @@ EndpointReadings readings_of(std::shared_ptr<EndpointView> view) {
       .samples_max = [view] { return static_cast<double>(view->queue().max_samples_per_send); }};
 }
 
-static Result<> check_endpoints(const Arguments& arguments, Stability stability_min) {
+Result<> check_endpoints(const Arguments& arguments, Stability stability_min) {
   for (const EndpointArguments& endpoint : arguments.endpoints)
     TRY(check_stability(endpoint, stability_min));
   return {};
 }
-
-const StartRules start_rules = StartRules::of<Arguments, check_endpoints>();
 
 }  // namespace alloy::prometheus::remote_write

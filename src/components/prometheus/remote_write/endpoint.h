@@ -66,4 +66,7 @@ class EndpointView {
 // They hold nothing that has metrics itself: the last reference may go while metrics are collected.
 EndpointReadings readings_of(std::shared_ptr<EndpointView> view);
 
+// Refuses the settings that the stability level doesn't allow.
+Result<> check_endpoints(const Arguments& arguments, Stability stability_min);
+
 }  // namespace alloy::prometheus::remote_write

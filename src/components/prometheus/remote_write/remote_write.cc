@@ -233,6 +233,8 @@ extern constexpr ComponentType prometheus_remote_write = {
     .arguments = &schema_of<prometheus::remote_write::Arguments>,
     .exports = &schema_of<prometheus::remote_write::Exports>,
     .create = create<prometheus::remote_write::RemoteWrite>,
+    .check_start =
+        start_check<prometheus::remote_write::Arguments, prometheus::remote_write::check_endpoints>,
 };
 
 }  // namespace alloy

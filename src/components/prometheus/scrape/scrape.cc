@@ -2,7 +2,6 @@
 #include <atomic>
 
 #include "component/component.h"
-#include "component/start_rules.h"
 #include "components/prometheus/scrape/arguments.h"
 #include "components/prometheus/scrape/loop_settings.h"
 #include "components/prometheus/scrape/target_info.h"
@@ -175,8 +174,6 @@ std::optional<Described> Scrape::debug_info() const {
   return described(std::move(info));
 }
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check_stability>();
-
 }  // namespace
 }  // namespace alloy::prometheus::scrape
 
@@ -188,6 +185,8 @@ extern constexpr ComponentType prometheus_scrape = {
     .supports_live_debugging = true,
     .arguments = &schema_of<prometheus::scrape::Arguments>,
     .create = create<prometheus::scrape::Scrape>,
+    .check_start =
+        start_check<prometheus::scrape::Arguments, &prometheus::scrape::Arguments::check_stability>,
 };
 
 }  // namespace alloy

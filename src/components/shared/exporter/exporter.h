@@ -118,15 +118,18 @@ class ExporterComponent final : public ComponentWith<Arguments, ExporterExports>
   ExporterServer server_;
 };
 
-template <class Arguments, Result<Exporter> (*make)(Arguments, const Options&)>
+template <class Arguments, Result<Exporter> (*make)(Arguments, const Options&),
+          auto check = nullptr>
 constexpr ComponentType exporter_type(std::string_view name, std::string_view doc,
                                       Stability stability = Stability::generally_available) {
-  return {.name = name,
-          .doc = doc,
-          .stability = stability,
-          .arguments = &schema_of<Arguments>,
-          .exports = &schema_of<ExporterExports>,
-          .create = create<ExporterComponent<Arguments, make>>};
+  ComponentType type{.name = name,
+                     .doc = doc,
+                     .stability = stability,
+                     .arguments = &schema_of<Arguments>,
+                     .exports = &schema_of<ExporterExports>,
+                     .create = create<ExporterComponent<Arguments, make>>};
+  if constexpr (check != nullptr) type.check_start = start_check<Arguments, check>;
+  return type;
 }
 
 // The machine's name, which many exporters use as their instance.

@@ -18,13 +18,14 @@ struct Arguments {
 
   static constexpr auto schema() {
     using T = Arguments;
-    return fields(optional<&T::listen_address>("listen_address", "UDP address to listen on."),
-                  optional<&T::use_incoming_timestamp>(
-                      "use_incoming_timestamp",
-                      "Whether entries keep their time instead of getting the current time."),
-                  optional<&T::relabel_rules>("relabel_rules",
-                                              "Relabelling rules for the labels of each entry."),
-                  required<&T::forward_to>("forward_to", "Components that receive the entries."));
+    return fields(
+        optional<&T::listen_address>("listen_address", "UDP address to listen on.").listens(),
+        optional<&T::use_incoming_timestamp>(
+            "use_incoming_timestamp",
+            "Whether entries keep their time instead of getting the current time."),
+        optional<&T::relabel_rules>("relabel_rules",
+                                    "Relabelling rules for the labels of each entry."),
+        required<&T::forward_to>("forward_to", "Components that receive the entries."));
   }
 };
 

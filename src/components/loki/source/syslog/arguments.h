@@ -79,7 +79,7 @@ struct ListenerArguments {
   static constexpr auto schema() {
     using T = ListenerArguments;
     return fields(
-        required<&T::address>("address", "Address to listen on: host and port."),
+        required<&T::address>("address", "Address to listen on: host and port.").listens(),
         optional<&T::protocol>("protocol", "Protocol: tcp (the default) or udp."),
         optional<&T::idle_timeout>("idle_timeout",
                                    "How long a connection may be idle before it is closed."),

@@ -4,7 +4,6 @@
 
 #include "component/component.h"
 #include "component/rehearsal.h"
-#include "component/start_rules.h"
 #include "components/loki/source/syslog/arguments.h"
 #include "components/loki/source/syslog/listener.h"
 #include "components/shared/listener.h"
@@ -228,8 +227,6 @@ std::optional<Described> Syslog::debug_info() const {
   return described(shown_);
 }
 
-const StartRules start_rules = StartRules::of<Arguments, check_stability>();
-
 }  // namespace
 }  // namespace alloy::loki::source_syslog
 
@@ -242,6 +239,8 @@ extern constexpr ComponentType loki_source_syslog = {
     .supports_live_debugging = true,
     .arguments = &schema_of<loki::source_syslog::Arguments>,
     .create = create<loki::source_syslog::Syslog>,
+    .check_start =
+        start_check<loki::source_syslog::Arguments, loki::source_syslog::check_stability>,
 };
 
 }  // namespace alloy

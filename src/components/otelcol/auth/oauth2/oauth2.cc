@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "component/start_rules.h"
 #include "components/otelcol/auth/oauth2/statement.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/arguments/tls_arguments.h"
@@ -192,8 +191,6 @@ class OAuth2 final : public ComponentWith<Arguments, AuthExports> {
   }
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_grant>();
-
 }  // namespace
 }  // namespace alloy::otelcol::auth_oauth2
 
@@ -206,6 +203,7 @@ extern constexpr ComponentType otelcol_auth_oauth2 = {
     .arguments = &schema_of<otelcol::auth_oauth2::Arguments>,
     .exports = &schema_of<otelcol::AuthExports>,
     .create = create<otelcol::auth_oauth2::OAuth2>,
+    .check_start = start_check<otelcol::auth_oauth2::Arguments, otelcol::auth_oauth2::check_grant>,
 };
 
 }  // namespace alloy

@@ -145,6 +145,7 @@ extern constexpr ComponentType otelcol_connector_failover = {
     .name = "otelcol.connector.failover",
     .doc = "Sends telemetry, and what has waited, to the first of several backends that works.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .is_pure = true,
     .arguments = &schema_of<otelcol::connector_failover::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

@@ -33,6 +33,7 @@ extern constexpr ComponentType otelcol_connector_forward = {
     .name = "otelcol.connector.forward",
     .doc = "Passes telemetry on as it is.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .is_pure = true,
     .arguments = &schema_of<otelcol::connector_forward::Arguments>,

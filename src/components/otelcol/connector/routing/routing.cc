@@ -101,6 +101,7 @@ extern constexpr ComponentType otelcol_connector_routing = {
     .name = "otelcol.connector.routing",
     .doc = "Sends telemetry to different outputs by conditions of OTTL.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .is_pure = true,
     .arguments = &schema_of<otelcol::connector_routing::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

@@ -65,7 +65,7 @@ struct Arguments {
         block<&T::overrides>("overrides", "Keys for the values that are always included."),
         optional<&T::labels>("labels", "Keys of the line that also become attributes."),
         required_block<&T::output>("output", "Components that receive the log records."),
-        block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
+        block<&T::debug_metrics>("debug_metrics", "The component's own metrics.").ours());
   }
 };
 

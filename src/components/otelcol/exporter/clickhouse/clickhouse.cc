@@ -114,6 +114,7 @@ extern constexpr ComponentType otelcol_exporter_clickhouse = {
     .name = "otelcol.exporter.clickhouse",
     .doc = "Inserts telemetry into tables of ClickHouse.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::exporter_clickhouse::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

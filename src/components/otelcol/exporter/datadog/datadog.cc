@@ -8,7 +8,6 @@
 #include <re2/re2.h>
 
 #include "base/text.h"
-#include "component/start_rules.h"
 #include "components/otelcol/exporter/datadog/host_name.h"
 #include "components/otelcol/exporter/datadog/log_items.h"
 #include "components/otelcol/exporter/datadog/metric_payloads.h"
@@ -300,8 +299,6 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::exporter_datadog
 
@@ -316,6 +313,8 @@ extern constexpr ComponentType otelcol_exporter_datadog = {
     .arguments = &schema_of<otelcol::exporter_datadog::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_datadog::DatadogExporter>,
+    .check_start = start_check<otelcol::exporter_datadog::Arguments,
+                               otelcol::exporter_datadog::check_arguments>,
 };
 
 }  // namespace alloy

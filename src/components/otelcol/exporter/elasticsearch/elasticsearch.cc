@@ -181,6 +181,7 @@ extern constexpr ComponentType otelcol_exporter_elasticsearch = {
     .name = "otelcol.exporter.elasticsearch",
     .doc = "Sends log records and spans to Elasticsearch.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::exporter_elasticsearch::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

@@ -1,5 +1,4 @@
 // otelcol.exporter.faro sends log records and spans to a collector of Grafana Faro.
-#include "component/start_rules.h"
 #include "components/otelcol/exporter/faro/payloads.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
@@ -101,8 +100,6 @@ class FaroExporter final : public ExporterComponent<Arguments> {
   }
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::exporter_faro
 
@@ -116,6 +113,8 @@ extern constexpr ComponentType otelcol_exporter_faro = {
     .arguments = &schema_of<otelcol::exporter_faro::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_faro::FaroExporter>,
+    .check_start =
+        start_check<otelcol::exporter_faro::Arguments, otelcol::exporter_faro::check_arguments>,
 };
 
 }  // namespace alloy

@@ -125,7 +125,8 @@ struct MetricArguments {
         block<&T::experimental_wal>("experimental_wal", "Write-ahead log for metrics.")
             .ignored("Telemetry waits in the exporter's queue on disk."),
         block<&T::managed_prometheus>(
-            "managed_prometheus", "Gives metrics the form of the Managed Service for Prometheus."));
+            "managed_prometheus", "Gives metrics the form of the Managed Service for Prometheus.")
+            .ours());
   }
   bool operator==(const MetricArguments&) const = default;
 };

@@ -7,7 +7,6 @@
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "base/time/time_text.h"
-#include "component/start_rules.h"
 #include "components/otelcol/exporter/googlecloudpubsub/watermark.h"
 #include "components/otelcol/shared/exporting/cut_to_size.h"
 #include "components/otelcol/shared/exporting/exporter.h"
@@ -262,8 +261,6 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
   }
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::exporter_googlecloudpubsub
 
@@ -278,6 +275,8 @@ extern constexpr ComponentType otelcol_exporter_googlecloudpubsub = {
     .arguments = &schema_of<otelcol::exporter_googlecloudpubsub::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_googlecloudpubsub::GoogleCloudPubSubExporter>,
+    .check_start = start_check<otelcol::exporter_googlecloudpubsub::Arguments,
+                               otelcol::exporter_googlecloudpubsub::check_arguments>,
 };
 
 }  // namespace alloy

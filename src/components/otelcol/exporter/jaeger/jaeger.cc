@@ -85,6 +85,7 @@ extern constexpr ComponentType otelcol_exporter_jaeger = {
     .name = "otelcol.exporter.jaeger",
     .doc = "Sends spans to Jaeger's own gRPC API.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::exporter_jaeger::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "component/start_rules.h"
 
 namespace alloy::otelcol::loadbalancing {
 
@@ -43,9 +42,5 @@ Result<> ResolverArguments::check() const {
   }
   return {};
 }
-
-static Result<> check_resolver(const Arguments& arguments) { return arguments.resolver.check(); }
-
-const StartRules start_rules = StartRules::of<Arguments, check_resolver>();
 
 }  // namespace alloy::otelcol::loadbalancing

@@ -95,6 +95,8 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
   Event has_new_resolver_;
 };
 
+Result<> check_resolver(const Arguments& arguments) { return arguments.resolver.check(); }
+
 }  // namespace
 }  // namespace alloy::otelcol::loadbalancing
 
@@ -108,6 +110,8 @@ extern constexpr ComponentType otelcol_exporter_loadbalancing = {
     .arguments = &schema_of<otelcol::loadbalancing::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::loadbalancing::LoadBalancingExporter>,
+    .check_start =
+        start_check<otelcol::loadbalancing::Arguments, otelcol::loadbalancing::check_resolver>,
 };
 
 }  // namespace alloy

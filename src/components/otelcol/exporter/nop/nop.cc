@@ -45,6 +45,7 @@ extern constexpr ComponentType otelcol_exporter_nop = {
     .name = "otelcol.exporter.nop",
     .doc = "Discards telemetry.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .is_pure = true,
     .arguments = &schema_of<otelcol::exporter_nop::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

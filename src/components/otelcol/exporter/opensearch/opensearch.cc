@@ -184,6 +184,7 @@ extern constexpr ComponentType otelcol_exporter_opensearch = {
     .name = "otelcol.exporter.opensearch",
     .doc = "Sends log records and spans to OpenSearch.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::exporter_opensearch::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

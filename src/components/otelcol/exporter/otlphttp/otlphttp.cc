@@ -1,7 +1,6 @@
 // otelcol.exporter.otlphttp sends telemetry as OTLP over HTTP.
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/otelcol/shared/batches/resource_order.h"
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
@@ -140,8 +139,6 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
   }
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::exporter_otlphttp
 
@@ -155,6 +152,8 @@ extern constexpr ComponentType otelcol_exporter_otlphttp = {
     .arguments = &schema_of<otelcol::exporter_otlphttp::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_otlphttp::OtlpHttpExporter>,
+    .check_start = start_check<otelcol::exporter_otlphttp::Arguments,
+                               otelcol::exporter_otlphttp::check_arguments>,
 };
 
 }  // namespace alloy

@@ -233,6 +233,7 @@ extern constexpr ComponentType otelcol_exporter_prometheus_endpoint = {
     .name = "otelcol.exporter.prometheus_endpoint",
     .doc = "Serves OpenTelemetry metrics for Prometheus to scrape.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::exporter_prometheus_endpoint::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_prometheus_endpoint::Endpoint>,

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/otelcol/exporter/splunkhec/arguments.h"
 #include "components/otelcol/exporter/splunkhec/events.h"
 #include "components/otelcol/exporter/splunkhec/fields.h"
@@ -275,8 +274,6 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
   Event changed_;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::exporter_splunkhec
 
@@ -291,6 +288,8 @@ extern constexpr ComponentType otelcol_exporter_splunkhec = {
     .arguments = &schema_of<otelcol::exporter_splunkhec::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,
     .create = create<otelcol::exporter_splunkhec::SplunkHecExporter>,
+    .check_start = start_check<otelcol::exporter_splunkhec::Arguments,
+                               otelcol::exporter_splunkhec::check_arguments>,
 };
 
 }  // namespace alloy

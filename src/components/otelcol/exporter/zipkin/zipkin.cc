@@ -104,6 +104,7 @@ extern constexpr ComponentType otelcol_exporter_zipkin = {
     .name = "otelcol.exporter.zipkin",
     .doc = "Sends spans to Zipkin.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::exporter_zipkin::Arguments>,
     .exports = &schema_of<otelcol::ConsumerExports>,

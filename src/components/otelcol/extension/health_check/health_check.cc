@@ -90,6 +90,7 @@ extern constexpr ComponentType otelcol_extension_health_check = {
     .name = "otelcol.extension.health_check",
     .doc = "Answers liveness and readiness probes on a port of its own.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::extension_health_check::Arguments>,
     .create = create<otelcol::extension_health_check::HealthCheck>,
 };

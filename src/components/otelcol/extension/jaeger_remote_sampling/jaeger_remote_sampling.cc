@@ -1,7 +1,6 @@
 // otelcol.extension.jaeger_remote_sampling tells Jaeger's clients how to sample.
 #include "base/protobuf.h"
 #include "component/rehearsal.h"
-#include "component/start_rules.h"
 #include "components/otelcol/extension/jaeger_remote_sampling/source.h"
 #include "components/otelcol/shared/receiving/grpc_gate.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
@@ -164,8 +163,6 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
   bool is_running_ = false;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::extension_jaeger_remote_sampling
 
@@ -177,6 +174,8 @@ extern constexpr ComponentType otelcol_extension_jaeger_remote_sampling = {
     .stability = Stability::generally_available,
     .arguments = &schema_of<otelcol::extension_jaeger_remote_sampling::Arguments>,
     .create = create<otelcol::extension_jaeger_remote_sampling::JaegerRemoteSampling>,
+    .check_start = start_check<otelcol::extension_jaeger_remote_sampling::Arguments,
+                               otelcol::extension_jaeger_remote_sampling::check_arguments>,
 };
 
 }  // namespace alloy

@@ -88,6 +88,7 @@ extern constexpr ComponentType otelcol_extension_k8s_leader_elector = {
     .name = "otelcol.extension.k8s_leader_elector",
     .doc = "Competes for a Kubernetes Lease, so that only one process runs certain receivers.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::extension_k8s_leader_elector::Arguments>,
     .exports = &schema_of<otelcol::extension_k8s_leader_elector::Exports>,
     .create = create<otelcol::extension_k8s_leader_elector::LeaderElector>,

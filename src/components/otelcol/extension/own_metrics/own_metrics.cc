@@ -28,6 +28,7 @@ extern constexpr ComponentType otelcol_extension_own_metrics = {
     .name = "otelcol.extension.own_metrics",
     .doc = "Serves the program's own metrics on a port of its own.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::extension_own_metrics::Arguments>,
     .create = create<otelcol::PageComponent<otelcol::extension_own_metrics::Arguments,
                                             otelcol::extension_own_metrics::answer>>,

@@ -45,6 +45,7 @@ extern constexpr ComponentType otelcol_extension_pprof = {
     .name = "otelcol.extension.pprof",
     .doc = "Serves the program's own profiles on a port of its own.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::extension_pprof::Arguments>,
     .create = create<otelcol::PageComponent<otelcol::extension_pprof::Arguments,
                                             otelcol::extension_pprof::answer>>,

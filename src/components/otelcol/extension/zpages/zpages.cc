@@ -55,6 +55,7 @@ extern constexpr ComponentType otelcol_extension_zpages = {
     .name = "otelcol.extension.zpages",
     .doc = "Lists the components and their health on a port of its own.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .arguments = &schema_of<otelcol::extension_zpages::Arguments>,
     .create = create<otelcol::PageComponent<otelcol::extension_zpages::Arguments,
                                             otelcol::extension_zpages::answer>>,

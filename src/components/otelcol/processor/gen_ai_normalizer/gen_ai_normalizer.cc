@@ -197,6 +197,7 @@ extern constexpr ComponentType otelcol_processor_gen_ai_normalizer = {
     .name = "otelcol.processor.gen_ai_normalizer",
     .doc = "Gives spans about generative AI the attributes of OpenTelemetry's conventions.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .is_pure = true,
     .arguments = &schema_of<otelcol::gen_ai_normalizer::Arguments>,

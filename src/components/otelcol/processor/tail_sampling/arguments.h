@@ -98,8 +98,8 @@ struct Arguments {
         optional<&T::decision_cache>(
             "decision_cache",
             "Number of decisions to remember for late spans; `num_traces` by default."),
-        block<&T::waiting_traces>("waiting_traces", "Where traces wait (ours)."),
-        block<&T::clustering>("clustering", "Sampling by several nodes (ours, experimental)."),
+        block<&T::waiting_traces>("waiting_traces", "Where traces wait.").ours(),
+        block<&T::clustering>("clustering", "Sampling by several nodes. Experimental.").ours(),
         required_block<&T::output>("output", "Components that receive the traces."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }

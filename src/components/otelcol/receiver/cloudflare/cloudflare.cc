@@ -25,8 +25,9 @@ struct ServerArguments {
 
   static constexpr auto schema() {
     using T = ServerArguments;
-    return fields(required<&T::endpoint>("endpoint", "Address to listen on, as host:port."),
-                  block<&T::tls>("tls", "TLS settings of the server. Cloudflare requires TLS."));
+    return fields(
+        required<&T::endpoint>("endpoint", "Address to listen on, as host:port.").listens(),
+        block<&T::tls>("tls", "TLS settings of the server. Cloudflare requires TLS."));
   }
   bool operator==(const ServerArguments&) const = default;
 

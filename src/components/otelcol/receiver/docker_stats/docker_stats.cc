@@ -160,6 +160,7 @@ extern constexpr ComponentType otelcol_receiver_docker_stats = {
     .name = "otelcol.receiver.docker_stats",
     .doc = "Reports what the running containers of a Docker engine use.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_docker_stats::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_docker_stats::DockerScraper>>,

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "services/identity.h"
@@ -239,8 +238,6 @@ class FileStats {
   std::string version_;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, FileStats::check>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_file_stats
 
@@ -253,6 +250,8 @@ extern constexpr ComponentType otelcol_receiver_file_stats = {
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_file_stats::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_file_stats::FileStats>>,
+    .check_start = start_check<otelcol::receiver_file_stats::Arguments,
+                               otelcol::receiver_file_stats::FileStats::check>,
 };
 
 }  // namespace alloy

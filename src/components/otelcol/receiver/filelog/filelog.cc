@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/system/private_storage.h"
-#include "component/start_rules.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
 #include "components/shared/file_tail/file_health.h"
@@ -337,8 +336,6 @@ Result<> check_without_files(const Arguments& arguments) {
   return {};
 }
 
-const StartRules start_rules = StartRules::of<Arguments, check_without_files>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_filelog
 
@@ -351,6 +348,8 @@ extern constexpr ComponentType otelcol_receiver_filelog = {
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_filelog::Arguments>,
     .create = create<otelcol::receiver_filelog::Filelog>,
+    .check_start = start_check<otelcol::receiver_filelog::Arguments,
+                               otelcol::receiver_filelog::check_without_files>,
 };
 
 }  // namespace alloy

@@ -29,7 +29,8 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(
-        required<&T::endpoint>("endpoint", "Address to listen on, or unix:// with a path."),
+        required<&T::endpoint>("endpoint", "Address to listen on, or unix:// with a path.")
+            .listens(),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the records."));
   }

@@ -123,6 +123,7 @@ extern constexpr ComponentType otelcol_receiver_hostmetrics = {
     .name = "otelcol.receiver.hostmetrics",
     .doc = "Measures CPUs, memory, disks, networks and processes of the machine.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_hostmetrics::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_hostmetrics::HostScraper>>,

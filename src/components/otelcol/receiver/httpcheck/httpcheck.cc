@@ -267,6 +267,7 @@ extern constexpr ComponentType otelcol_receiver_httpcheck = {
     .name = "otelcol.receiver.httpcheck",
     .doc = "Requests URLs and reports how they answer.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_httpcheck::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_httpcheck::HttpChecker>>,

@@ -35,7 +35,7 @@ struct DatagramArguments {
   static constexpr auto schema() {
     using T = DatagramArguments;
     return fields(
-        optional<&T::endpoint>("endpoint", "Address to listen on."),
+        optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
         optional<&T::queue_size>("queue_size",
                                  "Number of datagrams that may wait for the next component."),
         optional<&T::max_packet_size>("max_packet_size", "Maximum size of a datagram."),

@@ -1,7 +1,6 @@
 // otelcol.receiver.jaeger takes spans of Jaeger's clients and agents, by gRPC, HTTP and UDP.
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/otelcol/receiver/jaeger/arguments.h"
 #include "components/otelcol/receiver/jaeger/datagram_server.h"
 #include "components/otelcol/receiver/jaeger/protobuf_batch.h"
@@ -166,8 +165,6 @@ class Jaeger final : public ListeningReceiver<Arguments> {
   Listener<DatagramServer, CompactArguments> compact_;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, check_arguments>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_jaeger
 
@@ -180,6 +177,8 @@ extern constexpr ComponentType otelcol_receiver_jaeger = {
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_jaeger::Arguments>,
     .create = create<otelcol::receiver_jaeger::Jaeger>,
+    .check_start =
+        start_check<otelcol::receiver_jaeger::Arguments, otelcol::receiver_jaeger::check_arguments>,
 };
 
 }  // namespace alloy

@@ -252,6 +252,7 @@ extern constexpr ComponentType otelcol_receiver_k8s_cluster = {
     .name = "otelcol.receiver.k8s_cluster",
     .doc = "Reports the state of a Kubernetes cluster's pods, nodes and workloads.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::k8s_cluster::Arguments>,
     .create = create<otelcol::k8s_cluster::ClusterReceiver>,

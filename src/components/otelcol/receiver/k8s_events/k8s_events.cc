@@ -110,6 +110,7 @@ extern constexpr ComponentType otelcol_receiver_k8s_events = {
     .name = "otelcol.receiver.k8s_events",
     .doc = "Turns the events of a Kubernetes cluster into logs.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_k8s_events::Arguments>,
     .create = create<otelcol::receiver_k8s_events::K8sEvents>,

@@ -185,6 +185,7 @@ extern constexpr ComponentType otelcol_receiver_k8sobjects = {
     .name = "otelcol.receiver.k8sobjects",
     .doc = "Turns objects of a Kubernetes cluster, or their changes, into logs.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_k8sobjects::Arguments>,
     .create = create<otelcol::receiver_k8sobjects::K8sObjects>,

@@ -144,6 +144,7 @@ extern constexpr ComponentType otelcol_receiver_kafkametrics = {
     .name = "otelcol.receiver.kafkametrics",
     .doc = "Reports the brokers, topics and consumer groups of a Kafka cluster.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_kafkametrics::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_kafkametrics::KafkaScraper>>,

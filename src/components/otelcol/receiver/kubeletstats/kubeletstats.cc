@@ -196,6 +196,7 @@ extern constexpr ComponentType otelcol_receiver_kubeletstats = {
     .name = "otelcol.receiver.kubeletstats",
     .doc = "Reports what a Kubernetes node, its pods and their containers use.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_kubeletstats::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_kubeletstats::KubeletScraper>>,

@@ -1,7 +1,6 @@
 // otelcol.receiver.nginx reads metrics off NGINX's status page.
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "net/http/client/http_client.h"
@@ -145,8 +144,6 @@ class StatusPage {
   std::unique_ptr<net::HttpClient> client_;
 };
 
-const StartRules start_rules = StartRules::of<Arguments, StatusPage::check>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_nginx
 
@@ -159,6 +156,8 @@ extern constexpr ComponentType otelcol_receiver_nginx = {
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_nginx::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_nginx::StatusPage>>,
+    .check_start =
+        start_check<otelcol::receiver_nginx::Arguments, otelcol::receiver_nginx::StatusPage::check>,
 };
 
 }  // namespace alloy

@@ -190,6 +190,7 @@ extern constexpr ComponentType otelcol_receiver_postgresql = {
     .name = "otelcol.receiver.postgresql",
     .doc = "Reports the statistics of a PostgreSQL server, its databases, tables and indexes.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_postgresql::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_postgresql::PostgresScraper>>,

@@ -146,6 +146,7 @@ extern constexpr ComponentType otelcol_receiver_redis = {
     .name = "otelcol.receiver.redis",
     .doc = "Reports what a Redis or Valkey server says about itself.",
     .stability = Stability::experimental,
+    .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_redis::Arguments>,
     .create = create<otelcol::ScrapingReceiver<otelcol::receiver_redis::RedisScraper>>,

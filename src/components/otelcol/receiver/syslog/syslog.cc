@@ -1,7 +1,6 @@
 // otelcol.receiver.syslog takes syslog messages by TCP and UDP.
 #include <algorithm>
 
-#include "component/start_rules.h"
 #include "components/otelcol/shared/operators/log_receiver.h"
 
 namespace alloy::otelcol::receiver_syslog {
@@ -44,7 +43,7 @@ struct TcpArguments {
     return fields(
         optional<&T::max_log_size>(
             "max_log_size", "Maximum size of a message; longer ones are split. 0 means 1 MiB."),
-        optional<&T::listen_address>("listen_address", "Address to listen on."),
+        optional<&T::listen_address>("listen_address", "Address to listen on.").listens(),
         block<&T::tls>("tls", "TLS settings of the server."),
         optional<&T::add_attributes>(
             "add_attributes", "Whether to add the addresses of the sender and the receiver."),
@@ -93,7 +92,7 @@ struct UdpArguments {
   static constexpr auto schema() {
     using T = UdpArguments;
     return fields(
-        optional<&T::listen_address>("listen_address", "Address to listen on."),
+        optional<&T::listen_address>("listen_address", "Address to listen on.").listens(),
         optional<&T::one_log_per_packet>(
             "one_log_per_packet", "Whether a datagram is one message, even with several lines."),
         optional<&T::add_attributes>(
@@ -227,8 +226,6 @@ operators::OperatorList Arguments::operators() const {
 
 constexpr char type_in_metrics[] = "syslog";
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_syslog
 
@@ -242,6 +239,8 @@ extern constexpr ComponentType otelcol_receiver_syslog = {
     .arguments = &schema_of<otelcol::receiver_syslog::Arguments>,
     .create = create<otelcol::operators::LogReceiver<otelcol::receiver_syslog::Arguments,
                                                      otelcol::receiver_syslog::type_in_metrics>>,
+    .check_start = start_check<otelcol::receiver_syslog::Arguments,
+                               &otelcol::receiver_syslog::Arguments::check>,
 };
 
 }  // namespace alloy

@@ -1,5 +1,4 @@
 // otelcol.receiver.tcplog takes lines by TCP.
-#include "component/start_rules.h"
 #include "components/otelcol/shared/operators/log_receiver.h"
 
 namespace alloy::otelcol::receiver_tcplog {
@@ -23,7 +22,7 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(
-        required<&T::listen_address>("listen_address", "Address to listen on."),
+        required<&T::listen_address>("listen_address", "Address to listen on.").listens(),
         optional<&T::max_log_size>("max_log_size",
                                    "Maximum size of a record; longer ones are split."),
         block<&T::tls>("tls", "TLS settings of the server."),
@@ -64,8 +63,6 @@ struct Arguments {
 
 constexpr char type_in_metrics[] = "tcp_log";
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::otelcol::receiver_tcplog
 
@@ -79,6 +76,8 @@ extern constexpr ComponentType otelcol_receiver_tcplog = {
     .arguments = &schema_of<otelcol::receiver_tcplog::Arguments>,
     .create = create<otelcol::operators::LogReceiver<otelcol::receiver_tcplog::Arguments,
                                                      otelcol::receiver_tcplog::type_in_metrics>>,
+    .check_start = start_check<otelcol::receiver_tcplog::Arguments,
+                               &otelcol::receiver_tcplog::Arguments::check>,
 };
 
 }  // namespace alloy

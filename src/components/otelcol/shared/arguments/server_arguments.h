@@ -85,7 +85,7 @@ struct GrpcServerArguments {
   static constexpr auto schema() {
     using T = GrpcServerArguments;
     return fields(
-        optional<&T::endpoint>("endpoint", "Address to listen on."),
+        optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
         optional<&T::transport>("transport",
                                 "tcp, or unix if the endpoint is the path of a socket."),
         block<&T::tls>("tls", "TLS settings of the server."),
@@ -145,7 +145,7 @@ struct HttpServerArguments {
   static constexpr auto schema() {
     using T = HttpServerArguments;
     return fields(
-        optional<&T::endpoint>("endpoint", "Address to listen on."),
+        optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
         block<&T::tls>("tls", "TLS settings of the server."),
         block<&T::cors>("cors", "Rules for pages from other origins."),
         optional<&T::auth>("auth",

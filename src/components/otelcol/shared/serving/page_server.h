@@ -21,7 +21,7 @@ struct PageServerArguments {
 
   static constexpr auto schema() {
     using T = PageServerArguments;
-    return fields(optional<&T::endpoint>("endpoint", "Address to listen on."),
+    return fields(optional<&T::endpoint>("endpoint", "Address to listen on.").listens(),
                   block<&T::tls>("tls", "TLS settings of the server."),
                   optional<&T::auth>(
                       "auth", "How clients authenticate: the handler of an otelcol.auth component.")

@@ -21,7 +21,7 @@ struct Arguments {
     return fields(
         optional<&T::verbose_logging>("verbose_logging", "Whether to log each webhook request."),
         optional<&T::webhook_path>("webhook_path", "Path for Catchpoint's requests."),
-        optional<&T::port>("port", "Port for Catchpoint's requests."));
+        optional<&T::port>("port", "Port for Catchpoint's requests.").listens());
   }
 };
 

@@ -1,5 +1,4 @@
 // prometheus.exporter.cloudwatch exposes metrics of AWS CloudWatch.
-#include "component/start_rules.h"
 #include "components/prometheus/exporter/cloudwatch/collection.h"
 #include "components/shared/exporter/exporter.h"
 #include "text/digest.h"
@@ -76,8 +75,6 @@ Task<> CloudWatch::run(StopToken stop) {
   }
 }
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::prometheus::exporter_cloudwatch
 
@@ -88,6 +85,9 @@ extern constexpr ComponentType prometheus_exporter_cloudwatch = {
     .doc = "Exports metrics from AWS CloudWatch.",
     .arguments = &schema_of<prometheus::exporter_cloudwatch::Arguments>,
     .exports = &schema_of<ExporterExports>,
-    .create = create<prometheus::exporter_cloudwatch::CloudWatch>};
+    .create = create<prometheus::exporter_cloudwatch::CloudWatch>,
+    .check_start = start_check<prometheus::exporter_cloudwatch::Arguments,
+                               &prometheus::exporter_cloudwatch::Arguments::check>,
+};
 
 }  // namespace alloy

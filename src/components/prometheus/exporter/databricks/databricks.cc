@@ -2,7 +2,6 @@
 // pipelines and queries.
 #include <fmt/format.h>
 
-#include "component/start_rules.h"
 #include "components/prometheus/exporter/databricks/queries.h"
 #include "components/prometheus/exporter/databricks/warehouse.h"
 #include "components/shared/exporter/exporter.h"
@@ -141,16 +140,14 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
       .program = "databricks"};
 }
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::prometheus::exporter_databricks
 
 namespace alloy {
 
 extern constexpr ComponentType prometheus_exporter_databricks =
-    exporter_type<prometheus::exporter_databricks::Arguments,
-                  prometheus::exporter_databricks::make>(
+    exporter_type<prometheus::exporter_databricks::Arguments, prometheus::exporter_databricks::make,
+                  &prometheus::exporter_databricks::Arguments::check>(
         "prometheus.exporter.databricks",
         "Exports metrics about costs, jobs, pipelines and queries from Databricks.");
 

@@ -1,7 +1,6 @@
 // prometheus.exporter.snowflake exposes what a Snowflake account says of its use.
 #include "base/executor.h"
 #include "base/file.h"
-#include "component/start_rules.h"
 #include "components/prometheus/exporter/snowflake/queries.h"
 #include "components/prometheus/exporter/snowflake/session.h"
 #include "components/shared/exporter/exporter.h"
@@ -120,15 +119,14 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
       .program = "snowflake"};
 }
 
-const StartRules start_rules = StartRules::of<Arguments, &Arguments::check>();
-
 }  // namespace
 }  // namespace alloy::prometheus::exporter_snowflake
 
 namespace alloy {
 
 extern constexpr ComponentType prometheus_exporter_snowflake =
-    exporter_type<prometheus::exporter_snowflake::Arguments, prometheus::exporter_snowflake::make>(
+    exporter_type<prometheus::exporter_snowflake::Arguments, prometheus::exporter_snowflake::make,
+                  &prometheus::exporter_snowflake::Arguments::check>(
         "prometheus.exporter.snowflake", "Exports the usage of a Snowflake account.");
 
 }  // namespace alloy

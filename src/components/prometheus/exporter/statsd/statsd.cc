@@ -31,10 +31,13 @@ struct Arguments {
   static constexpr auto schema() {
     using T = Arguments;
     return fields(
-        optional<&T::listen_udp>("listen_udp", "UDP address to listen on; empty disables UDP."),
-        optional<&T::listen_tcp>("listen_tcp", "TCP address to listen on; empty disables TCP."),
+        optional<&T::listen_udp>("listen_udp", "UDP address to listen on; empty disables UDP.")
+            .listens(),
+        optional<&T::listen_tcp>("listen_tcp", "TCP address to listen on; empty disables TCP.")
+            .listens(),
         optional<&T::listen_unixgram>("listen_unixgram",
-                                      "Path of a Unix datagram socket to listen on."),
+                                      "Path of a Unix datagram socket to listen on.")
+            .listens(),
         optional<&T::unix_socket_mode>("unix_socket_mode", "Permissions of the socket."),
         optional<&T::mapping_config_path>("mapping_config_path",
                                           "Path of a file that maps StatsD names to metrics."),

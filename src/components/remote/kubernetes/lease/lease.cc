@@ -76,6 +76,7 @@ namespace alloy {
 extern constexpr ComponentType remote_kubernetes_lease = {
     .name = "remote.kubernetes.lease",
     .doc = "Competes for a Kubernetes Lease, so that only one process runs something.",
+    .is_ours = true,
     .arguments = &schema_of<remote::kubernetes_lease::Arguments>,
     .exports = &schema_of<remote::kubernetes_lease::Exports>,
     .create = create<remote::kubernetes_lease::KubernetesLease>,

@@ -1,0 +1,30 @@
+// Tells what part a component plays in a pipeline. It follows from the types and marks in the
+// component's schemas, so no component can forget to say it.
+#pragma once
+
+#include <string_view>
+
+namespace alloy {
+
+struct ComponentType;
+struct MemberType;
+
+enum class Role : unsigned char {
+  other,        // No telemetry passes through it.
+  source,       // It has outputs, but no input.
+  processor,    // It has both.
+  destination,  // It has an input, but no outputs.
+};
+Role role_of(const ComponentType& type);
+
+// Tells whether values of this type take telemetry.
+bool is_receiver_type(const MemberType& type);
+// Tells whether the component exports a receiver of telemetry.
+bool takes_telemetry(const ComponentType& type);
+
+// Tells whether the component has an argument with the mark listens().
+bool listens(const ComponentType& type);
+// Tells whether this argument of the component has that mark, or this block contains one that has.
+bool is_listening_argument(const ComponentType& type, std::string_view name);
+
+}  // namespace alloy
