@@ -196,7 +196,7 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
     destination.add_account(to.role_arn);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto upload, upload_of(arguments));
     const UploaderArguments& uploader = arguments.s3_uploader;
     const bool tries_once = uploader.retry_mode == "nop";
@@ -211,9 +211,8 @@ class AwsS3Exporter final : public ExporterComponent<Arguments> {
                                   tries_once ? 1 : static_cast<int>(uploader.retry_max_attempts),
                               .pause_max = uploader.retry_max_backoff}},
             options().executor, clock()));
-    return std::make_shared<PiecewiseSender>(
-        std::make_shared<BucketSender>(std::move(client), std::move(upload), arguments, clock()),
-        OutputLimits::of(options().services));
+    return BoundedSender::writing(
+        std::make_shared<BucketSender>(std::move(client), std::move(upload), arguments, clock()));
   }
 };
 

@@ -85,14 +85,13 @@ class ClickHouseExporter final : public ExporterComponent<Arguments> {
     destination.add_secret(arguments.password.value);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(Address address, address_of(arguments));
     for (const std::string& name : address.ignored)
       logger().warn("a parameter of the connection has no effect", {{"parameter", name}});
     TRY(auto server, Server::create(address, arguments, options()));
-    return std::make_shared<PiecewiseSender>(
-        std::make_shared<ClickHouseSender>(std::move(server), std::move(address), arguments),
-        OutputLimits::of(options().services));
+    return BoundedSender::writing(
+        std::make_shared<ClickHouseSender>(std::move(server), std::move(address), arguments));
   }
 
   SignalQueue::Settings queue_settings(const Arguments& arguments,

@@ -244,7 +244,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
     destination.add_secret(arguments.api.api_key.value);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const Identity& identity = options().services.get<Identity>();
     TRY(auto client, net::HttpClient::create(options().executor.any(),
                                              arguments.client.options(identity.user_agent)));
@@ -262,7 +262,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
     api_ = arguments.api;
     tells_of_host_ = arguments.host_metadata.enabled;
     changed_->notify();
-    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
+    return BoundedSender::writing(sender_);
   }
 
   Task<> support(StopToken stop) override {

@@ -155,7 +155,7 @@ class ElasticsearchExporter final : public ExporterComponent<Arguments> {
     destination.add_secret(arguments.api_key.value);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     HttpClientArguments client = arguments.client;
     if (!arguments.api_key.empty()) {
       client.headers["Authorization"] = "ApiKey " + arguments.api_key.value;

@@ -91,12 +91,11 @@ class FaroExporter final : public ExporterComponent<Arguments> {
     arguments.client.identify(destination);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
     auto sender =
         std::make_shared<FaroSender>(std::move(poster), arguments.client.endpoint, clock());
-    return std::make_shared<PiecewiseSender>(std::move(sender),
-                                             OutputLimits::of(options().services));
+    return BoundedSender::writing(std::move(sender));
   }
 };
 

@@ -185,7 +185,7 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
     destination.add_tenant(arguments.project);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const MetricArguments& metric = arguments.metric;
     const TraceArguments& trace = arguments.trace;
     const LogArguments& log = arguments.log;
@@ -201,9 +201,8 @@ class GoogleCloudExporter final : public ExporterComponent<Arguments> {
     TRY(parts.log_labels,
         ResourceLabels::create(log.resource_filters, log.service_resource_labels));
     TRY(parts.cloud_context, clouds::make_context(options().executor, clock()));
-    return std::make_shared<PiecewiseSender>(
-        std::make_shared<GoogleSender>(std::move(parts), arguments, options()),
-        OutputLimits::of(options().services));
+    return BoundedSender::writing(
+        std::make_shared<GoogleSender>(std::move(parts), arguments, options()));
   }
 
   const std::shared_ptr<StartTimes> start_times_ = std::make_shared<StartTimes>(clock());

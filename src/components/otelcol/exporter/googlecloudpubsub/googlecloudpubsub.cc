@@ -246,7 +246,7 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
     destination.add_tenant(arguments.project);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const std::string domain =
         arguments.universe_domain.empty() ? "googleapis.com" : arguments.universe_domain;
     const bool is_own = !arguments.endpoint.empty();
@@ -257,7 +257,8 @@ class GoogleCloudPubSubExporter final : public ExporterComponent<Arguments> {
              .user_agent = arguments.user_agent,
              .scope = "https://www.googleapis.com/auth/pubsub"},
             options()));
-    return std::make_shared<PubSubSender>(std::move(client), arguments, options());
+    return BoundedSender::passing_otlp(
+        std::make_shared<PubSubSender>(std::move(client), arguments, options()));
   }
 };
 

@@ -59,7 +59,7 @@ class JaegerExporter final : public ExporterComponent<Arguments> {
     arguments.client.identify(destination);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const MetricLabels server = server_labels_of(arguments.client.endpoint);
     if (server != server_) calls_->forget(std::exchange(server_, server));
     TRY(auto caller, make_grpc_sender({.endpoint = arguments.client.endpoint,
@@ -68,8 +68,7 @@ class JaegerExporter final : public ExporterComponent<Arguments> {
                                        .calls = calls_,
                                        .method = post_spans_method},
                                       options()));
-    return std::make_shared<PiecewiseSender>(std::make_shared<JaegerSender>(std::move(caller)),
-                                             OutputLimits::of(options().services));
+    return BoundedSender::writing(std::make_shared<JaegerSender>(std::move(caller)));
   }
 
   const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options().metrics);

@@ -32,7 +32,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     if (kerberos) destination.add_account(kerberos->username);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto settings, producer_settings_of(arguments));
     KafkaSender::SettingsOfSignals signals;
     for (size_t i = 0; i < signals.size(); ++i) {
@@ -55,7 +55,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
     token_region_ = settings.token_region;
     token_wanted_ = wish;
     changed_.notify();
-    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
+    return BoundedSender::writing(sender_);
   }
 
   // Gives tokens to producers that ask for them.

@@ -23,7 +23,7 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
     return {};
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(balancer_->configure(arguments));
     if (!resolver_ || resolver_arguments_ != arguments.resolver) {
       const auto found = [this](std::vector<std::string> names, std::string_view resolver) {
@@ -34,7 +34,7 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
       if (resolver_) has_new_resolver_.notify();
     }
     take_supported_signals(*routing_key_by_name(arguments.routing_key));
-    return balancer_;
+    return BoundedSender::passing_otlp(balancer_);
   }
 
   // As in Grafana Alloy, metrics are experimental here.

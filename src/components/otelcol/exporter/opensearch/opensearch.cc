@@ -166,7 +166,7 @@ class OpenSearchExporter final : public ExporterComponent<Arguments> {
       destination.add_url(*part);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     return make_bulk_sender({.client = arguments.client,
                              .action = arguments.bulk_action,
                              .pipeline = arguments.pipeline,

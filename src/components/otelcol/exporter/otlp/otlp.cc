@@ -33,17 +33,18 @@ class OtlpExporter final : public ExporterComponent<Arguments> {
     arguments.client.identify(destination);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const MetricLabels server = server_labels_of(arguments.client.endpoint);
     if (server != server_) calls_->forget(std::exchange(server_, server));
     for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
       exporter_metrics().set_server(signal, server);
     }
-    return make_grpc_sender({.endpoint = arguments.client.endpoint,
-                             .client = arguments.client.settings,
-                             .timeout = arguments.timeout,
-                             .calls = calls_},
-                            options());
+    TRY(auto sender, make_grpc_sender({.endpoint = arguments.client.endpoint,
+                                       .client = arguments.client.settings,
+                                       .timeout = arguments.timeout,
+                                       .calls = calls_},
+                                      options()));
+    return BoundedSender::passing_otlp(std::move(sender));
   }
 
   const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options().metrics);

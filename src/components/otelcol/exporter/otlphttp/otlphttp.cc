@@ -127,7 +127,7 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
       if (!url->empty()) destination.add_url(*url);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
     for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
       TRY(const auto url, net::parse_url(arguments.url(signal)));
@@ -135,7 +135,8 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
                                              {"server_port", url.port()},
                                              {"url_path", url.path}});
     }
-    return std::make_shared<HttpSender>(std::move(poster), arguments, options());
+    return BoundedSender::passing_otlp(
+        std::make_shared<HttpSender>(std::move(poster), arguments, options()));
   }
 };
 

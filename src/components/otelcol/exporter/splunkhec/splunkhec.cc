@@ -203,7 +203,7 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
     destination.add_secret(arguments.splunk.token.value);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     const std::string version = arguments.splunk.splunk_app_version.empty()
                                     ? options().services.get<Identity>().version
                                     : arguments.splunk.splunk_app_version;
@@ -223,7 +223,7 @@ class SplunkHecExporter final : public ExporterComponent<Arguments> {
         arguments, options());
     splunk_ = arguments.splunk;
     changed_.notify();
-    return std::make_shared<PiecewiseSender>(sender_, OutputLimits::of(options().services));
+    return BoundedSender::writing(sender_);
   }
 
   Task<> support(StopToken stop) override {

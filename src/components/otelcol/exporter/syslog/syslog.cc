@@ -77,23 +77,15 @@ Result<Server> server_of(const Arguments& arguments) {
   return server;
 }
 
-class SyslogSender final : public RequestSender {
+class SyslogSender final : public PieceWriter {
  public:
   SyslogSender(Server server, AnyExecutor blocking)
       : server_(std::move(server)), blocking_(std::move(blocking)) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    const std::vector<std::string> messages = messages_of(request.encoded);
-    const auto sent = server_.is_udp
-                          ? co_await send_datagrams(&messages, &request)
-                          : co_await send_stream(&messages, request.parts_sent, std::move(stop));
-    if (sent) co_return std::nullopt;
-    request.left_out->taken_items = *request.parts_sent - request.left_out->items;
-    co_return Refusal{.code = StatusCode::unavailable,
-                      .message = sent.error().message(),
-                      .retry_after = std::nullopt,
-                      .is_permanent = false};
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    return send(messages_of(piece.encoded, budget), piece, std::move(stop));
   }
+  bool repeats_resources(otlp::Signal) const override { return false; }
 
  private:
   // A write has so many bytes of messages at least, unless there are no more.
@@ -101,10 +93,25 @@ class SyslogSender final : public RequestSender {
   // The maximum size of a UDP datagram over IPv4.
   static constexpr size_t datagram_bytes_max = 65'507;
 
-  std::vector<std::string> messages_of(std::string_view encoded) const {
+  Sending send(std::vector<std::string> messages, ExportRequest request, StopToken stop) {
+    const size_t done_before = *request.parts_sent;
+    const size_t left_out_before = request.left_out->items;
+    const auto sent = server_.is_udp
+                          ? co_await send_datagrams(&messages, &request)
+                          : co_await send_stream(&messages, request.parts_sent, std::move(stop));
+    request.left_out->taken_items +=
+        (*request.parts_sent - done_before) - (request.left_out->items - left_out_before);
+    if (sent) co_return std::nullopt;
+    co_return Refusal{.code = StatusCode::unavailable,
+                      .message = sent.error().message(),
+                      .retry_after = std::nullopt,
+                      .is_permanent = false};
+  }
+
+  std::vector<std::string> messages_of(std::string_view encoded, OutputBudget& budget) const {
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(encoded, scratch);
-    std::vector<std::string> messages;
+    OutputList<std::string> messages(budget);
     for (const auto& resource : logs.read().resources) {
       for (const auto& scope : resource.read().scopes) {
         for (const auto& record : scope.read().items) {
@@ -112,11 +119,11 @@ class SyslogSender final : public RequestSender {
           if (server_.counts_octets && server_.protocol == Protocol::rfc5424 && !server_.is_udp) {
             message = fmt::format("{} {}", message.size(), message);
           }
-          messages.push_back(std::move(message));
+          if (!messages.add(std::move(message))) return {};
         }
       }
     }
-    return messages;
+    return messages.take();
   }
 
   Task<Result<>> send_datagrams(const std::vector<std::string>* messages,
@@ -175,9 +182,10 @@ class SyslogExporter final : public ExporterComponent<Arguments> {
         fmt::format("{}://{}:{}", arguments.network, arguments.endpoint, arguments.port));
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto server, server_of(arguments));
-    return std::make_shared<SyslogSender>(std::move(server), options().executor.blocking());
+    return BoundedSender::writing(
+        std::make_shared<SyslogSender>(std::move(server), options().executor.blocking()));
   }
 };
 

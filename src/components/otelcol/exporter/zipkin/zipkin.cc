@@ -87,11 +87,10 @@ class ZipkinExporter final : public ExporterComponent<Arguments> {
     arguments.client.identify(destination);
   }
 
-  Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) override {
+  Result<BoundedSender> make_sender(const Arguments& arguments) override {
     TRY(auto poster, HttpPoster::create(arguments.client, options()));
-    return std::make_shared<PiecewiseSender>(
-        std::make_shared<ZipkinSender>(std::move(poster), arguments, clock()),
-        OutputLimits::of(options().services));
+    return BoundedSender::writing(
+        std::make_shared<ZipkinSender>(std::move(poster), arguments, clock()));
   }
 };
 

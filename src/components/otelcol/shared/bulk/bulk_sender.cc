@@ -217,12 +217,10 @@ Result<> check_bulk_endpoint(const std::string& endpoint) {
   return fail("an endpoint must be an http or https URL without a query", ErrorKind::invalid);
 }
 
-Result<std::shared_ptr<RequestSender>> make_bulk_sender(BulkOptions options,
-                                                        const Options& component) {
+Result<BoundedSender> make_bulk_sender(BulkOptions options, const Options& component) {
   TRY(auto poster, HttpPoster::create(options.client, component));
-  return std::make_shared<PiecewiseSender>(
-      std::make_shared<BulkSender>(std::move(poster), std::move(options), component),
-      OutputLimits::of(component.services));
+  return BoundedSender::writing(
+      std::make_shared<BulkSender>(std::move(poster), std::move(options), component));
 }
 
 }  // namespace alloy::otelcol

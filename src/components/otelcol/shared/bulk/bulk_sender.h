@@ -8,8 +8,7 @@
 
 #include "component/component.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
-#include "components/otelcol/shared/exporting/output_budget.h"
-#include "components/otelcol/shared/exporting/request_sender.h"
+#include "components/otelcol/shared/exporting/bounded_sender.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol {
@@ -58,7 +57,6 @@ struct BulkOptions {
 // Fails unless it is the URL of a server.
 Result<> check_bulk_endpoint(const std::string& endpoint);
 
-Result<std::shared_ptr<RequestSender>> make_bulk_sender(BulkOptions options,
-                                                        const Options& component);
+Result<BoundedSender> make_bulk_sender(BulkOptions options, const Options& component);
 
 }  // namespace alloy::otelcol

@@ -1,5 +1,5 @@
 // The base of otelcol exporters: takes telemetry, queues it and sends it again until the backend
-// has it. An exporter of its own is its arguments and a RequestSender.
+// has it. An exporter of its own is its arguments and a BoundedSender.
 #pragma once
 
 #include <array>
@@ -10,6 +10,7 @@
 
 #include "component/rehearsal.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/exporting/bounded_sender.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
 #include "components/otelcol/shared/exporting/signal_queue.h"
 #include "components/shared/shown_url.h"
@@ -75,7 +76,8 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
       problem_ = sender.error().message();
     } else {
       problem_.clear();
-      SignalQueue::Settings settings = queue_settings(arguments, *std::move(sender));
+      SignalQueue::Settings settings =
+          queue_settings(arguments, sender->within(OutputLimits::of(this->options().services)));
       if constexpr (requires { std::string(arguments.client.endpoint); }) {
         if (!arguments.client.endpoint.empty())
           settings.endpoint = shown_url(arguments.client.endpoint);
@@ -110,7 +112,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
   // Runs tasks that the sender needs.
   virtual Task<> support(StopToken) { co_return; }
   // Creates the sender for these arguments.
-  virtual Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& arguments) = 0;
+  virtual Result<BoundedSender> make_sender(const Arguments& arguments) = 0;
   virtual SignalQueue::Settings queue_settings(const Arguments& arguments,
                                                std::shared_ptr<RequestSender> sender) {
     RetryArguments retry;

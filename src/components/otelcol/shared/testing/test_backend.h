@@ -105,9 +105,9 @@ class TestBackend {
    private:
     void identify(const Arguments&, outgoing::DestinationIdentity&) const override {}
     // The sender belongs to the TestBackend.
-    Result<std::shared_ptr<RequestSender>> make_sender(const Arguments& /*arguments*/) override {
-      return std::shared_ptr<RequestSender>(std::shared_ptr<void>(),
-                                            options().services.find<Sender>());
+    Result<BoundedSender> make_sender(const Arguments& /*arguments*/) override {
+      return BoundedSender::passing_otlp(std::shared_ptr<RequestSender>(
+          std::shared_ptr<void>(), options().services.find<Sender>()));
     }
   };
   static const ComponentType& type() {

@@ -1,0 +1,36 @@
+// The two ways in which an exporter may send. There is none for a format of its own without a
+// budget.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
+
+namespace alloy::otelcol {
+
+class BoundedSender {
+ public:
+  // The backend has a format of its own.
+  static BoundedSender writing(std::shared_ptr<PieceWriter> writer) {
+    return {std::move(writer), nullptr};
+  }
+  // The backend takes OTLP, in which nothing of a request is repeated.
+  static BoundedSender passing_otlp(std::shared_ptr<RequestSender> sender) {
+    return {nullptr, std::move(sender)};
+  }
+
+  std::shared_ptr<RequestSender> within(const OutputLimits& limits) const {
+    if (writer_ == nullptr) return otlp_;
+    return std::make_shared<PiecewiseSender>(writer_, limits);
+  }
+
+ private:
+  BoundedSender(std::shared_ptr<PieceWriter> writer, std::shared_ptr<RequestSender> otlp)
+      : writer_(std::move(writer)), otlp_(std::move(otlp)) {}
+
+  std::shared_ptr<PieceWriter> writer_;
+  std::shared_ptr<RequestSender> otlp_;
+};
+
+}  // namespace alloy::otelcol
