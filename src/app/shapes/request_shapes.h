@@ -1,4 +1,4 @@
-// For tests: requests of OTLP in which long texts meet many small parts. An exporter that repeats
+// For tests: requests of OTLP in which long texts meet many small parts. A component that repeats
 // the one with each of the others makes thousands of times their size.
 #pragma once
 
@@ -24,20 +24,22 @@ struct RequestShape {
   bool is_alike = false;  // It has many attributes, as another shape has in a more likely place.
 };
 
+struct ShapeSize {
+  size_t text_bytes = 0;
+  size_t parts = 0;
+};
+
 class RequestShapes {
  public:
-  static constexpr size_t text_bytes = 16 << 10;
-  static constexpr size_t parts = 1024;
-
   // Returns one for each repeated field, in which all other texts are long. If that field has
   // items, a long resource ends the request early, so a second shape has a short one.
-  static std::vector<RequestShape> all() {
+  static std::vector<RequestShape> all(ShapeSize size) {
     using namespace otlp::field_table;
     std::vector<RequestShape> shapes;
     for (const auto& [signal, root] : {std::pair{otlp::Signal::traces, traces_data},
                                        std::pair{otlp::Signal::metrics, metrics_data},
                                        std::pair{otlp::Signal::logs, logs_data}}) {
-      RequestShapes maker(signal, root, shapes);
+      RequestShapes maker(size, signal, root, shapes);
       maker.explore(root);
     }
     return shapes;
@@ -51,8 +53,8 @@ class RequestShapes {
   static constexpr size_t item_depth = 3;
   static constexpr size_t off_path = SIZE_MAX;
 
-  RequestShapes(otlp::Signal signal, Shape root, std::vector<RequestShape>& shapes)
-      : signal_(signal), root_(root), shapes_(shapes) {}
+  RequestShapes(ShapeSize size, otlp::Signal signal, Shape root, std::vector<RequestShape>& shapes)
+      : size_(size), signal_(signal), root_(root), shapes_(shapes) {}
 
   static bool is_packed(Shape shape) { return shape == packed_fixed64 || shape == packed_varint; }
   static bool is_data(Shape shape) { return shape >= numbers && shape <= summary; }
@@ -101,14 +103,16 @@ class RequestShapes {
     for (uint32_t number = 1; number < fields.size(); ++number) {
       const Shape field = fields[number];
       if (number != next && is_left_out(message, number, next)) continue;
+      // The components' arguments need a key that all parts have.
+      if (field == key_value) out.text(number, attribute("k", text_of(index, is_long)));
       if (field < any_value) {
-        write_plain({message, number, index, is_long, has_many_buckets ? parts : 1}, out);
+        write_plain({message, number, index, is_long, has_many_buckets ? size_.parts : 1}, out);
       } else if (number != next) {
         out.text(number, write(field, off_path, index, is_long));
       } else if (depth + 1 < path_.size()) {
         out.text(number, write(field, depth + 1, index, is_long));
       } else {
-        for (size_t i = 0; i < parts; ++i) out.text(number, write(field, off_path, i, false));
+        for (size_t i = 0; i < size_.parts; ++i) out.text(number, write(field, off_path, i, false));
       }
     }
     if (message == resource) {
@@ -128,8 +132,8 @@ class RequestShapes {
     return field == span_event || field == span_link || field == exemplar;
   }
 
-  static std::string text_of(size_t index, bool is_long) {
-    return fmt::format("t{}{}", index, std::string(is_long ? text_bytes : 0, 'x'));
+  std::string text_of(size_t index, bool is_long) const {
+    return fmt::format("t{}{}", index, std::string(is_long ? size_.text_bytes : 0, 'x'));
   }
 
   static std::string attribute(std::string_view key, std::string_view content) {
@@ -171,12 +175,14 @@ class RequestShapes {
   }
 
   // All buckets are empty, so the counts are 0.
-  static uint64_t fixed_number(Shape message, uint32_t number, size_t index) {
-    if (message == quantile) return std::bit_cast<uint64_t>(static_cast<double>(index) / parts);
+  uint64_t fixed_number(Shape message, uint32_t number, size_t index) const {
+    if (message == quantile)
+      return std::bit_cast<uint64_t>(static_cast<double>(index) / static_cast<double>(size_.parts));
     const bool is_point = message >= number_point && message <= summary_point;
     return is_point && number > 3 ? 0 : 1'750'000'000'000'000'000 + number;
   }
 
+  const ShapeSize size_;
   const otlp::Signal signal_;
   const Shape root_;
   std::vector<RequestShape>& shapes_;

@@ -1,8 +1,7 @@
-// Gives every shape of request to every otelcol exporter, whose limits are made small for it, and
-// watches the memory. Nothing listens at the backend's address: the first piece shows enough.
+// Gives every shape of request to every component that takes OTLP, and watches the memory. Nothing
+// listens at the address of an exporter's backend: the first piece shows enough.
 #include <arpa/inet.h>
 #include <atomic>
-#include <map>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "app/shapes/request_shapes.h"
+#include "app/shapes/shaped_components.h"
 #include "base/linux/heap.h"
 #include "base/system/is_sanitized.h"
 #include "base/testing/test_variable.h"
@@ -27,61 +27,17 @@ extern "C" size_t __sanitizer_get_current_allocated_bytes();  // NOLINT
 namespace alloy::app {
 namespace {
 
-// A text that is repeated with each part makes 16 MiB.
-constexpr size_t shape_peak_bytes_max = 14 << 20;
+struct ShapeTrial {
+  ShapeSize size;
+  size_t peak_bytes_max = 0;  // It is less than one text that is repeated with each part.
+};
+// The limits of exporters are made small, to save time. Processors have the real ones.
+constexpr ShapeTrial exporter_trial = {{.text_bytes = 16 << 10, .parts = 1024}, 14 << 20};
+constexpr ShapeTrial processor_trial = {{.text_bytes = 100'000, .parts = 8000}, 600 << 20};
 constexpr otelcol::OutputLimits small_limits = {.piece_bytes = 256 << 10,
                                                 .point_bytes = 256 << 10,
                                                 .page_bytes = 1 << 20,
                                                 .converted_bytes = 1 << 20};
-
-constexpr std::string_view http_client = "client {\n endpoint = \"http://ADDRESS\"\n}\n";
-constexpr std::string_view grpc_client =
-    "client {\n endpoint = \"ADDRESS\"\n tls {\n insecure = true\n}\n}\n";
-
-// The key is the last part of the name. A variant is listed if it has a writer of its own.
-std::multimap<std::string_view, std::string> exporter_arguments() {
-  const std::string http(http_client);
-  const std::string grpc(grpc_client);
-  const std::string kafka = "brokers = [\"ADDRESS\"]\n protocol_version = \"2.0.0\"\n";
-  const auto in_blocks = [](std::initializer_list<std::string_view> names, std::string_view body) {
-    std::string text;
-    for (const std::string_view name : names) text += fmt::format("{} {{\n{}\n}}\n", name, body);
-    return text;
-  };
-  const std::string google = "endpoint = \"ADDRESS\"\n use_insecure = true\n";
-  return {
-      {"awss3", in_blocks({"s3_uploader"},
-                          "s3_bucket = \"b\"\n s3_prefix = \"p\"\n endpoint = \"http://ADDRESS\"\n "
-                          "s3_force_path_style = true")},
-      {"clickhouse", "endpoint = \"http://ADDRESS\""},
-      {"datadog", "hostname = \"here\"\n api {\n api_key = \"k\"\n}\n" +
-                      in_blocks({"metrics", "logs", "traces"}, "endpoint = \"http://ADDRESS\"")},
-      {"debug", "verbosity = \"normal\""},
-      {"elasticsearch", http},
-      {"elasticsearch", http + "mapping {\n mode = \"none\"\n}"},
-      {"faro", http},
-      {"file", "path = \"FOLDER/out\""},
-      {"googlecloud", "project = \"p\"\n" + in_blocks({"metric", "trace"}, google) +
-                          in_blocks({"log"}, google + "default_log_name = \"l\"")},
-      {"googlecloudpubsub",
-       "topic = \"projects/p/topics/t\"\n endpoint = \"ADDRESS\"\n insecure = true"},
-      {"jaeger", grpc},
-      {"kafka",
-       kafka + "partition_logs_by_trace_id = true\n traces {\n encoding = \"jaeger_proto\"\n}"},
-      {"loadbalancing",
-       "resolver {\n static {\n hostnames = [\"ADDRESS\"]\n}\n}\n protocol {\n otlp {\n client {\n "
-       "tls {\n insecure = true\n}\n}\n}\n}"},
-      {"loki", "forward_to = []"},
-      {"nop", ""},
-      {"opensearch", http},
-      {"otlp", grpc},
-      {"otlphttp", http},
-      {"prometheus", "forward_to = []\n resource_to_telemetry_conversion = true"},
-      {"prometheus_endpoint", "endpoint = \"ADDRESS\"\n resource_to_telemetry_conversion = true"},
-      {"splunkhec", http + "splunk {\n token = \"t\"\n}"},
-      {"syslog", "endpoint = \"127.0.0.1\"\n port = PORT"},
-      {"zipkin", http}};
-}
 
 // The port is bound but doesn't listen, so that no other test gets it. A server that sets
 // SO_REUSEADDR too can still listen there.
@@ -138,14 +94,21 @@ Task<> scrape_page(AnyExecutor executor, std::string url) {
   CHECK((response && response->status == 200));
 }
 
-class ShapedExporter {
+class DiscardingConsumer final : public otelcol::Consumer {
  public:
-  ShapedExporter(const ComponentType& type, std::string arguments,
-                 const otelcol::OutputLimits& limits)
+  Result<> receive(const otlp::Batch&) override { return {}; }
+};
+
+class ShapedComponent {
+ public:
+  ShapedComponent(const ComponentType& type, std::string arguments,
+                  const otelcol::OutputLimits& limits)
       : limits_(limits), is_page_(type.name.ends_with("_endpoint")), harness_(type) {
     harness_.services().add(identity_);
     harness_.services().add(series_);
     harness_.services().add(limits_);
+    harness_.variables().set(
+        "next", encapsulate<otelcol::Consumer>(std::make_shared<DiscardingConsumer>()));
     REQUIRE(::mkdtemp(folder_.data()) != nullptr);
     for (const auto& [mark, text] :
          {std::pair{"ADDRESS", address()}, {"PORT", port_.number}, {"FOLDER", folder_}}) {
@@ -157,7 +120,7 @@ class ShapedExporter {
     harness_.start();
     harness_.wait_until([] { return true; });
   }
-  ~ShapedExporter() {
+  ~ShapedComponent() {
     stop();
     std::filesystem::remove_all(folder_);
   }
@@ -200,15 +163,33 @@ class ShapedExporter {
 };
 
 void check_shapes(const ComponentType& type, const std::string& arguments,
-                  const std::vector<RequestShape>& shapes) {
+                  const std::vector<RequestShape>& shapes, size_t peak_bytes_max) {
   std::set<otlp::Signal> unsupported;
   for (const RequestShape& shape : shapes) {
     // Sanitizers make each request take several times as long.
     if (unsupported.contains(shape.signal) || (is_sanitized && shape.is_alike)) continue;
-    const auto peak = ShapedExporter(type, arguments, small_limits).peak_for(shape);
+    const auto peak = ShapedComponent(type, arguments, small_limits).peak_for(shape);
     if (!peak) unsupported.insert(shape.signal);
-    CHECK_MESSAGE(peak.value_or(0) <= shape_peak_bytes_max, type.name, ": ", shape.name);
+    CHECK_MESSAGE(peak.value_or(0) <= peak_bytes_max, type.name, ": ", shape.name);
   }
+}
+
+bool is_otlp_exporter(const ComponentType& type) { return type.name.contains(".exporter."); }
+
+void check_registry(const std::function<bool(const ComponentType&)>& is_wanted,
+                    const ShapedArguments& arguments, const ShapeTrial& trial) {
+  const std::vector<RequestShape> shapes = RequestShapes::all(trial.size);
+  for (const RequestShape& shape : shapes)
+    REQUIRE_MESSAGE(otlp::check_and_count(shape.signal, shape.encoded), shape.name);
+  size_t rows_used = 0;
+  for (const ComponentType* type : built_in_components()) {
+    if (type->exports != &schema_of<otelcol::ConsumerExports> || !is_wanted(*type)) continue;
+    const auto [first, end] = arguments.equal_range(type->name.substr(type->name.rfind('.') + 1));
+    CHECK_MESSAGE((first != end), type->name, " needs a row in shaped_components.h");
+    for (auto each = first; each != end; ++each, ++rows_used)
+      check_shapes(*type, each->second, shapes, trial.peak_bytes_max);
+  }
+  CHECK(rows_used == arguments.size());
 }
 
 }  // namespace
@@ -216,17 +197,13 @@ void check_shapes(const ComponentType& type, const std::string& arguments,
 TEST_CASE("Shapes: no exporter makes more of a request at once than its budget allows") {
   const TestVariable access_key("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE");
   const TestVariable secret_key("AWS_SECRET_ACCESS_KEY", "secret");
-  const std::vector<RequestShape> shapes = RequestShapes::all();
-  for (const RequestShape& shape : shapes)
-    REQUIRE_MESSAGE(otlp::check_and_count(shape.signal, shape.encoded), shape.name);
-  const auto arguments = exporter_arguments();
-  constexpr std::string_view prefix = "otelcol.exporter.";
-  for (const ComponentType* type : built_in_components()) {
-    if (!type->name.starts_with(prefix)) continue;
-    const auto [first, end] = arguments.equal_range(type->name.substr(prefix.size()));
-    CHECK_MESSAGE((first != end), type->name, " needs a row in exporter_arguments()");
-    for (auto each = first; each != end; ++each) check_shapes(*type, each->second, shapes);
-  }
+  check_registry(is_otlp_exporter, exporter_arguments(), exporter_trial);
+}
+
+// Requests of this size would take many minutes under the sanitizers.
+TEST_CASE("Shapes: no processor or connector makes more of a request than its budget allows" *
+          doctest::skip(is_sanitized)) {
+  check_registry(std::not_fn(is_otlp_exporter), processor_arguments(), processor_trial);
 }
 
 TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {
@@ -234,12 +211,13 @@ TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {
   const auto type =
       std::ranges::find(types, "otelcol.exporter.elasticsearch", &ComponentType::name);
   REQUIRE(type != types.end());
-  const std::vector<RequestShape> shapes = RequestShapes::all();
+  const std::vector<RequestShape> shapes = RequestShapes::all(exporter_trial.size);
   const auto events = std::ranges::find(shapes, "traces 1.2.2.11", &RequestShape::name);
   REQUIRE(events != shapes.end());
   CHECK(wait_until([&] {
-    return ShapedExporter(**type, std::string(http_client), {.piece_bytes = shape_peak_bytes_max})
-               .peak_for(*events) > shape_peak_bytes_max;
+    return ShapedComponent(**type, std::string(http_client),
+                           {.piece_bytes = exporter_trial.peak_bytes_max})
+               .peak_for(*events) > exporter_trial.peak_bytes_max;
   }));
 }
 
