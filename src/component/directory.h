@@ -61,6 +61,9 @@ class ComponentDirectory {
   // The names ("prometheus.scrape") of the unhealthy components at the root, one each. Those
   // that only suffer from a failing server are left out.
   virtual std::vector<std::string> unhealthy_components() const = 0;
+  // Returns the unhealthy local values, imports and other blocks that are no components, also those
+  // in modules.
+  virtual std::vector<ComponentInfo> unhealthy_blocks() const { return {}; }
   // Tells whether the component exists.
   virtual bool has_component(std::string_view global_id) const = 0;
   // Nothing if there is no such component, or it is not of the built-in ones.

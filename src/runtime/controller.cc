@@ -7,6 +7,7 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
 #include "runtime/reload/load_or_keep.h"
+#include "runtime/reload/preparation.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -234,6 +235,20 @@ Result<std::vector<ComponentInfo>> Controller::list_components(std::string_view 
 
 std::vector<std::string> Controller::unhealthy_components() const {
   return state_->root->unhealthy_components();
+}
+
+std::vector<ComponentInfo> Controller::unhealthy_blocks() const {
+  std::vector<ComponentInfo> blocks;
+  for (const auto& [id, running] : nodes_of(state_->root)) {
+    const Node& node = *running.member.node;
+    if (node.is_component() || node.health_state() != HealthState::unhealthy) continue;
+    blocks.push_back({.name = std::string(node.name()),
+                      .local_id = node.id(),
+                      .module_id = running.module->id(),
+                      .label = std::string(node.label()),
+                      .health = node.health()});
+  }
+  return blocks;
 }
 
 std::optional<ComponentInfo> Controller::find_component(std::string_view global_id) const {

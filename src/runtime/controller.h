@@ -106,6 +106,7 @@ class Controller final : public ComponentDirectory {
   // ComponentDirectory, for this controller and all modules below. From any thread.
   Result<std::vector<ComponentInfo>> list_components(std::string_view module_id) const override;
   std::vector<std::string> unhealthy_components() const override;
+  std::vector<ComponentInfo> unhealthy_blocks() const override;
   std::optional<ComponentInfo> find_component(std::string_view global_id) const override;
   bool has_component(std::string_view global_id) const override;
   std::optional<ComponentValues> values_of(std::string_view global_id) const override;

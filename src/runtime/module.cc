@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/nodes/node_failure.h"
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/reload/preparation.h"
 #include "runtime/singleton_election.h"
@@ -204,7 +205,9 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                                   : member.node->evaluate(std::move(context)));
   if (outcome) environment_.load_budget.keep(share);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
-  const bool lacks_switched_off = !lacking.empty() && scope->is_switched_off(split(lacking, '.'));
+  const Node* const awaited = lacking.empty() ? nullptr : scope->node_at(split(lacking, '.'));
+  const bool lacks_switched_off = awaited != nullptr && awaited->is_switched_off();
+  const bool is_waiting = !lacking.empty() && !lacks_switched_off;
   if (lacks_switched_off && extent == Extent::one_node) {
     // The same change may be about to switch that component on.
     request_evaluation_of_all();
@@ -214,16 +217,16 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
     outcome = failed(fmt::format(
         "{} is of a component that is switched off; refer to it under the same condition",
         lacking));
-  } else if (!lacking.empty()) {
-    outcome = failed(fmt::format("waiting for {}, which has failed", lacking));
+  } else if (is_waiting) {
+    outcome = waiting_for(lacking, awaited);
   }
+  note_outcome(*member.node, outcome, is_waiting ? awaited : nullptr, environment_.options.clock);
   if (environment_.preparation != nullptr &&
-      environment_.preparation->excuse(join_path(id(), member.node->id()), member.binding->text))
+      environment_.preparation->excuse(join_path(id(), member.node->id()), member))
     outcome = {};
-  member.node->has_failed = !outcome;
   {
     std::lock_guard lock(mutex_);
-    member.node->schedule.is_waiting = !lacking.empty() && !lacks_switched_off;
+    member.node->schedule.is_waiting = is_waiting;
   }
   if (!outcome || !member.node->is_switched_off()) {
     member.node->evaluated(outcome, environment_.options.clock.wall());

@@ -96,8 +96,8 @@ std::vector<std::string> Module::unhealthy_components() const {
   if (present == nullptr) return names;
   for (const Member& member : present->members) {
     const Node& node = *member.node;
-    if (node.is_component() && node.health_state() == HealthState::unhealthy &&
-        !node.has_only_outage())
+    if ((node.is_component() || node.kind() == Node::Kind::local) &&
+        node.health_state() == HealthState::unhealthy && !node.has_only_outage())
       names.emplace_back(node.name());
   }
   return names;

@@ -44,8 +44,11 @@ void ModuleMetrics::add_slow(const std::string& component_id, double seconds) {
 void ModuleMetrics::collect(const Structure& structure, MetricSink& out) const {
   registry_.collect(out);
   std::map<std::string_view, double> by_health;
-  for (const auto& member : structure.members)
-    if (member.node->is_started()) ++by_health[name_of(member.node->health_state())];
+  for (const auto& member : structure.members) {
+    const Node& node = *member.node;
+    if (node.is_started() || (node.kind() == Node::Kind::local && node.failure.get() != nullptr))
+      ++by_health[name_of(node.health_state())];
+  }
   for (const auto& [health, count] : by_health) {
     const MetricLabel own[] = {{"health_type", std::string(health)}};
     out.add({.name = "alloy_component_controller_running_components",

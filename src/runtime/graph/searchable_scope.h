@@ -8,13 +8,14 @@
 
 namespace alloy::runtime {
 
+class Node;
 using Path = std::span<const std::string_view>;
 
 class SearchableScope : public Scope {
  public:
   virtual bool knows(Path path) const = 0;
-  // Tells whether the path begins with a component that is switched off.
-  virtual bool is_switched_off(Path path) const = 0;
+  // Returns the node that the path begins with, or null.
+  virtual const Node* node_at(Path path) const = 0;
 };
 
 }  // namespace alloy::runtime

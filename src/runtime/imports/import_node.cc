@@ -1,5 +1,6 @@
 #include "runtime/imports/import_node.h"
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/reload/preparation.h"
 #include "syntax/parser.h"
@@ -263,7 +264,7 @@ Task<> ImportNode::run(StopToken stop) {
   if (imported != nullptr) co_await imported->start();
   const auto on_error = [this](const Error& error) {
     logger_.error("failed to get the imported content", {{"err", error}});
-    health_.report(HealthState::unhealthy, error.message(), now());
+    health_.report(HealthState::unhealthy, hide_url_secrets(error.message()), now());
     std::lock_guard lock(mutex_);
     source_failed_ = true;
   };

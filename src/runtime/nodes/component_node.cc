@@ -67,10 +67,13 @@ ComponentNode::ComponentNode(Environment& environment, const ComponentType& type
 ComponentNode::~ComponentNode() = default;
 
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
+  // A running component keeps its exports when its block fails, so its copy does too.
+  const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
   auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   is_singleton_ = context.is_singleton;
-  if (environment_.preparation != nullptr) co_return co_await prepare(*std::move(decoded));
+  if (environment_.preparation != nullptr)
+    co_return co_await prepare(*std::move(decoded), borrowed);
   std::shared_ptr<Instance> instance;
   Arguments running;
   {
@@ -92,18 +95,26 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   co_return co_await update(std::move(instance), *std::move(decoded));
 }
 
-// The node stands for the running one, unless the arguments differ. It then builds a copy.
-Task<Outcome> ComponentNode::prepare(Arguments arguments) {
+// Makes the node stand for the running one. Returns that one's arguments, or null.
+ComponentNode::Arguments ComponentNode::borrow_from_running() {
+  const auto* const running =
+      environment_.preparation->find_running<ComponentNode>(join_path(module_id_, id()));
+  if (running == nullptr) return nullptr;
+  const std::scoped_lock locks(mutex_, running->mutex_);
+  instance_ = running->instance_;
+  exports_ = running->exports_;
+  exports_value_ = running->exports_value_;
+  return running->arguments_;
+}
+
+// Builds a copy if the arguments differ from those of the running node.
+Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_arguments) {
   Preparation& preparation = *environment_.preparation;
   const std::string global_id = join_path(module_id_, id());
   std::shared_ptr<const void> running_exports;
-  Arguments running_arguments;
-  if (const auto* const running = preparation.find_running<ComponentNode>(global_id)) {
-    const std::scoped_lock locks(mutex_, running->mutex_);
-    instance_ = running->instance_;
-    exports_ = running_exports = running->exports_;
-    exports_value_ = running->exports_value_;
-    running_arguments = running->arguments_;
+  if (running_arguments) {
+    std::lock_guard lock(mutex_);
+    running_exports = exports_;
   }
   if (running_arguments && equal(*type_.arguments, running_arguments.get(), arguments.get())) {
     preparation.unchanged.insert(global_id);

@@ -55,7 +55,8 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
-  Task<Outcome> prepare(Arguments arguments);
+  Arguments borrow_from_running();
+  Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);
   Task<Result<>> build_instance(Arguments arguments);
   Task<Outcome> update(std::shared_ptr<Instance> instance, Arguments arguments);

@@ -20,4 +20,9 @@ void Node::notify_changed() {
   if (const auto owner = owner_.lock()) owner->node_changed(*this);
 }
 
+Health Node::health() const {
+  const auto last = failure.get();
+  return last != nullptr ? last->health : Health();
+}
+
 }  // namespace alloy::runtime

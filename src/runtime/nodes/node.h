@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/current.h"
 #include "base/executor.h"
 #include "base/metrics.h"
 #include "component/directory.h"
@@ -73,6 +74,13 @@ struct NodeSchedule {
   std::shared_ptr<NodeTask> task;    // Null: not started.
 };
 
+// Says why the last evaluation of a node has failed.
+struct NodeFailure {
+  Health health;
+  // A node that only waits has the message of the first one that failed, if any has.
+  std::string cause;
+};
+
 class Node : public std::enable_shared_from_this<Node> {
  public:
   // Determines the words in which a failure is reported.
@@ -132,9 +140,9 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual AnyExecutor strand() const = 0;
 
   // The worst of what is known. From any thread, as everything below.
-  virtual Health health() const { return {}; }
+  virtual Health health() const;
   virtual std::vector<Health> health_history() const { return {}; }
-  virtual HealthState health_state() const { return HealthState::unknown; }
+  virtual HealthState health_state() const { return health().state; }
   virtual bool has_only_outage() const { return false; }
   virtual void evaluated(const Outcome&, WallTime) {}
   virtual void started(WallTime) {}
@@ -149,7 +157,7 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
 
   NodeSchedule schedule;
-  std::atomic<bool> has_failed = false;  // In its last evaluation.
+  Current<NodeFailure> failure;  // It is null after a success.
 
  protected:
   // Tells the module that value() or the declares behind it have changed.

@@ -112,9 +112,9 @@ Value NodeScope::siblings(std::string_view first) const {
   return object;
 }
 
-bool NodeScope::is_switched_off(Path path) const {
-  if (const Node* node = find(path).node) return node->is_switched_off();
-  return outer_ != nullptr && outer_->is_switched_off(path);
+const Node* NodeScope::node_at(Path path) const {
+  if (const Node* node = find(path).node) return node;
+  return outer_ != nullptr ? outer_->node_at(path) : nullptr;
 }
 
 bool NodeScope::knows(Path path) const {

@@ -24,7 +24,7 @@ class ModuleVariables final : public SearchableScope {
   void set(std::string name, Value value);
   Found resolve(Path path) const override;
   bool knows(Path path) const override;
-  bool is_switched_off(Path path) const override { return outer_ && outer_->is_switched_off(path); }
+  const Node* node_at(Path path) const override { return outer_ ? outer_->node_at(path) : nullptr; }
 
  private:
   std::shared_ptr<const SearchableScope> outer_;
@@ -53,7 +53,7 @@ class NodeScope final : public SearchableScope {
 
   Found resolve(Path path) const override;
   bool knows(Path path) const override;
-  bool is_switched_off(Path path) const override;
+  const Node* node_at(Path path) const override;
   // Returns the last path that names a node but has no value yet; empty if there was none.
   std::string lacking_path() const;
 

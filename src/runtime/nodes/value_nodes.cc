@@ -78,16 +78,25 @@ std::optional<Value> ArgumentNode::value() const {
   return value_;
 }
 
+// After a failure it has no value, so that its users keep their arguments and show the reason.
 Task<Outcome> LocalNode::evaluate(BlockContext context) {
   auto value = alloy::evaluate(*context.attribute->value, context.evaluation());
-  if (!value) co_return std::unexpected(Failure::decoding(value.error()));
   {
     std::lock_guard lock(mutex_);
+    if (!value) {
+      value_.reset();
+      co_return std::unexpected(Failure::decoding(value.error()));
+    }
     if (value_ && equal(*value_, *value)) co_return Outcome();
     value_ = *std::move(value);
   }
   notify_changed();
   co_return Outcome();
+}
+
+// Users are only told now, because the reason has to be there when they are evaluated.
+void LocalNode::evaluated(const Outcome& outcome, WallTime) {
+  if (!outcome) notify_changed();
 }
 
 std::optional<Value> LocalNode::value() const {

@@ -54,6 +54,7 @@ class LocalNode final : public PassiveNode {
   using PassiveNode::PassiveNode;
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
+  void evaluated(const Outcome& outcome, WallTime) override;
   bool lacks_export(std::string_view) const override { return !value(); }
   bool is_visible() const override { return true; }
 

@@ -81,12 +81,23 @@ Task<Loaded> settle_ports(Environment* copies, std::set<std::string>* yielding) 
   co_return Loaded();
 }
 
+// A node that waits leaves the error to the one that it waits for, but that one may be excused.
+Loaded find_new_waiting(const RunningNodes& copies, const Preparation& preparation) {
+  for (const auto& [id, copy] : copies) {
+    const auto failure = copy.member.node->failure.get();
+    if (failure != nullptr && !failure->cause.empty() && !preparation.excused.contains(id))
+      return refused(id, failure->health.message);
+  }
+  return {};
+}
+
 // It runs on the executor of the copies, so that everything of them ends there.
 Task<Loaded> prepare(Environment* copies, ModuleContent next, std::set<std::string>* yielding) {
   const std::string& id = copies->options.id;
   auto graph = Module::create(
       *copies, {.id = id, .kind = id.empty() ? ModuleKind::root : ModuleKind::isolated});
   Loaded prepared = co_await graph->load(std::move(next));
+  if (prepared) prepared = find_new_waiting(nodes_of(graph), *copies->preparation);
   co_await graph->stop();
   graph.reset();
   if (prepared) prepared = co_await settle_ports(copies, yielding);
@@ -116,7 +127,16 @@ Task<Loaded> configure_services(const ControllerOptions* options, const Preparat
 std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
   std::set<std::string> ids;
   for (const auto& [id, running] : nodes)
-    if (running.member.node->has_failed && running.member.node->modules().empty()) ids.insert(id);
+    if (running.member.node->failure.get() != nullptr) ids.insert(id);
+  return ids;
+}
+
+// A module only hears of a failure in it when it is loaded.
+std::set<std::string> with_their_modules(std::set<std::string> ids) {
+  for (const std::string& id : std::set(ids)) {
+    for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;)
+      ids.insert(id.substr(0, end));
+  }
   return ids;
 }
 
@@ -146,7 +166,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
     if (prepared) prepared = co_await configure_services(&options, &preparation);
     if (!prepared) co_return std::unexpected(Refusal{std::move(prepared).error()});
 
-    failed_before = failed_ids_of(preparation.running);
+    failed_before = with_their_modules(failed_ids_of(preparation.running));
     for (const std::string& id : yielding) {
       const RunningNode& holder = preparation.running.at(id);
       co_await holder.module->stop_for_rebuilding(holder.member.node);

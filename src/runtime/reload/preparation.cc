@@ -19,15 +19,16 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   return nodes;
 }
 
-// The failure of a module is that of a node in it, which is judged by itself.
-bool Preparation::excuse(const std::string& global_id, const BlockText& text) {
+// Once a module is loaded, its failure is that of a node in it, which is judged by itself.
+bool Preparation::excuse(const std::string& global_id, const Member& copy) {
   const auto found = running.find(global_id);
   if (found == running.end()) return false;
   const Member& member = found->second.member;
-  if (!member.node->has_failed || !member.node->modules().empty() ||
-      member.binding->text.text() != text.text())
+  if (member.node->failure.get() == nullptr || !copy.node->modules().empty() ||
+      member.binding->text.text() != copy.binding->text.text())
     return false;
   std::erase_if(port_wishes, [&](const PortWish& wish) { return wish.component == global_id; });
+  excused.insert(global_id);
   return true;
 }
 

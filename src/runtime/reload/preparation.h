@@ -38,6 +38,7 @@ struct Preparation {
   const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
 
   std::set<std::string> unchanged = {};  // The components that needed no copy.
+  std::set<std::string> excused = {};
   std::vector<PortWish> port_wishes = {};
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
@@ -50,7 +51,7 @@ struct Preparation {
   }
   // Returns true if the running node has failed with the same text, so the load isn't to blame. Its
   // ports then don't count either.
-  bool excuse(const std::string& global_id, const BlockText& text);
+  bool excuse(const std::string& global_id, const Member& copy);
   // Takes what a copy has met while it was built. Fails unless that is only ports in use.
   Result<> review_copy(const std::string& global_id);
 };

@@ -56,6 +56,8 @@ ServerResponse health(const ComponentDirectory* directory, const ServerRequest& 
          directory->list_components("").value_or(std::vector<ComponentInfo>()))
       if (component.health.state == HealthState::unhealthy)
         unhealthy.push_back(std::move(component.name));
+    for (ComponentInfo& block : directory->unhealthy_blocks())
+      unhealthy.push_back(std::move(block.name));
   }
   if (unhealthy.empty()) return plain_text(200, "All Alloy components are healthy.\n");
   return net::text_response(500,

@@ -244,7 +244,11 @@ std::string shown_values(const std::string& json) {
 // Returns the arguments, exports and debug information of a component.
 ServerResponse values_answer(const PagesApi& api, std::string_view id) {
   const ComponentDirectory* directory = api.directory_of(id);
-  const auto info = directory == nullptr ? std::nullopt : directory->find_component(id);
+  auto info = directory == nullptr ? std::nullopt : directory->find_component(id);
+  if (!info && directory != nullptr) {
+    for (const ComponentInfo& block : directory->unhealthy_blocks())
+      if (block.global_id() == id) info = block;
+  }
   if (!info) return error_answer(404, fmt::format("there is no component {}", id));
   JsonWriter json;
   json.open('{').key("arguments").raw(shown_values(info->arguments));

@@ -175,6 +175,11 @@ ProgramState ProgramWatch::find_state() {
     add_components(*directory, "", state.components);
   if (const auto* directory = sources_.remote_components())
     add_components(*directory, "remotecfg", state.components);
+  for (const auto* directory : {sources_.components(), sources_.remote_components()}) {
+    if (directory == nullptr) continue;
+    for (const ComponentInfo& block : directory->unhealthy_blocks())
+      state.components.push_back({.info = block, .id = block.global_id()});
+  }
   RatesByComponent rates = meter_.measure();
   std::map<std::string, LogLine, std::less<>> problems;
   if (sources_.log != nullptr)
