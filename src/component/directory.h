@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/metrics.h"
 #include "component/health.h"
+#include "component/role.h"
 #include "values/value.h"
 
 namespace alloy {
@@ -30,6 +31,7 @@ struct ComponentInfo {
   std::vector<std::string> created_module_ids;
   // Tells whether this kind of component can show the data that passes through it.
   bool supports_live_debugging = false;
+  Role role = Role::other;  // Only lists have it.
 
   // Only for a single component: JSON arrays of attributes and blocks, as schema/json.h writes
   // them.

@@ -36,7 +36,9 @@ bool holds_listening_address(const Field& field) { return field.is_listening_add
 
 Role role_of(const ComponentType& type) {
   const bool has_outputs = has_field_below(type.arguments->fields, holds_receiver);
-  if (takes_telemetry(type)) return has_outputs ? Role::processor : Role::destination;
+  // A component with targets of its own collects, and an input only adds to that.
+  if (takes_telemetry(type) && !find_field(*type.exports, nullptr, "targets"))
+    return has_outputs ? Role::processor : Role::destination;
   return has_outputs ? Role::source : Role::other;
 }
 

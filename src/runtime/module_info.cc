@@ -107,6 +107,7 @@ std::vector<ComponentInfo> Module::components() const {
   std::vector<ComponentInfo> list;
   const auto present = structure();
   if (present == nullptr) return list;
+  std::unordered_map<const ComponentType*, Role> roles;
   Takers takers;
   for (const Member& member : present->members)
     if (member.node->is_component()) takers.add(*member.node, member);
@@ -121,6 +122,10 @@ std::vector<ComponentInfo> Module::components() const {
     info.health = node.health();
     info.health_history = node.health_history();
     info.supports_live_debugging = supports_live_debugging(node);
+    if (const auto* component = dynamic_cast<const ComponentNode*>(&node)) {
+      const auto [known, is_new] = roles.try_emplace(&component->type());
+      info.role = known->second = is_new ? role_of(component->type()) : known->second;
+    }
     for (const auto& module : node.modules()) info.created_module_ids.push_back(module->id());
     describe_edges(*present, i, takers, info);
   }

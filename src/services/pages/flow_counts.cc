@@ -36,11 +36,6 @@ void add_flow(std::vector<Flow>& flows, Signal signal, Part part, std::string_vi
   }
 }
 
-bool begins_with_one_of(std::string_view name, std::initializer_list<std::string_view> beginnings) {
-  return std::ranges::any_of(beginnings,
-                             [&](auto beginning) { return name.starts_with(beginning); });
-}
-
 }  // namespace
 
 std::string_view name_of(Signal signal) {
@@ -101,19 +96,5 @@ void FlowSink::add(const MetricView& metric) {
 }
 
 FlowsByComponent FlowSink::take() { return std::exchange(flows_, {}); }
-
-bool is_source(std::string_view name) {
-  return begins_with_one_of(
-      name, {"prometheus.scrape", "prometheus.operator.", "prometheus.receive_http", "loki.source.",
-             "otelcol.receiver.", "faro.receiver", "pyroscope.scrape", "pyroscope.receive_http",
-             "pyroscope.ebpf", "pyroscope.java", "database_observability.", "beyla."});
-}
-
-bool is_destination(std::string_view name) {
-  if (name == "otelcol.exporter.prometheus" || name == "otelcol.exporter.loki") return false;
-  return begins_with_one_of(
-      name, {"prometheus.remote_write", "prometheus.write.", "prometheus.echo", "loki.write",
-             "loki.echo", "otelcol.exporter.", "pyroscope.write"});
-}
 
 }  // namespace alloy::pages

@@ -59,8 +59,4 @@ class FlowSink final : public MetricSink {
   std::string id_;
 };
 
-// Tells whether components of this kind bring telemetry into the program, or send it out.
-bool is_source(std::string_view component_name);
-bool is_destination(std::string_view component_name);
-
 }  // namespace alloy::pages

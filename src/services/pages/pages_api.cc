@@ -89,8 +89,8 @@ std::array<SignalSum, signals_count> sum_signals(const ProgramState& state) {
   std::array<SignalSum, signals_count> sums;
   for (const ComponentState& component : state.components) {
     if (component.flows.empty()) continue;
-    const bool is_first = is_source(component.info.name);
-    const bool is_last = is_destination(component.info.name);
+    const bool is_first = component.info.role == Role::source;
+    const bool is_last = component.info.role == Role::destination;
     // Some sources count what they take in, some what they hand on.
     std::array<bool, signals_count> counts_in{};
     for (const FlowRate& flow : component.flows)

@@ -24,6 +24,8 @@ struct SmallProgram final : ComponentDirectory {
     add("loki.source.file", "a", {"loki.process.p"});
     add("loki.process", "p", {"loki.write.broken"});
     add("loki.write", "broken", {});
+    components.front().role = Role::source;
+    components.back().role = Role::destination;
     add("discovery.relabel", "d", {});
     source.counter("loki_source_file_read_lines_total", "", flow::in(flow::logs)).add(100);
     broken

@@ -92,7 +92,6 @@ std::vector<NextRules> rules_behind(const TargetsApi& api, std::string_view id) 
   if (scraper == state->components.end() || directory == nullptr) return found;
   const std::vector<std::string>& mentioned = scraper->info.data_flow_edges_to;
   for (const std::string& next : std::set<std::string>(mentioned.begin(), mentioned.end())) {
-    if (!next.starts_with("prometheus.relabel.")) continue;
     const std::string& module = scraper->info.module_id;
     std::string next_id = module.empty() ? next : fmt::format("{}/{}", module, next);
     const auto values = directory->values_of(next_id);
