@@ -16,6 +16,7 @@ class ConfigMetrics {
 
   // A configuration with this hash was tried; only reading and parsing count as success.
   void tried(const std::string& sha256, bool is_success, WallTime now);
+  void set_successful(bool is_successful) { successful_.set(is_successful ? 1 : 0); }
   void collect(MetricSink& out) const { registry_.collect(out); }
 
  private:

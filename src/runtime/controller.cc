@@ -1,5 +1,6 @@
 #include "runtime/controller.h"
 
+#include "base/backoff.h"
 #include "runtime/config_metrics.h"
 #include "runtime/environment.h"
 #include "runtime/graph/blocks.h"
@@ -7,7 +8,7 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
 #include "runtime/reload/load_or_keep.h"
-#include "runtime/reload/preparation.h"
+#include "runtime/reload/module_offers.h"
 #include "syntax/parser.h"
 
 namespace alloy::runtime {
@@ -76,7 +77,11 @@ struct Controller::State {
   Task<Result<ModuleLock::Entries>> read_lock();
   void enforce_lock(const ModuleLock::Entries& entries);
   Task<LoadResult> apply(ModuleContent content, ModuleLock::Entries locked);
-  Task<LoadResult> apply_or_keep(ModuleContent content, ModuleLock::Entries locked);
+  LoadOrKeep::Next next_of(ModuleContent content, ModuleLock::Entries locked,
+                           const std::string& its_hash) const;
+  Task<LoadResult> apply_or_keep(LoadOrKeep::Next next);
+  Task<> follow_modules();
+  Task<bool> load_offered_modules();
 
   Environment environment;
   std::shared_ptr<Module> root;
@@ -85,6 +90,11 @@ struct Controller::State {
   ConfigMetrics metrics;
   // It belongs to the configuration in force, and is guarded by `loading`.
   ModuleLock::Entries locked_modules;
+  // These two are guarded by `loading` too.
+  std::string module_path;
+  bool is_last_text_accepted = true;
+  StopSource following_stop;
+  TaskGroup following{environment.options.executor.any()};
 
   mutable std::mutex mutex;  // Guards everything below.
   std::vector<syntax::SourcePointer> sources;
@@ -102,8 +112,12 @@ bool Controller::State::keeps_former() const {
 // Grafana Alloy shows the hash of the last attempt, whatever runs.
 void Controller::State::note_attempt(const std::string& tried_hash, bool is_success) {
   const bool shows_running = keeps_former();
+  const bool has_refused_modules = shows_running && ModuleOffers(root).has_refused();
   std::lock_guard lock(mutex);
-  metrics.tried(shows_running ? hash : tried_hash, is_success, environment.options.clock.wall());
+  // If the text in force is refused, a module is to blame, which can be mended without a reload.
+  is_last_text_accepted = is_success || tried_hash == hash;
+  metrics.tried(shows_running ? hash : tried_hash, is_success && !has_refused_modules,
+                environment.options.clock.wall());
 }
 
 Task<Result<ModuleLock::Entries>> Controller::State::read_lock() {
@@ -130,18 +144,56 @@ Task<LoadResult> Controller::State::apply(ModuleContent content, ModuleLock::Ent
   co_return failure(std::move(loaded).error(), LoadFailure::Stage::evaluation);
 }
 
-Task<LoadResult> Controller::State::apply_or_keep(ModuleContent content,
-                                                  ModuleLock::Entries locked) {
-  using Stage = LoadFailure::Stage;
+LoadOrKeep::Next Controller::State::next_of(ModuleContent content, ModuleLock::Entries locked,
+                                            const std::string& its_hash) const {
   const std::string& lock_file = environment.options.lock_file;
-  const bool is_lock_new = !lock_file.empty() && locked != locked_modules;
-  ModuleLock new_lock;
-  new_lock.enforce(std::move(locked), lock_file);
-  auto loaded =
-      co_await load_or_keep.load(root, std::move(content), is_lock_new ? &new_lock : nullptr);
+  std::shared_ptr<ModuleLock> new_lock;
+  if (!lock_file.empty() && locked != locked_modules) {
+    new_lock = std::make_shared<ModuleLock>();
+    new_lock->enforce(std::move(locked), lock_file);
+  }
+  std::lock_guard lock(mutex);
+  return {std::move(content), std::move(new_lock), its_hash != hash};
+}
+
+Task<LoadResult> Controller::State::apply_or_keep(LoadOrKeep::Next next) {
+  using Stage = LoadFailure::Stage;
+  auto loaded = co_await load_or_keep.load(root, std::move(next));
   if (loaded) co_return LoadResult();
   const Stage stage = loaded.error().is_former_kept ? Stage::refused : Stage::evaluation;
   co_return failure(std::move(loaded).error().failure, stage);
+}
+
+Task<> Controller::State::follow_modules() {
+  Backoff backoff(1s, 5min);
+  Duration pause = Duration::max();
+  while (true) {
+    const Wake wake = co_await environment.module_offered.wait(following_stop.get_token(), pause);
+    if (wake == Wake::stopped) break;
+    if (wake == Wake::notified) backoff.reset();
+    const bool may_pass = co_await load_offered_modules();
+    pause = may_pass ? backoff.next() : Duration::max();
+  }
+}
+
+// Loads the texts in force once more. Returns whether a content that is refused may pass later.
+Task<bool> Controller::State::load_offered_modules() {
+  const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
+  ConfigSource in_force{.module_path = module_path};
+  {
+    std::lock_guard lock(mutex);
+    if (is_shut_down) co_return false;
+    in_force.files = sources;
+  }
+  LoadResult loaded;
+  if (const ModuleOffers offers(root); offers.has_new() || offers.has_refused()) {
+    LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
+    loaded = co_await apply_or_keep(std::move(next));
+    if (!loaded) offers.refuse_new(loaded.error().message);
+  }
+  const bool has_refused = ModuleOffers(root).has_refused();
+  metrics.set_successful(is_last_text_accepted && !has_refused);
+  co_return has_refused && (loaded || loaded.error().may_pass);
 }
 
 std::unique_ptr<Controller> Controller::create(ControllerOptions options) {
@@ -194,7 +246,8 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   const bool keeps_former = state_->keeps_former();
   LoadResult loaded;
   if (keeps_former) {
-    loaded = co_await state_->apply_or_keep(*std::move(content), *std::move(locked));
+    loaded = co_await state_->apply_or_keep(
+        state_->next_of(*std::move(content), *std::move(locked), *hash));
   } else {
     // Grafana Alloy counts a load as successful once its text is parsed.
     state_->note_attempt(*hash, true);
@@ -206,11 +259,13 @@ Task<LoadResult> Controller::load(ConfigSource source) {
       state_->locked_modules = modules->entries();
     std::lock_guard lock(state_->mutex);
     state_->sources = source.files;
+    state_->module_path = source.module_path;
     state_->hash = *hash;
     is_first = loaded && !std::exchange(state_->is_started, true);
   }
   if (keeps_former) state_->note_attempt(*hash, loaded.has_value());
   if (is_first) co_await state_->root->start();
+  if (is_first && state_->keeps_former()) state_->following.spawn(state_->follow_modules());
   if (!loaded) loaded.error().sources = std::move(source.files);
   co_return loaded;
 }
@@ -222,8 +277,12 @@ void Controller::refuse_loads() {
 
 Task<> Controller::shutdown() {
   refuse_loads();
-  const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
-  co_await state_->root->stop();
+  state_->following_stop.request_stop();
+  {
+    const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
+    co_await state_->root->stop();
+  }
+  co_await state_->following.join();
 }
 
 Result<std::vector<ComponentInfo>> Controller::list_components(std::string_view module_id) const {

@@ -2,17 +2,20 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 
+#include "base/current.h"
 #include "runtime/controller.h"
 #include "runtime/load_budget.h"
 
 namespace alloy::runtime {
 
 struct Preparation;
+using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 
 struct Environment {
   ControllerOptions options;
@@ -21,6 +24,10 @@ struct Environment {
   std::atomic<bool> is_first_load_of_program = false;
   Preparation* preparation = nullptr;  // Only a graph of copies has one (load_or_keep.h).
   LoadBudget load_budget;
+  // Under `keep`, an import offers a new content instead of using it, and notifies this.
+  Event module_offered;
+  // While a prepared load is committed, the imports use what their copies have used.
+  Current<ModuleContents> prepared_modules;
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

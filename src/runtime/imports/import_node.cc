@@ -69,9 +69,7 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
   const std::string module_path = context.declares->module_path();
   const Occasion occasion = context.occasion;
   const std::optional<Value> arguments =
-      source_->is_remote() && (environment_.options.keeps_on_failure || environment_.preparation)
-          ? values_in(context.block->body, context.evaluation())
-          : std::nullopt;
+      source_->is_remote() ? values_in(context.block->body, context.evaluation()) : std::nullopt;
   std::expected<ConfigSource, Failure> content;
   if (auto known = running_content(arguments)) {
     content = *std::move(known);
@@ -85,8 +83,14 @@ Task<Outcome> ImportNode::evaluate(BlockContext context) {
     if (content) arguments_ = arguments;
   }
   if (!content) co_return std::unexpected(std::move(content).error());
-  co_await take(*std::move(content), occasion);
+  const ConfigSource used = content_to_use(*content, occasion);
+  if (environment_.preparation != nullptr) environment_.preparation->modules[module_id_] = used;
+  co_await take(used, occasion);
+  // This ends an offer that has been accepted, and makes one of what the load has left out.
+  (void)waits_for_reload(*content);
   if (occasion == Occasion::load) withhold_if_bad();
+  // Its users would only say that they miss their declaration.
+  if (has_lost_good_content()) co_return failed(health_.get().message);
   is_evaluated_ = true;
   co_return Outcome();
 }
@@ -96,22 +100,12 @@ std::shared_ptr<Module> ImportNode::imported() const {
   return imported_;
 }
 
-std::optional<ConfigSource> ImportNode::running_content(
-    const std::optional<Value>& arguments) const {
-  const Preparation* const preparation = environment_.preparation;
-  if (preparation == nullptr || preparation->has_new_lock || !arguments) return std::nullopt;
-  const auto* const running = preparation->find_running<ImportNode>(module_id_);
-  if (running == nullptr) return std::nullopt;
-  std::lock_guard lock(running->mutex_);
-  const bool is_same = running->arguments_ && equal(*running->arguments_, *arguments);
-  return is_same ? running->good_content_ : std::nullopt;
-}
-
 Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
+  if (occasion == Occasion::change && waits_for_reload(content)) co_return;
   co_await apply(content, occasion);
   {
     std::lock_guard lock(mutex_);
-    good_content_ = arguments_ && is_good_ ? std::optional(content) : std::nullopt;
+    good_content_ = is_good_ ? std::optional(content) : std::nullopt;
   }
   if (!is_whole() || environment_.preparation != nullptr) co_return;
   if (const auto kept = co_await source_->keep_copy(std::move(content)); !kept)
@@ -121,12 +115,13 @@ Task<> ImportNode::take(ConfigSource content, Occasion occasion) {
 // Bad content fails neither the load nor the import: users of what is missing do.
 Task<> ImportNode::apply(ConfigSource content, Occasion occasion) {
   const auto hold = co_await loading_.lock(AsyncLock::Mode::exclusive);
+  const bool is_load_needed = occasion == Occasion::load && has_nested_news();
   bool is_known = false;
   {
     std::lock_guard lock(mutex_);
     if (content.module_path.empty()) content.module_path = module_path_;
     std::string key = fingerprint(content, content.module_path);
-    is_known = key == seen_;
+    is_known = key == seen_ && !is_load_needed;
     if (is_known && !(is_good_ && std::exchange(source_failed_, false))) co_return;
     seen_ = std::move(key);
     if (!is_known) is_good_ = nested_failed_ = false;

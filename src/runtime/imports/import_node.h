@@ -1,6 +1,6 @@
 // An import block: gets content from its source, and offers what is declared in it. Content that is
 // no module is reported and never replaces good content while the program runs; a load that would
-// use it fails.
+// use it fails. With --config.on-failure=keep, new content is only offered, and a reload decides.
 #pragma once
 
 #include <memory>
@@ -39,6 +39,14 @@ class ImportNode final : public Node {
   // Returns the module with the nested imports; it is null before the first load.
   std::shared_ptr<Module> imported() const;
 
+  struct Offer {
+    ConfigSource content;
+    std::string refusal = {};  // It is empty until a reload has refused the content.
+  };
+  std::optional<Offer> open_offer() const;
+  // Does nothing if another content has been offered since.
+  void refuse_offer(const ConfigSource& content, std::string_view reason);
+
   // The reason why a content isn't used, in the words of the log and of the health.
   struct Rejection {
     std::string_view log_message;
@@ -49,6 +57,10 @@ class ImportNode final : public Node {
 
  private:
   std::optional<ConfigSource> running_content(const std::optional<Value>& arguments) const;
+  ConfigSource content_to_use(const ConfigSource& newest, Occasion occasion) const;
+  bool has_lost_good_content() const;
+  bool has_nested_news() const;
+  bool waits_for_reload(const ConfigSource& content);
   Task<> take(ConfigSource content, Occasion occasion);
   Task<> apply(ConfigSource content, Occasion occasion);
   Task<std::expected<void, Rejection>> load(ConfigSource content, Occasion occasion);
@@ -73,9 +85,10 @@ class ImportNode final : public Node {
   mutable std::mutex mutex_;  // Guards everything below.
   bool is_running_ = false;
   std::string module_path_;
-  // Only an import from a server has these two. A reload that is prepared needn't ask it again.
+  // Only an import from a server has these. A reload that is prepared needn't ask it again.
   std::optional<Value> arguments_;
   std::optional<ConfigSource> good_content_;
+  std::optional<Offer> offer_;
   std::string seen_;                  // The last content, good or bad,
   bool is_good_ = false;              // and which of them.
   bool source_failed_ = false;        // There may be newer content that can't be got.

@@ -8,8 +8,7 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
-#include "runtime/reload/copy_services.h"
-#include "runtime/reload/preparation.h"
+#include "runtime/reload/module_offers.h"
 
 namespace alloy::runtime {
 namespace {
@@ -63,8 +62,8 @@ Task<std::vector<net::PortRehearsal::RefusedBind>> ports_of(Environment* copies,
 
 // Each port that is in use must be with its new user already, or with a component that is changed
 // or removed. Adds the latter to `yielding`.
-Task<Loaded> settle_ports(Environment* copies, std::set<std::string>* yielding) {
-  const Preparation& preparation = *copies->preparation;
+Task<Loaded> settle_ports(Environment* copies) {
+  Preparation& preparation = *copies->preparation;
   const std::vector<Preparation::PortWish>& wishes = preparation.port_wishes;
   if (wishes.empty()) co_return Loaded();
   std::vector<Preparation::PortWish> held;
@@ -76,7 +75,7 @@ Task<Loaded> settle_ports(Environment* copies, std::set<std::string>* yielding) 
       co_return refused(wish.component, wish.bind.error.message());
     for (const Preparation::PortWish& holder : held)
       if (overlaps(holder) && holder.component != wish.component)
-        yielding->insert(holder.component);
+        preparation.yielding.insert(holder.component);
   }
   co_return Loaded();
 }
@@ -92,7 +91,7 @@ Loaded find_new_waiting(const RunningNodes& copies, const Preparation& preparati
 }
 
 // It runs on the executor of the copies, so that everything of them ends there.
-Task<Loaded> prepare(Environment* copies, ModuleContent next, std::set<std::string>* yielding) {
+Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
   const std::string& id = copies->options.id;
   auto graph = Module::create(
       *copies, {.id = id, .kind = id.empty() ? ModuleKind::root : ModuleKind::isolated});
@@ -100,7 +99,7 @@ Task<Loaded> prepare(Environment* copies, ModuleContent next, std::set<std::stri
   if (prepared) prepared = find_new_waiting(nodes_of(graph), *copies->preparation);
   co_await graph->stop();
   graph.reset();
-  if (prepared) prepared = co_await settle_ports(copies, yielding);
+  if (prepared) prepared = co_await settle_ports(copies);
   std::error_code ignored;
   std::filesystem::remove_all(copies->options.storage_path, ignored);
   co_return prepared;
@@ -142,38 +141,60 @@ std::set<std::string> with_their_modules(std::set<std::string> ids) {
 
 }  // namespace
 
-Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root,
-                                                    ModuleContent next, ModuleLock* new_lock) {
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root, Next next,
+                                                    RefusedModules refused_modules) {
   const ControllerOptions& options = environment_.options;
   if (executor_ == nullptr) {
     auto made = Executor::create(1, 1);
-    if (!made)
-      co_return std::unexpected(Refusal{refused("preparing", made.error().message()).error()});
+    if (!made) co_return refused("preparing", made.error().message());
     executor_ = *std::move(made);
   }
+  std::unique_ptr<Preparation> preparation(new Preparation{
+      .running = nodes_of(root),
+      .services = std::make_unique<CopyServices>(options.services, options.storage_path),
+      .ports = net::PortRehearsal::add_to(executor_->any()),
+      .has_new_lock = next.new_lock != nullptr,
+      .refused_modules = refused_modules});
+  Environment copies(options_for_copies(options, *executor_, preparation->services->services(),
+                                        next.new_lock.get()));
+  copies.preparation = preparation.get();
+  Loaded loaded = co_await boost::asio::co_spawn(executor_->strand(),
+                                                 load_copies(&copies, std::move(next.content)),
+                                                 boost::asio::use_awaitable);
+  if (!loaded) co_return std::unexpected(std::move(loaded).error());
+  co_return preparation;
+}
+
+// A module's refused content may work with the next change, but mustn't stand in its way.
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
+  Prepared prepared = co_await prepare_once(root, next, RefusedModules::tried_again);
+  if (prepared || next.new_lock != nullptr) co_return prepared;
+  const ModuleOffers offers(root);
+  if (!offers.has_refused() || !(next.is_text_new || offers.has_new())) co_return prepared;
+  co_return co_await prepare_once(root, std::move(next), RefusedModules::left_out);
+}
+
+Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {
+  const ControllerOptions& options = environment_.options;
   std::set<std::string> failed_before;
   {
-    CopyServices services(options.services, options.storage_path);
-    Preparation preparation{.running = nodes_of(root),
-                            .rehearsal = services.rehearsal(),
-                            .ports = net::PortRehearsal::add_to(executor_->any()),
-                            .has_new_lock = new_lock != nullptr};
-    Environment copies(options_for_copies(options, *executor_, services.services(), new_lock));
-    copies.preparation = &preparation;
-    std::set<std::string> yielding;
-    Loaded prepared = co_await boost::asio::co_spawn(
-        executor_->strand(), prepare(&copies, next, &yielding), boost::asio::use_awaitable);
-    if (prepared) prepared = co_await configure_services(&options, &preparation);
+    Prepared prepared = co_await prepare(root, next);
     if (!prepared) co_return std::unexpected(Refusal{std::move(prepared).error()});
+    const Preparation& preparation = **prepared;
+    Loaded configured = co_await configure_services(&options, &preparation);
+    if (!configured) co_return std::unexpected(Refusal{std::move(configured).error()});
 
     failed_before = with_their_modules(failed_ids_of(preparation.running));
-    for (const std::string& id : yielding) {
+    for (const std::string& id : preparation.yielding) {
       const RunningNode& holder = preparation.running.at(id);
       co_await holder.module->stop_for_rebuilding(holder.member.node);
     }
+    environment_.prepared_modules.set(std::make_shared<const ModuleContents>(preparation.modules));
   }
-  if (new_lock != nullptr) options.module_lock->enforce(new_lock->entries(), options.lock_file);
-  Loaded loaded = co_await root->load(std::move(next));
+  if (next.new_lock != nullptr)
+    options.module_lock->enforce(next.new_lock->entries(), options.lock_file);
+  Loaded loaded = co_await root->load(std::move(next.content));
+  environment_.prepared_modules.set(nullptr);
   if (loaded) co_return std::expected<void, Refusal>();
   const std::set<std::string> failed_now = failed_ids_of(nodes_of(root));
   if (!failed_now.empty() && std::ranges::includes(failed_before, failed_now))

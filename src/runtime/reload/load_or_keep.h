@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "runtime/module.h"
+#include "runtime/reload/preparation.h"
 
 namespace alloy::runtime {
 
@@ -25,11 +26,20 @@ class LoadOrKeep {
   // The environment is that of the running graph, and outlives this.
   explicit LoadOrKeep(Environment& environment) : environment_(environment) {}
 
-  // `new_lock` is null unless the lock file has changed. It takes effect with the configuration.
-  Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, ModuleContent next,
-                                          ModuleLock* new_lock);
+  struct Next {
+    ModuleContent content;
+    // It is null unless the lock file has changed, and takes effect with the configuration.
+    std::shared_ptr<ModuleLock> new_lock;
+    bool is_text_new = true;
+  };
+  Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
 
  private:
+  using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
+  Task<Prepared> prepare(std::shared_ptr<Module> root, Next next);
+  Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next,
+                              RefusedModules refused_modules);
+
   Environment& environment_;
   std::unique_ptr<Executor> executor_;  // The copies live on it. It is made at the first reload.
 };

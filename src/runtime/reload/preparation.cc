@@ -33,7 +33,7 @@ bool Preparation::excuse(const std::string& global_id, const Member& copy) {
 }
 
 Result<> Preparation::review_copy(const std::string& global_id) {
-  Result<> built = rehearsal.take_failure();
+  Result<> built = services->rehearsal().take_failure();
   for (net::PortRehearsal::RefusedBind& bind : ports.take()) {
     if (!bind.port.empty()) {
       port_wishes.push_back({global_id, std::move(bind)});

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "component/rehearsal.h"
 #include "net/socket/port_rehearsal.h"
 #include "runtime/graph/structure.h"
+#include "runtime/reload/copy_services.h"
 
 namespace alloy::runtime {
 
@@ -25,6 +25,9 @@ using RunningNodes = std::map<std::string, RunningNode>;  // The key is the glob
 // Returns the nodes of a module and of all modules in it, except those that are switched off.
 RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 
+// Says what becomes of a module's content that has been refused before.
+enum class RefusedModules : unsigned char { tried_again, left_out };
+
 // It is only used on the one thread that prepares.
 struct Preparation {
   struct PortWish {
@@ -33,13 +36,16 @@ struct Preparation {
   };
 
   const RunningNodes running;
-  Rehearsal& rehearsal;
+  const std::unique_ptr<CopyServices> services;
   net::PortRehearsal& ports;
   const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
+  const RefusedModules refused_modules = RefusedModules::tried_again;
 
   std::set<std::string> unchanged = {};  // The components that needed no copy.
   std::set<std::string> excused = {};
+  ModuleContents modules = {};
   std::vector<PortWish> port_wishes = {};
+  std::set<std::string> yielding = {};  // These running components have ports that others need.
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
 

@@ -1,0 +1,26 @@
+// The new contents of imported modules that wait for a reload (--config.on-failure=keep).
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "runtime/imports/import_node.h"
+
+namespace alloy::runtime {
+
+// It shows them as they were when it was made.
+class ModuleOffers {
+ public:
+  explicit ModuleOffers(const std::shared_ptr<Module>& root);
+
+  bool has_new() const { return !new_.empty(); }
+  bool has_refused() const { return has_refused_; }
+  void refuse_new(std::string_view reason) const;
+
+ private:
+  std::vector<std::pair<std::shared_ptr<ImportNode>, ConfigSource>> new_;
+  bool has_refused_ = false;
+};
+
+}  // namespace alloy::runtime
