@@ -215,9 +215,9 @@ class Program {
              pages::CostApi{cost_meter_, series_}.add_routes(router, api, clients_);
              add_trial_routes(router, api, series_, clients_);
              add_refused_route(router, api, options_.storage_path, executor_.blocking());
-             plan::add_plan_route(
-                 router, {[this] { return controller_.get(); }, schema_of_block, validation_},
-                 clients_);
+             const plan::PlanContext context{[this] { return controller_.get(); }, schema_of_block,
+                                             validation_, options_.storage_path, executor_};
+             plan::add_plan_route(router, context, clients_);
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   runtime::ModuleLock module_lock_;

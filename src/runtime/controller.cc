@@ -270,6 +270,26 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   co_return loaded;
 }
 
+Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
+    std::vector<syntax::SourcePointer> files) {
+  using Stage = LoadFailure::Stage;
+  const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
+  {
+    std::lock_guard lock(state_->mutex);
+    if (state_->is_shut_down || !state_->is_started)
+      co_return std::unexpected(LoadFailure{.message = "no configuration is running"});
+  }
+  const ConfigSource source{.files = std::move(files), .module_path = state_->module_path};
+  auto content = parse(source);
+  if (!content) co_return failure(Stage::parsing, std::move(content).error(), {});
+  auto locked = co_await state_->read_lock();
+  if (!locked) co_return std::unexpected(LoadFailure{.message = locked.error().message()});
+  auto prepared = co_await state_->load_or_keep.prepare(
+      state_->root, state_->next_of(*std::move(content), *std::move(locked), source.sha256()));
+  if (!prepared) co_return failure(std::move(prepared).error(), Stage::refused);
+  co_return std::move((*prepared)->effects);
+}
+
 void Controller::refuse_loads() {
   std::lock_guard lock(state_->mutex);
   state_->is_shut_down = true;

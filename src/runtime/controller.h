@@ -18,6 +18,7 @@
 #include "component/component.h"
 #include "component/directory.h"
 #include "runtime/config_source.h"
+#include "runtime/reload/reload_effects.h"
 #include "syntax/diagnostics.h"
 
 namespace alloy::runtime {
@@ -95,6 +96,10 @@ class Controller final : public ComponentDirectory {
   // components run.
   Task<LoadResult> load_path(std::string path);
   Task<LoadResult> load(ConfigSource source);
+  // Prepares a reload as if the path had these files, and doesn't commit it. That reads the files
+  // and asks the servers which they name, so they must come from somebody who may change the
+  // configuration.
+  Task<std::expected<ReloadEffects, LoadFailure>> plan(std::vector<syntax::SourcePointer> files);
 
   // From now on loads fail, those too that wait for their turn: the end must not wait for them.
   void refuse_loads();

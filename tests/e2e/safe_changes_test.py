@@ -417,7 +417,7 @@ class Plan(WithWaitingLines):
         for known in ('string.format("%s", "soon")', '[for a in ["soon"] : a][0]'):
             self.assertIn('invalid duration "soon"', self.plan(scrape % known)[1])
         for unknown in ("constants.hostname", 'sys.env("HOME")'):
-            self.assertEqual(self.plan(scrape % unknown)[0], 0, unknown)
+            self.assertEqual(self.plan(scrape % unknown, "--text-only")[0], 0, unknown)
         # Each of these loops would take a second.
         numbers = list(range(200))
         loop = f"[for a in {numbers} : [for b in {numbers} : [for c in {numbers} : 1 if false]]]"
@@ -459,10 +459,10 @@ class Plan(WithWaitingLines):
             self.assertIn(f'tenant_id = "a" -> {tenant}', text)
             self.assertIn('bearer_token = "..." (another value)', text)
             self.assertNotIn("hunter", text)
-        # A condition must not tell whether a guess is right.
+        # A condition must not tell a stranger whether a guess is right.
         for guess in ("hunter-environment", "wrong"):
             switched = f'discovery.relabel "g" {{\ntargets = []\nlifecycle {{ enabled = sys.env("TENANT") == "{guess}" }}\n}}\n'
-            self.assertIn("add discovery.relabel.g", self.plan(config + switched, *login)[1])
+            self.assertIn("add discovery.relabel.g", self.plan(config + switched, "--text-only", *login)[1])
 
 
 if __name__ == "__main__":

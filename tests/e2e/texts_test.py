@@ -142,7 +142,7 @@ EVALUATING_ROUTES = {
 SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try"]
 # These take neither an expression nor a pattern from the client.
 OTHER_ROUTES = r"""
-    /-/(ready|healthy|reload|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
+    /-/(ready|healthy|reload|reload/proof|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
   | /api/v0/component/ | /api/v1/ckit/transport/
   | /api/v0/web/((remotecfg/)?(components/?|modules/)|peers|debug/|graph/?)
   | /api/v1/(overview|events|components/?|graph|cluster|refused|discovery(/steps)?|configuration(/reload)?|targets(/fetch)?)

@@ -10,6 +10,12 @@
 namespace alloy::app::plan {
 namespace {
 
+using Action = runtime::ReloadEffect::Action;
+using Changes = std::map<std::string, Change>;
+
+constexpr std::string_view loses_owner =
+    "it loses its owner, unless a new component has the same destination";
+
 std::vector<ChangedArgument> changed_arguments(const OutlinedBlock& before,
                                                const OutlinedBlock& after) {
   std::vector<ChangedArgument> changed;
@@ -30,12 +36,21 @@ std::string_view first_name_of(std::string_view path) {
   return path.substr(0, path.find_first_of(".["));
 }
 
-bool reopens_port(const std::string& name, const std::vector<ChangedArgument>& changed) {
+const ComponentType* type_named(std::string_view name) {
   const auto types = built_in_components();
   const auto type = std::ranges::find(types, name, &ComponentType::name);
-  return type != types.end() && std::ranges::any_of(changed, [&](const ChangedArgument& argument) {
-           return is_listening_argument(**type, first_name_of(argument.path));
-         });
+  return type != types.end() ? *type : nullptr;
+}
+
+// The type is null for a block that is no built-in component.
+Change change_of(const std::string& id, const ComponentType* type,
+                 std::vector<ChangedArgument> arguments) {
+  const bool reopens_port =
+      type != nullptr && std::ranges::any_of(arguments, [&](const ChangedArgument& argument) {
+        return is_listening_argument(*type, first_name_of(argument.path));
+      });
+  if (reopens_port) return {"restart", id, std::move(arguments), "its server starts anew"};
+  return {"change", id, std::move(arguments)};
 }
 
 size_t count_endpoints(const OutlinedBlock& block) {
@@ -68,51 +83,92 @@ std::string_view fate_of(const std::string& id, const Outline& before, const Out
     const auto was = before.find(block);
     if (was == before.end()) break;
     const auto is = after.find(block);
-    if (is == after.end())
-      return "it loses its owner, unless a new component has the same destination";
+    if (is == after.end()) return loses_owner;
     if (count_endpoints(is->second) < count_endpoints(was->second))
       return "what waits for a removed endpoint loses its owner";
     for (const ChangedArgument& argument : changed_arguments(was->second, is->second)) {
       if (was->second.has_hidden_components || argument.path == "lifecycle.enabled" ||
           argument.path.ends_with(".for_each"))
         fate = "it may lose its owner; only the reload can tell";
-      else if (was->second.name == "otelcol.processor.batch" && argument.path.starts_with("output"))
+      else if (argument.path.starts_with("output"))
         fate = "what waits for an output loses its owner if none leads to the same destination";
     }
   }
   return fate;
 }
 
-}  // namespace
-
-Plan make_plan(const Outline& before, const Outline& after, const Running& running) {
-  std::map<std::string, Change> changes;
+Changes changes_of_texts(const Outline& before, const Outline& after) {
+  Changes changes;
   for (const auto& [id, was] : before)
     if (!after.contains(id)) changes[id] = {.action = "remove", .id = id};
   for (const auto& [id, is] : after) {
     const auto was = before.find(id);
-    const bool is_new = was == before.end();
-    Change change{.action = is_new ? "add" : "change",
-                  .id = id,
-                  .arguments = changed_arguments(is_new ? OutlinedBlock() : was->second, is)};
-    if (!is_new && reopens_port(is.name, change.arguments)) {
-      change.action = "restart";
-      change.reason = "its server starts anew";
+    if (was == before.end()) {
+      changes[id] = {"add", id, changed_arguments({}, is)};
+    } else if (auto arguments = changed_arguments(was->second, is); !arguments.empty()) {
+      changes[id] = change_of(id, type_named(is.name), std::move(arguments));
     }
-    if (is_new || !change.arguments.empty()) changes[id] = std::move(change);
   }
-  Plan plan;
+  return changes;
+}
+
+// A value can change although the texts don't, such as in an imported module.
+std::vector<ChangedArgument> arguments_in_words(const runtime::ReloadEffect& effect,
+                                                const Change* of_texts) {
+  std::vector<ChangedArgument> arguments;
+  for (const std::string_view name : effect.arguments) {
+    const size_t size = arguments.size();
+    if (of_texts != nullptr) {
+      std::ranges::copy_if(
+          of_texts->arguments, std::back_inserter(arguments),
+          [&](const auto& argument) { return first_name_of(argument.path) == name; });
+    }
+    if (arguments.size() == size) arguments.push_back({std::string(name), "...", "..."});
+  }
+  std::ranges::sort(arguments, {}, &ChangedArgument::path);
+  return arguments;
+}
+
+Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes& of_texts,
+                           const Outline& after) {
+  Changes changes;
+  for (const auto& [id, effect] : effects) {
+    const std::string block = blocks_above(id).back();
+    const Change* const written = of_texts.contains(block) ? &of_texts.at(block) : nullptr;
+    if (effect.action == Action::add) {
+      changes[id] = {.action = "add", .id = id};
+      if (after.contains(block)) changes[id].arguments = changed_arguments({}, after.at(block));
+    } else if (effect.action == Action::remove) {
+      changes[id] = {.action = "remove", .id = id};
+    } else if (effect.action == Action::change) {
+      changes[id] = change_of(id, effect.type, arguments_in_words(effect, written));
+    } else if (effect.action == Action::unknown && written != nullptr) {
+      changes[id] = {written->action, id, written->arguments, written->reason};
+    }
+  }
+  return changes;
+}
+
+}  // namespace
+
+Plan make_plan(const Outline& before, const Outline& after, const Running& running,
+               const runtime::ReloadEffects* effects) {
+  Plan plan{.is_prepared = effects != nullptr};
+  Changes changes = changes_of_texts(before, after);
+  if (plan.is_prepared) changes = changes_of_effects(*effects, changes, after);
+  const auto is_removed = [&](const std::string& id) {
+    return changes.contains(id) && changes.at(id).action == "remove";
+  };
   for (const auto& [id, component] : running) {
-    const bool stays = std::ranges::none_of(blocks_above(id), [&](const std::string& block) {
-      return before.contains(block) && !after.contains(block);
-    });
+    const bool stays = !is_removed(id) && std::ranges::none_of(blocks_above(id), is_removed);
+    if (component.waiting_items > 0 && (!plan.is_prepared || changes.contains(id))) {
+      const std::string_view fate = stays ? fate_of(id, before, after) : loses_owner;
+      if (!fate.empty()) plan.data_at_risk.push_back({id, component.waiting_items, fate});
+    }
     if (component.has_ended && stays) {
       Change& change = changes[id];
       change = {"restart", id, std::move(change.arguments), "it has ended"};
     }
-    if (component.waiting_items == 0) continue;
-    if (const std::string_view fate = fate_of(id, before, after); !fate.empty())
-      plan.data_at_risk.push_back({id, component.waiting_items, fate});
   }
   for (auto& [id, change] : changes) plan.changes.push_back(std::move(change));
   return plan;

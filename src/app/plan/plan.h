@@ -1,5 +1,5 @@
-// What a reload would do: the differences between the outlines of two configurations, and what they
-// mean for the components that run.
+// What a reload would do. A prepared reload says which components change, and the outlines of the
+// two texts give the words for it. For a text that may not be prepared, they are all that there is.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "app/plan/outline.h"
+#include "runtime/reload/reload_effects.h"
 
 namespace alloy::app::plan {
 
@@ -37,10 +38,13 @@ struct DataAtRisk {
 };
 
 struct Plan {
+  bool is_prepared = false;
   std::vector<Change> changes;
   std::vector<DataAtRisk> data_at_risk;
 };
 
-Plan make_plan(const Outline& before, const Outline& after, const Running& running);
+// `effects` is null if the reload hasn't been prepared.
+Plan make_plan(const Outline& before, const Outline& after, const Running& running,
+               const runtime::ReloadEffects* effects);
 
 }  // namespace alloy::app::plan

@@ -1,6 +1,8 @@
 #include "app/plan/plan_api.h"
 
+#include "app/plan/owner_proof.h"
 #include "app/plan/plan.h"
+#include "runtime/nodes/node_health.h"
 #include "services/pages/api_answers.h"
 #include "services/pages/flow_counts.h"
 #include "text/json_document.h"
@@ -18,7 +20,8 @@ void add_running(const runtime::Controller& controller, const std::string& modul
   const auto components = controller.list_components(module_id);
   if (!components) return;
   for (const ComponentInfo& info : *components) {
-    running[info.global_id()].has_ended = info.health.state == HealthState::exited;
+    running[info.global_id()].has_ended = info.health.state == HealthState::exited &&
+                                          info.health.message != runtime::switched_off_words;
     for (const std::string& inner : info.created_module_ids)
       add_running(controller, inner, running);
   }
@@ -39,7 +42,7 @@ Running find_running(const runtime::Controller& controller) {
 
 std::string json_of(const Plan& plan) {
   pages::JsonWriter json;
-  json.open('{').key("changes").open('[');
+  json.open('{').key("prepared").flag(plan.is_prepared).key("changes").open('[');
   for (const Change& change : plan.changes) {
     json.open('{').key("action").text(change.action).key("id").text(change.id);
     json.key("reason").text(change.reason).key("arguments").open('[');
@@ -56,6 +59,18 @@ std::string json_of(const Plan& plan) {
   }
   json.close(']').close('}');
   return json.take();
+}
+
+Task<> prepare_into(runtime::Controller* controller, runtime::ConfigSource next,
+                    Result<runtime::ReloadEffects>* result) {
+  auto effects = co_await controller->plan(std::move(next.files));
+  if (effects) {
+    *result = *std::move(effects);
+    co_return;
+  }
+  const runtime::LoadFailure& failure = effects.error();
+  *result = fail("the reload would fail:\n" +
+                 (failure.diagnostics.empty() ? failure.message : failure.diagnostics.to_string()));
 }
 
 Result<std::string> plan_for(std::string_view body, const PlanContext& context,
@@ -76,18 +91,24 @@ Result<std::string> plan_for(std::string_view body, const PlanContext& context,
   if (!errors.empty())
     return fail("the configuration has mistakes:\n" +
                 syntax::render(errors, next.files, syntax::Colour::off));
-  const runtime::Controller& controller = *context.controller();
+  runtime::Controller& controller = *context.controller();
   const auto in_force = controller.sources();
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
   TRY(const Outline before, make_outline(in_force, context.find_schema, budget));
   TRY(const Outline after, make_outline(next.files, context.find_schema, budget));
-  return json_of(make_plan(before, after, find_running(controller)));
+  if (!is_from_owner(context.storage_path, body))
+    return json_of(make_plan(before, after, find_running(controller), nullptr));
+  Result<runtime::ReloadEffects> prepared;
+  context.executor.run(prepare_into(&controller, std::move(next), &prepared));
+  TRY(const runtime::ReloadEffects effects, std::move(prepared));
+  return json_of(make_plan(before, after, find_running(controller), &effects));
 }
 
 }  // namespace
 
 void add_plan_route(HttpRouter& router, PlanContext context,
                     const pages::ClientEvaluations& evaluations) {
+  add_proof_route(router, context.storage_path);
   const auto answer = [context = std::move(context)](
                           pages::ClientEvaluations::Text text,
                           EvaluationBudget& budget) -> Result<net::ServerResponse> {

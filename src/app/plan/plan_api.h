@@ -14,9 +14,11 @@ inline constexpr std::string_view plan_path = "/-/reload/plan";
 
 struct PlanContext {
   // It is called for each request, and what it returns outlives the router.
-  std::function<const runtime::Controller*()> controller;
+  std::function<runtime::Controller*()> controller;
   FindSchema find_schema;
   runtime::ValidateOptions validation;
+  std::string storage_path;
+  Executor& executor;
 };
 
 void add_plan_route(HttpRouter& router, PlanContext context,

@@ -116,10 +116,9 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
     std::lock_guard lock(mutex_);
     running_exports = exports_;
   }
-  if (running_arguments && equal(*type_.arguments, running_arguments.get(), arguments.get())) {
-    preparation.unchanged.insert(global_id);
+  if (running_arguments &&
+      !preparation.compare(global_id, type_, running_arguments.get(), arguments.get()))
     co_return Outcome();
-  }
   Result<> accepted = check_guards(*type_.arguments, arguments.get());
   if (accepted && type_.check_start != nullptr)
     accepted = type_.check_start(arguments.get(), environment_.options.stability_min);

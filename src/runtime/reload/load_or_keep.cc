@@ -55,7 +55,7 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 Task<std::vector<net::PortRehearsal::RefusedBind>> ports_of(Environment* copies, std::string id) {
   Preparation& preparation = *copies->preparation;
   const auto* component = preparation.find_running<ComponentNode>(id);
-  if (component != nullptr && !preparation.unchanged.contains(id) && listens(component->type()))
+  if (component != nullptr && !preparation.keeps(id) && listens(component->type()))
     co_await component->build_copy(copies);
   co_return preparation.ports.take();
 }
@@ -96,7 +96,11 @@ Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
   auto graph = Module::create(
       *copies, {.id = id, .kind = id.empty() ? ModuleKind::root : ModuleKind::isolated});
   Loaded prepared = co_await graph->load(std::move(next));
-  if (prepared) prepared = find_new_waiting(nodes_of(graph), *copies->preparation);
+  if (prepared) {
+    const RunningNodes nodes = nodes_of(graph);
+    copies->preparation->note_added_and_removed(nodes);
+    prepared = find_new_waiting(nodes, *copies->preparation);
+  }
   co_await graph->stop();
   graph.reset();
   if (prepared) prepared = co_await settle_ports(copies);
@@ -154,7 +158,8 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
       .services = std::make_unique<CopyServices>(options.services, options.storage_path),
       .ports = net::PortRehearsal::add_to(executor_->any()),
       .has_new_lock = next.new_lock != nullptr,
-      .refused_modules = refused_modules});
+      .refused_modules = refused_modules,
+      .excuses_old_failures = options.keeps_on_failure});
   Environment copies(options_for_copies(options, *executor_, preparation->services->services(),
                                         next.new_lock.get()));
   copies.preparation = preparation.get();

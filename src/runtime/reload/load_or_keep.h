@@ -34,9 +34,11 @@ class LoadOrKeep {
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
 
- private:
   using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
+  // This is the first half of load(), which changes nothing.
   Task<Prepared> prepare(std::shared_ptr<Module> root, Next next);
+
+ private:
   Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next,
                               RefusedModules refused_modules);
 

@@ -2,8 +2,33 @@
 
 #include "runtime/imports/import_node.h"
 #include "runtime/module.h"
+#include "schema/encode.h"
 
 namespace alloy::runtime {
+namespace {
+
+using Action = ReloadEffect::Action;
+
+void add_differing(std::span<const Field> fields, const void* before, const void* after,
+                   std::vector<std::string_view>& names) {
+  for (const Field& field : fields) {
+    if (field.kind == FieldKind::inlined) {
+      add_differing(field.inlined_fields, field.member_of(before), field.member_of(after), names);
+    } else if (!equal_members(*field.type, field.member_of(before), field.member_of(after))) {
+      names.push_back(field.name);
+    }
+  }
+}
+
+bool is_in_waiting_module(const std::string& id, const RunningNodes& copies) {
+  for (size_t end = 0; (end = id.find('/', end + 1)) != std::string::npos;) {
+    const auto around = copies.find(id.substr(0, end));
+    if (around != copies.end() && around->second.member.node->failure.get() != nullptr) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   RunningNodes nodes;
@@ -22,14 +47,42 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
 // Once a module is loaded, its failure is that of a node in it, which is judged by itself.
 bool Preparation::excuse(const std::string& global_id, const Member& copy) {
   const auto found = running.find(global_id);
-  if (found == running.end()) return false;
+  if (found == running.end() || !excuses_old_failures) return false;
   const Member& member = found->second.member;
   if (member.node->failure.get() == nullptr || !copy.node->modules().empty() ||
       member.binding->text.text() != copy.binding->text.text())
     return false;
   std::erase_if(port_wishes, [&](const PortWish& wish) { return wish.component == global_id; });
   excused.insert(global_id);
+  if (copy.node->failure.get() != nullptr) effects[global_id] = {Action::keep};
   return true;
+}
+
+bool Preparation::compare(const std::string& global_id, const ComponentType& type,
+                          const void* before, const void* after) {
+  ReloadEffect& effect = effects[global_id] = {.type = &type};
+  add_differing(type.arguments->fields, before, after, effect.arguments);
+  effect.action = effect.arguments.empty() ? Action::keep : Action::change;
+  return effect.action == Action::change;
+}
+
+void Preparation::note_added_and_removed(const RunningNodes& copies) {
+  for (const auto& [id, copy] : copies) {
+    const auto before = running.find(id);
+    const bool is_new = before == running.end() || !before->second.member.node->is_ready();
+    effects.try_emplace(
+        id,
+        ReloadEffect{is_new && copy.member.node->is_component() ? Action::add : Action::unknown});
+  }
+  for (const auto& [id, before] : running) {
+    const bool is_known = before.member.node->is_component() && !is_in_waiting_module(id, copies);
+    effects.try_emplace(id, ReloadEffect{is_known ? Action::remove : Action::unknown});
+  }
+}
+
+bool Preparation::keeps(const std::string& global_id) const {
+  const auto found = effects.find(global_id);
+  return found != effects.end() && found->second.action == Action::keep;
 }
 
 Result<> Preparation::review_copy(const std::string& global_id) {

@@ -11,6 +11,7 @@
 #include "net/socket/port_rehearsal.h"
 #include "runtime/graph/structure.h"
 #include "runtime/reload/copy_services.h"
+#include "runtime/reload/reload_effects.h"
 
 namespace alloy::runtime {
 
@@ -40,8 +41,9 @@ struct Preparation {
   net::PortRehearsal& ports;
   const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
   const RefusedModules refused_modules = RefusedModules::tried_again;
+  const bool excuses_old_failures = true;
 
-  std::set<std::string> unchanged = {};  // The components that needed no copy.
+  ReloadEffects effects = {};
   std::set<std::string> excused = {};
   ModuleContents modules = {};
   std::vector<PortWish> port_wishes = {};
@@ -58,6 +60,12 @@ struct Preparation {
   // Returns true if the running node has failed with the same text, so the load isn't to blame. Its
   // ports then don't count either.
   bool excuse(const std::string& global_id, const Member& copy);
+  // Notes how the arguments of a running component would change. Returns whether they do.
+  bool compare(const std::string& global_id, const ComponentType& type, const void* before,
+               const void* after);
+  // Completes the effects, once all copies are evaluated.
+  void note_added_and_removed(const RunningNodes& copies);
+  bool keeps(const std::string& global_id) const;
   // Takes what a copy has met while it was built. Fails unless that is only ports in use.
   Result<> review_copy(const std::string& global_id);
 };

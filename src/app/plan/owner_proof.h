@@ -1,0 +1,32 @@
+// Lets a client show that it is root or the program's own user, who can change the configuration
+// anyway. Only their texts may read the environment, files and exports, or reach a server. The
+// proof is a file in the storage folder that is named after the hash of the request's body.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "services/http/http_router.h"
+
+namespace alloy::app::plan {
+
+// A GET answers with {"folder": "..."}.
+inline constexpr std::string_view proof_path = "/-/reload/proof";
+void add_proof_route(HttpRouter& router, const std::string& storage_path);
+
+// Blocks.
+bool is_from_owner(const std::string& storage_path, std::string_view body);
+
+// The file exists as long as this object, if the user may make it.
+class OwnerProof {
+ public:
+  OwnerProof(std::string_view folder, std::string_view body);
+  ~OwnerProof();
+  OwnerProof(const OwnerProof&) = delete;
+  OwnerProof& operator=(const OwnerProof&) = delete;
+
+ private:
+  const std::string path_;
+};
+
+}  // namespace alloy::app::plan

@@ -1,0 +1,68 @@
+#include "app/plan/program_client.h"
+
+#include <random>
+
+#include "app/plan/owner_proof.h"
+
+namespace alloy::app::plan {
+namespace {
+
+Task<> fetch_into(net::HttpClient* client, net::Request request, Result<net::Response>* answer) {
+  *answer = co_await client->fetch(std::move(request), StopToken{});
+}
+
+Result<JsonDocument> fetch_object(Executor& executor, net::HttpClient& client,
+                                  net::Request request) {
+  Result<net::Response> fetched = fail("");
+  executor.run(fetch_into(&client, std::move(request), &fetched));
+  TRY(const net::Response answer, std::move(fetched));
+  auto document = JsonDocument::parse(answer.body);
+  const bool is_object = document && document->root().is_object();
+  if (is_object && document->root()["error"].is_text())
+    return fail(std::string(document->root()["error"].text()));
+  if (answer.status != 200 || !is_object)
+    return fail(fmt::format("the program has sent no result: {}", answer.status_line));
+  return document;
+}
+
+}  // namespace
+
+std::vector<Flag> ProgramClient::flags() {
+  return {{"endpoint", &endpoint, "Address of the program's HTTP server"},
+          {"username", &login.username, "User name, if the server asks for one"},
+          {"password-file", &login.password_file, "File of that user's password"},
+          {"tls.ca-file", &tls.ca_file, "File of the server's certificate authority"},
+          {"tls.cert-file", &tls.cert_file, "File of a client certificate"},
+          {"tls.key-file", &tls.key_file, "File of that certificate's private key"}};
+}
+
+Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWriter request) const {
+  if (login.username.empty() != login.password_file.empty())
+    return fail("--username and --password-file need each other", ErrorKind::invalid);
+  // Without this, somebody who guesses the request could use its proof while that exists.
+  std::random_device random;
+  request.key("nonce").text(
+      fmt::format("{:x}{:x}{:x}{:x}", random(), random(), random(), random()));
+  const std::string body = request.close('}').take();
+  // The request may contain secrets, so it goes to this address only.
+  net::HttpClientOptions options{.tls = tls, .follow_redirects = false};
+  if (!login.username.empty()) options.basic_auth = login;
+  TRY(const auto executor, Executor::create(1, 1));
+  TRY(const auto client, net::HttpClient::create(executor->any(), std::move(options)));
+  const std::string url = endpoint.substr(0, endpoint.find_last_not_of('/') + 1);
+  std::optional<OwnerProof> proof;
+  if (!omits_proof) {
+    // An earlier release has no such route.
+    const auto place = fetch_object(*executor, *client, {.url = url + std::string(proof_path)});
+    const std::string_view folder = place ? place->root()["folder"].text() : "";
+    // A zero byte would cut the proof's name off, and so let the server name any file.
+    if (folder.starts_with('/') && !folder.contains('\0')) proof.emplace(folder, body);
+  }
+  return fetch_object(*executor, *client,
+                      {.method = "POST",
+                       .url = url + std::string(path),
+                       .headers = {{"Content-Type", "application/json"}},
+                       .body = body});
+}
+
+}  // namespace alloy::app::plan

@@ -1,0 +1,27 @@
+// Sends the request of a command to a running program.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "app/commands/flags.h"
+#include "net/http/client/http_client.h"
+#include "services/pages/json_writer.h"
+#include "text/json_document.h"
+
+namespace alloy::app::plan {
+
+struct ProgramClient {
+  std::string endpoint;
+  net::BasicAuth login = {};
+  net::TlsClientOptions tls = {};
+  bool omits_proof = false;  // See owner_proof.h.
+
+  // The flags point into this object.
+  std::vector<Flag> flags();
+  // The request is an object that is still open. An error in the answer becomes that of the result.
+  Result<JsonDocument> post(std::string_view path, pages::JsonWriter request) const;
+};
+
+}  // namespace alloy::app::plan

@@ -1,0 +1,17 @@
+// Makes and recognises files that only their owner can have made. Both functions block.
+#pragma once
+
+#include <string>
+
+#include "base/error.h"
+
+namespace alloy {
+
+// Makes a file whose content is its own name, so that it is worthless under any other. It fails if
+// the name is taken, also by a link.
+Result<> make_self_named_file(const std::string& path);
+
+// Tells whether this is such a file, and belongs to root or to the user of this process.
+bool is_self_named_file_of_owner(const std::string& path);
+
+}  // namespace alloy

@@ -1,0 +1,29 @@
+// What committing a prepared reload would do to the nodes.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "component/component.h"
+
+namespace alloy::runtime {
+
+struct ReloadEffect {
+  enum class Action : unsigned char {
+    keep,
+    add,
+    change,
+    remove,
+    unknown,  // It is no built-in component, or needs an export that no copy can give.
+  };
+  Action action = Action::unknown;
+  // Only a change has these. The schema owns the names of the arguments and blocks that differ.
+  const ComponentType* type = nullptr;
+  std::vector<std::string_view> arguments = {};
+};
+
+using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.
+
+}  // namespace alloy::runtime
