@@ -18,7 +18,7 @@
 #include "app/pages/refused_api.h"
 #include "app/pages/trial_api.h"
 #include "app/peer_list.h"
-#include "app/plan/plan_api.h"
+#include "app/plan/eval_api.h"
 #include "app/process_setup.h"
 #include "app/remotecfg/service.h"
 #include "app/seed.h"
@@ -218,6 +218,7 @@ class Program {
              const plan::PlanContext context{[this] { return controller_.get(); }, schema_of_block,
                                              validation_, options_.storage_path, executor_};
              plan::add_plan_route(router, context, clients_);
+             plan::add_eval_route(router, context, clients_);
            }}};
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   runtime::ModuleLock module_lock_;

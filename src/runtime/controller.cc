@@ -363,6 +363,17 @@ void Controller::collect_component_metrics(MetricSink& out) const {
   state_->root->collect_component_metrics(out);
 }
 
+std::unique_ptr<Scope> Controller::scope_of(std::string_view module_id) const {
+  const auto module = state_->root->find(module_id);
+  const StructurePointer structure = module != nullptr ? module->structure() : nullptr;
+  if (structure == nullptr) return nullptr;
+  auto everything = std::make_shared<Binding>();
+  for (const Member& member : structure->members)
+    if (member.node->is_visible()) everything->references.push_back(member.node);
+  std::ranges::sort(everything->references, {}, &Node::id);
+  return std::make_unique<NodeScope>(std::move(everything), structure->content.variables);
+}
+
 std::vector<syntax::SourcePointer> Controller::sources() const {
   std::lock_guard lock(state_->mutex);
   return state_->sources;

@@ -20,6 +20,7 @@
 #include "runtime/config_source.h"
 #include "runtime/reload/reload_effects.h"
 #include "syntax/diagnostics.h"
+#include "values/scope.h"
 
 namespace alloy::runtime {
 
@@ -119,6 +120,8 @@ class Controller final : public ComponentDirectory {
 
   // Adds the metrics of the controllers and of all components. From any thread.
   void collect_metrics(MetricSink& out) const;
+  // Returns the names that a block of this module could use now; null if there is no such module.
+  std::unique_ptr<Scope> scope_of(std::string_view module_id) const;
   // The texts that are in force.
   std::vector<syntax::SourcePointer> sources() const;
   // Returns their SHA-256 as ConfigSource has it; empty if there are none.

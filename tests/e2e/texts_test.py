@@ -139,6 +139,7 @@ EVALUATING_ROUTES = {
     "/api/v1/relabel/try": lambda x: rules('rule {\ntarget_label = "b"\nreplacement = %s\n}' % x),
     "/api/v1/logs/try": lambda x: stages("stage.output {\nsource = %s\n}" % x),
 }
+OWNER_ROUTES = ["/-/reload/eval"]
 SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try"]
 # These take neither an expression nor a pattern from the client.
 OTHER_ROUTES = r"""
@@ -151,8 +152,8 @@ OTHER_ROUTES = r"""
 """
 LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],
                     "validate": ["--strict"], "lock": []}
-# The first two have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
-OTHER_COMMANDS = {"lsp", "test", "plan", "completion", "convert", "fmt", "gql", "help", "otel", "tools"}
+# The first three have tests of their own below, `plan` uses its route, and the others evaluate no expression of a user.
+OTHER_COMMANDS = {"eval", "lsp", "test", "plan", "completion", "convert", "fmt", "gql", "help", "otel", "tools"}
 
 
 def peak_bytes(pid):
@@ -191,8 +192,8 @@ class Routes(Story):
 
     def test_every_route_has_a_case(self):
         paths = eventually(lambda: re.search(r'msg="serving routes".* paths="([^"]*)"', self.alloy.log()))[1].split()
-        self.assertLessEqual({*EVALUATING_ROUTES, *SELECTOR_ROUTES}, set(paths))
-        self.assertEqual([path for path in paths if path not in (*EVALUATING_ROUTES, *SELECTOR_ROUTES)
+        self.assertLessEqual({*EVALUATING_ROUTES, *SELECTOR_ROUTES, *OWNER_ROUTES}, set(paths))
+        self.assertEqual([path for path in paths if path not in (*EVALUATING_ROUTES, *SELECTOR_ROUTES, *OWNER_ROUTES)
                           and not re.fullmatch(OTHER_ROUTES, path, re.X)], [])
 
     def test_every_function_has_a_case(self):
@@ -222,6 +223,13 @@ class Routes(Story):
             for expression in (*TOO_LARGE, ENDLESS):
                 with self.subTest(expression[:60], path=path):
                     self.assertRegex(self.evaluate(path, expression), LIMIT)
+        self.assert_unharmed()
+
+    def test_eval_refuses_too_much_with_the_limit(self):
+        for flags in ([], [f"--endpoint={self.alloy.url('')}"]):
+            for expression in (*TOO_LARGE, ENDLESS):
+                done = subprocess.run([ALLOY, "eval", *flags, expression], capture_output=True, text=True, timeout=300 * BUSY)
+                self.assertRegex(done.stderr, LIMIT)
         self.assert_unharmed()
 
     def test_the_patterns_of_a_request_share_its_budget(self):

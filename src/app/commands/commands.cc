@@ -20,9 +20,9 @@ Command root_command(std::string program) {
         call.console.err(usage_text(call.root, call.path));
         return 0;
       },
-      .subcommands = {convert_command(), fmt_command(), graphql_command(), lock_command(),
-                      lsp_command(), otel_command("otel"), plan_command(), run_command(),
-                      test_command(), tools_command(), validate_command()},
+      .subcommands = {convert_command(), eval_command(), fmt_command(), graphql_command(),
+                      lock_command(), lsp_command(), otel_command("otel"), plan_command(),
+                      run_command(), test_command(), tools_command(), validate_command()},
       .version = version_text(program),
   };
   root.usage_on_error = true;

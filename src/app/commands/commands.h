@@ -13,6 +13,7 @@ Command root_command(std::string program);
 Command run_command();
 Command validate_command();
 Command convert_command();
+Command eval_command();
 Command fmt_command();
 Command graphql_command();
 Command lock_command();

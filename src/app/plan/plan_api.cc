@@ -10,11 +10,6 @@
 namespace alloy::app::plan {
 namespace {
 
-constexpr size_t plan_request_bytes_max = 8 << 20;
-// A plan checks the new text, and then evaluates it and the one in force with all their modules.
-constexpr EvaluationLimits plan_limits = {.steps = 20'000'000, .bytes = 128 << 20};
-constexpr Duration plan_time_max = 20s;  // `alloy plan` waits longer.
-
 void add_running(const runtime::Controller& controller, const std::string& module_id,
                  Running& running) {
   const auto components = controller.list_components(module_id);
@@ -117,12 +112,7 @@ void add_plan_route(HttpRouter& router, PlanContext context,
     json.raw(plan);
     return pages::json_answer(json);
   };
-  router.add(std::string(plan_path),
-             evaluations.handler({.limits = plan_limits,
-                                  .time_max = plan_time_max,
-                                  .body_bytes_max = plan_request_bytes_max},
-                                 answer),
-             {"POST"});
+  router.add(std::string(plan_path), evaluations.handler(plan_rules, answer), {"POST"});
 }
 
 }  // namespace alloy::app::plan

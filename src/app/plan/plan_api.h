@@ -11,6 +11,12 @@
 namespace alloy::app::plan {
 
 inline constexpr std::string_view plan_path = "/-/reload/plan";
+// A plan checks the new text, and then evaluates it and the one in force with all their modules.
+// The commands wait longer than this time.
+inline constexpr pages::ClientEvaluations::Rules plan_rules = {
+    .limits = {.steps = 20'000'000, .bytes = 128 << 20},
+    .time_max = 20s,
+    .body_bytes_max = 8 << 20};
 
 struct PlanContext {
   // It is called for each request, and what it returns outlives the router.

@@ -63,8 +63,8 @@ Result<int> print_plan(const plan::ProgramClient& program, const Invocation& cal
 
 Command plan_command() {
   auto o = std::make_shared<plan::ProgramClient>("http://127.0.0.1:12345");
-  std::vector<Flag> flags = o->flags();
-  flags.push_back(
+  FlagSet flags = o->flags();
+  flags.add(
       {"text-only", &o->omits_proof, "Compare the texts, without reading files or asking servers"});
   return {.use = "plan [flags] path",
           .summary = "Show what a reload with these files would do",

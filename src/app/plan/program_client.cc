@@ -27,7 +27,7 @@ Result<JsonDocument> fetch_object(Executor& executor, net::HttpClient& client,
 
 }  // namespace
 
-std::vector<Flag> ProgramClient::flags() {
+FlagSet ProgramClient::flags() {
   return {{"endpoint", &endpoint, "Address of the program's HTTP server"},
           {"username", &login.username, "User name, if the server asks for one"},
           {"password-file", &login.password_file, "File of that user's password"},

@@ -3,7 +3,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "app/commands/flags.h"
 #include "net/http/client/http_client.h"
@@ -19,7 +18,7 @@ struct ProgramClient {
   bool omits_proof = false;  // See owner_proof.h.
 
   // The flags point into this object.
-  std::vector<Flag> flags();
+  FlagSet flags();
   // The request is an object that is still open. An error in the answer becomes that of the result.
   Result<JsonDocument> post(std::string_view path, pages::JsonWriter request) const;
 };

@@ -1,0 +1,58 @@
+#include "app/plan/eval_api.h"
+
+#include "app/plan/owner_proof.h"
+#include "app/plan/terms.h"
+#include "services/pages/api_answers.h"
+#include "syntax/parser.h"
+#include "text/json_document.h"
+#include "values/evaluate.h"
+#include "values/value_size.h"
+
+namespace alloy::app::plan {
+namespace {
+
+Result<net::ServerResponse> eval_answer(std::string_view body, const PlanContext& context,
+                                        EvaluationBudget& budget) {
+  if (!is_from_owner(context.storage_path, body)) {
+    return pages::error_answer(403,
+                               "an expression can read secrets, so run this on the program's "
+                               "machine, as its user or as root");
+  }
+  TRY(const auto request, JsonDocument::parse(body));
+  const std::string_view module = request.root()["module"].text();
+  const std::string_view expression = request.root()["expression"].text();
+  TRY(request.check());
+  const auto scope = context.controller()->scope_of(module);
+  if (scope == nullptr) return fail(fmt::format("no module \"{}\" is running", module));
+  TRY(const std::string value, evaluate_to_text(expression, *scope, budget));
+  pages::JsonWriter json;
+  json.open('{').key("value").text(value).close('}');
+  return pages::json_answer(json);
+}
+
+}  // namespace
+
+void add_eval_route(HttpRouter& router, PlanContext context,
+                    const pages::ClientEvaluations& evaluations) {
+  const auto answer = [context = std::move(context)](pages::ClientEvaluations::Text text,
+                                                     EvaluationBudget& budget) {
+    return eval_answer(text.body, context, budget);
+  };
+  router.add(std::string(eval_path), evaluations.handler(plan_rules, answer), {"POST"});
+}
+
+Result<std::string> evaluate_to_text(std::string_view expression, const Scope& scope,
+                                     EvaluationBudget& budget) {
+  const auto parsed =
+      syntax::parse_expression(syntax::make_source("expression", std::string(expression)));
+  if (!parsed) return std::unexpected(parsed.error().to_error());
+  const auto value = evaluate(*(*parsed)->expression(), {scope, (*parsed)->name(), budget});
+  if (!value) return fail(value.error().to_string());
+  // Quoting makes up to four bytes of one.
+  if (!budget.take_bytes(4 * unshared_size(*value).bytes)) return fail(budget.refusal());
+  std::string text = text_of(*value, Strings::shown);
+  if (budget.is_spent()) return fail(budget.refusal());
+  return text;
+}
+
+}  // namespace alloy::app::plan
