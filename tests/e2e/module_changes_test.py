@@ -1,0 +1,108 @@
+"""Tests what changes by itself while the program runs: imported modules under `keep`, and local values."""
+import json
+import os
+import unittest
+
+from http_targets import Quiet, Server
+from peers import Alloy, Story, eventually, http
+
+KEEP = ["--config.on-failure=keep"]
+OFTEN = 'poll_frequency = "50ms"'
+USER = 'lib.m "a" { }\n'
+UNRELATED = 'loki.echo "other" { }\n'
+
+
+def module(value, more=""):
+    return f'declare "m" {{\ndiscovery.relabel "r" {{\ntargets = [{{a = "{value}"}}]\n}}\n{more}\n}}\n'
+
+
+class Changes(Story):
+
+    def write(self, text, name="content"):
+        (self.folder / "new").write_text(text)
+        os.replace(self.folder / "new", self.folder / name)
+
+    def concerns(self):
+        return {each["component"]: each["why"] for each in json.loads(http(self.alloy.url("/api/v1/overview"))[1])["concerns"]}
+
+    def runs_with(self, identity, value):
+        return f'"{value}"' in json.dumps(self.alloy.component(identity).get("arguments"))
+
+    def await_success(self, value):
+        eventually(lambda: self.alloy.metrics()["alloy_config_last_load_successful"] == value, what=f"a success of {value}")
+
+    def refuse_and_mend(self, imports, importer, inner="lib.m.a/discovery.relabel.r"):
+        self.write(module("first"))
+        self.alloy = self.enter(Alloy(self.folder, imports + USER, KEEP))
+        self.write(module("second"))
+        eventually(lambda: self.runs_with(inner, "second"), what="a good change")
+
+        self.write(module("third", f'local.file "f" {{\nfilename = "{self.folder}/late"\n}}'))
+        self.await_success(0)
+        eventually(lambda: "no such file" in self.concerns().get(importer, ""), what="the reason")
+        self.assertEqual([http(self.alloy.url(path))[0] for path in ("/-/healthy", "/-/healthy?all")], [200, 500])
+        self.assertEqual(self.alloy.reload(imports + USER + UNRELATED), (200, "config reloaded\n"))
+        self.assertTrue(self.alloy.component("loki.echo.other"))
+        self.assertTrue(self.runs_with(inner, "second"))
+        self.await_success(0)
+
+        self.write("", "late")
+        eventually(lambda: self.runs_with(inner, "third"), 120, "the next attempt")
+        self.await_success(1)
+        self.assertEqual(http(self.alloy.url("/-/healthy?all"))[0], 200)
+
+    def from_file(self, label="lib", name="content"):
+        return f'import.file "{label}" {{\nfilename = "{self.folder}/{name}"\n{OFTEN}\n}}\n'
+
+    def local_file(self):
+        return f'local.file "text" {{\nfilename = "{self.folder}/content"\n{OFTEN}\n}}\n'
+
+    def test_a_module_from_a_file(self):
+        self.refuse_and_mend(self.from_file(), "import.file.lib")
+
+    def test_a_module_from_an_export(self):
+        self.refuse_and_mend(self.local_file() + 'import.string "lib" {\ncontent = local.file.text.content\n}\n', "import.string.lib")
+
+    def test_a_module_that_another_one_imports(self):
+        self.write(self.from_file("inner") + 'declare "m" {\ninner.m "b" { }\n}\n', "outer")
+        self.refuse_and_mend(self.from_file(name="outer"), "import.file.lib/import.file.inner", "lib.m.a/inner.m.b/discovery.relabel.r")
+
+    def test_a_module_from_a_server(self):
+        folder = self.folder
+
+        class Content(Quiet):
+            def do_GET(self):
+                self.answer(200, (folder / "content").read_bytes())
+        address = self.enter(Server(Content)).address
+        self.refuse_and_mend(f'import.http "lib" {{\nurl = "http://{address}/m"\n{OFTEN}\n}}\n', "import.http.lib")
+
+    def test_a_refused_content_is_taken_back_or_fits_the_next_text(self):
+        self.write(module("first"))
+        self.alloy = self.enter(Alloy(self.folder, self.from_file() + USER, KEEP))
+        for content, success in (("declare {", 0), (module("first"), 1), (module("second", 'argument "new" { }'), 0)):
+            self.write(content)
+            self.await_success(success)
+        self.assertEqual(self.alloy.reload(self.from_file() + USER)[0], 400)
+        self.assertEqual(self.alloy.reload(self.from_file() + USER.replace("{ }", "{ new = 1 }"))[0], 200)
+        self.assertTrue(self.runs_with("lib.m.a/discovery.relabel.r", "second"))
+        self.await_success(1)
+
+    def test_a_local_value_that_fails_makes_its_users_unhealthy(self):
+        self.write('[{"a": "first"}]')
+        user = 'discovery.relabel "r" {\ntargets = locals.same\n}\n'
+        config = self.local_file() + "locals {\ntargets = encoding.from_json(local.file.text.content)\nsame = locals.targets\n}\n" + user
+        self.alloy = self.enter(Alloy(self.folder, config, KEEP))
+        self.write("[")
+        for name in ("locals.targets", "locals.same", "discovery.relabel.r"):
+            eventually(lambda: "from_json" in self.concerns().get(name, ""), what=name)
+        self.assertEqual(http(self.alloy.url("/-/healthy"))[0], 500)
+        self.assertEqual([count for name, count in self.alloy.metrics().items() if 'health_type="unhealthy"' in name], [3])
+        self.assertTrue(self.runs_with("discovery.relabel.r", "first"))
+        self.assertEqual(self.alloy.reload(config + UNRELATED)[0], 200)
+        self.assertRegex(self.alloy.reload(config + user.replace('"r"', '"new"'))[1], "former configuration goes on.*from_json")
+        self.write('[{"a": "first"}]')
+        eventually(lambda: http(self.alloy.url("/-/healthy?all"))[0] == 200, what="the recovery")
+
+
+if __name__ == "__main__":
+    unittest.main()

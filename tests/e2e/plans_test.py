@@ -1,0 +1,170 @@
+"""Holds `alloy plan` against what the reload then does, and tries `alloy eval`."""
+import hashlib
+import json
+import os
+import random
+import re
+import subprocess
+import unittest
+import urllib.error
+import urllib.request
+
+from peers import ALLOY, Alloy, Story, free_port, http
+
+EXPERIMENTAL = "--stability.level=experimental"
+KEEP = "--config.on-failure=keep"
+MODULE = 'declare "m" {\nargument "v" { }\ndiscovery.relabel "%s" {\ntargets = [{a = %s}]\n}\n}\n'
+
+
+def relabel(label, value, more=""):
+    return f'discovery.relabel "{label}" {{\ntargets = [{{a = {value}}}]\n{more}\n}}\n'
+
+
+def listener(label, port):
+    return f'loki.source.api "{label}" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\nforward_to = []\n}}\n'
+
+
+class WithProgram(Story):
+
+    def start(self, config, *flags):
+        self.alloy = self.enter(Alloy(self.folder, config, [EXPERIMENTAL, *flags], wrap=["env", "V=hunter"]))
+
+    def command(self, name, *arguments):
+        done = subprocess.run([ALLOY, name, f"--endpoint={self.alloy.url('')}", *arguments],
+                              capture_output=True, text=True, timeout=300)
+        return done.returncode, done.stdout + done.stderr
+
+    def plan(self, config):
+        (self.folder / "next").write_text(config)
+        return self.command("plan", self.folder / "next")
+
+
+class RandomPairs(WithProgram):
+
+    def setUp(self):
+        super().setUp()
+        for name in "xy":
+            (self.folder / name).write_text(name)
+        (self.folder / "first").write_text(MODULE % ("one", "argument.v.value"))
+        (self.folder / "second").write_text(MODULE % ("one", '"x"'))
+        (self.folder / "third").write_text(MODULE % ("two", "argument.v.value"))
+        self.ports = [free_port(), free_port()]
+
+    def draw(self, dice):
+        def value():
+            return dice.choice(['"x"', 'string.to_lower("X")', '"y"', 'sys.env("V")', "locals.v", "locals.v"])
+        source = dice.choice(['"x"', '"" + local.file.f.content'])
+        fixed = (f'local.file "f" {{\nfilename = "{self.folder}/{dice.choice("xxy")}"\n}}\nlocals {{\nv = {source}\n}}\n'
+                 f'import.file "i" {{\nfilename = "{self.folder}/{dice.choice(["first", "second", "third"])}"\n}}\n')
+        optional = [relabel("a", value()),
+                    relabel("b", value(), f'lifecycle {{ enabled = contains(["x"], {value()}) }}'),
+                    f'i.m "c" {{\nv = {value()}\n}}\n',
+                    f'foreach "d" {{\ncollection = [locals.v, "z"]\nvar = "e"\ntemplate {{\n{relabel("r", value())}}}\n}}\n',
+                    listener("in", dice.choice(self.ports))]
+        failing = ['locals {\nn = to_number(sys.env("V"))\n}\n',
+                   f'local.file "g" {{\nfilename = "{self.folder}/none"\n}}\n',
+                   listener("taken", self.alloy.port),
+                   relabel("off", '"x"', "lifecycle { enabled = false }") + relabel("user", "discovery.relabel.off.output[0].a")]
+        return (fixed + "".join(part for part in optional if dice.random() < 0.8),
+                dice.choice(failing) if dice.random() < 0.3 else "")
+
+    def running(self, module=""):
+        """Returns the arguments of the built-in components by their global ids."""
+        found = {}
+        for each in json.loads(http(self.alloy.url(f"/api/v0/web/{module and f'modules/{module}/'}components"))[1]):
+            identity = f"{module}/{each['localID']}".lstrip("/")
+            details = self.alloy.component(identity)
+            if "switched off" not in each["health"]["message"]:
+                found[identity] = details["arguments"]
+            for inner in details.get("createdModuleIDs") or []:
+                found |= self.running(inner)
+        return found
+
+    def compare(self, seed, *flags):
+        dice, good, seen = random.Random(seed), "", set()
+        self.start(good, *flags)
+        for _ in range(int(os.environ.get("ALLOY_PLAN_PAIRS", 40))):
+            config, failing = self.draw(dice)
+            before = self.running()
+            status, text = self.plan(config + failing)
+            self.assertEqual(self.running(), before)
+            self.assertEqual((status, self.alloy.reload(config + failing)[0]), (1, 400) if failing else (0, 200), text)
+            if failing:
+                seen.add("fail")
+                self.assertEqual(self.alloy.reload(good)[0], 200)
+                continue
+            good, after = config, self.running()
+            done = {name: "add" if name not in before else "remove" if name not in after else "change"
+                    for name in before | after if before.get(name) != after.get(name)}
+            planned = {name: action.replace("restart", "change")
+                       for action, name in re.findall(r"^(add|change|restart|remove) ([^:\n]+)", text, re.M)}
+            for changes in (done, planned):
+                # A change of these shows in the components inside them.
+                changes.pop("import.file.i", None)
+                for name in ("i.m.c", "foreach.d"):
+                    if changes.get(name) == "change":
+                        del changes[name]
+            self.assertEqual(planned, done, config)
+            self.assertNotIn("hunter", text)
+            self.assertEqual(self.plan(config), (0, "No changes.\n"))
+            seen |= set(done.values())
+        self.assertEqual(seen, {"add", "change", "remove", "fail"})
+
+    def test_the_plan_equals_the_reload(self):
+        self.compare(1)
+
+    def test_the_plan_equals_the_reload_under_keep(self):
+        self.compare(2, KEEP)
+
+
+class Owner(WithProgram):
+
+    def post(self, path, body):
+        try:
+            with urllib.request.urlopen(self.alloy.url(path), body.encode(), 300) as response:
+                return response.status, json.load(response)
+        except urllib.error.HTTPError as error:
+            return error.code, json.load(error)
+
+    def test_a_strangers_text_reads_nothing(self):
+        self.start("")
+        missing = f'local.file "f" {{\nfilename = "{self.folder}/none"\n}}\n'
+        status, plan = self.post("/-/reload/plan", json.dumps({"files": [{"name": "a", "text": missing}]}))
+        self.assertEqual((status, plan["prepared"]), (200, False))
+        self.assertIn("no such file", self.plan(missing)[1])
+        self.assertEqual(list(self.alloy.storage.glob("request-*")), [])
+
+    def test_only_a_file_that_the_owner_has_made_for_the_request_is_a_proof(self):
+        self.start("")
+        body = json.dumps({"expression": 'sys.env("V")'})
+        proof = self.alloy.storage / f"request-{hashlib.sha256(body.encode()).hexdigest()}"
+
+        def link():
+            proof.rename(self.folder / "elsewhere")
+            proof.symlink_to(self.folder / "elsewhere")
+        forgeries = [proof.unlink, lambda: proof.write_text("another file"), lambda: proof.chmod(0o666), link]
+        if os.geteuid() == 0:
+            forgeries.append(lambda: os.chown(proof, 65534, 65534))
+        for forge in forgeries:
+            proof.unlink(missing_ok=True)
+            proof.write_text(proof.name)
+            proof.chmod(0o644)
+            self.assertEqual(self.post("/-/reload/eval", body), (200, {"value": '"hunter"'}))
+            self.assertEqual(self.post("/-/reload/eval", body + " ")[0], 403)
+            forge()
+            self.assertEqual(self.post("/-/reload/eval", body)[0], 403)
+
+    def test_eval_sees_what_a_block_would_see(self):
+        self.start('locals {\nv = "x"\ns = to_secret("hunter")\n}\n' + MODULE % ("r", "argument.v.value")
+                   + 'm "a" {\nv = locals.v + "y"\n}\n')
+        self.assertEqual(self.command("eval", "[locals.v, locals.s]"), (0, '["x", (secret)]\n'))
+        self.assertEqual(self.command("eval", "--module=m.a", "discovery.relabel.r.output"), (0, '[{"a" = "xy"}]\n'))
+        self.assertEqual(self.command("eval", "--endpoint=", "[for n in range(3) : n * 2]"), (0, "[0, 2, 4]\n"))
+        for arguments, message in ((["1 +"], "expression:1:"), (["locals.w"], '"w"'), (["--module=m.b", "1"], '"m.b"')):
+            status, text = self.command("eval", *arguments)
+            self.assertEqual(status, 1)
+            self.assertIn(message, text)
+
+
+if __name__ == "__main__":
+    unittest.main()
