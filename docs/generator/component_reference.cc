@@ -52,7 +52,8 @@ std::string page_of(const ComponentType& type, const fs::path& source,
                     const alloy::ComponentLists& lists) {
   std::string text = read(source / "src/components" / own_page(std::string(type.name)));
   while (!text.empty() && text.back() == '\n') text.pop_back();
-  std::string page = fmt::format("# {}\n\n**Stability:** {}\n\n{}", type.name, stability_of(type),
+  std::string page = fmt::format("# {}\n\n**Stability:** {}\n\n{}{}", type.name, stability_of(type),
+                                 type.is_ours ? "**Not in Grafana Alloy.**\n\n" : "",
                                  text.empty() ? type.doc : text);
   page += lists.family_links(type);
   page += fmt::format("\n\n## Arguments\n\n{}", alloy::reference_markdown(*type.arguments, "###"));
@@ -113,6 +114,26 @@ std::string unsupported_page(const ComponentTypes& types) {
       table_of_marked(types, alloy::Support::ignored));
 }
 
+std::string listeners_page(const ComponentTypes& types) {
+  std::string page =
+      "# Listeners\n\nThese components open ports. "
+      "[Security](../protection.md#servers-of-components) "
+      "has their default addresses. `make docs` writes this page from the schemas.\n\n"
+      "| component | address | guards |\n| --- | --- | --- |\n";
+  for (const auto& [name, type] : types) {
+    std::vector<std::string> addresses;
+    std::vector<std::string> guards;
+    for (const auto& [path, field] : alloy::fields_at_any_depth(*type->arguments)) {
+      if (field->is_listening_address) addresses.push_back(fmt::format("`{}`", path));
+      if (field->is_guard) guards.push_back(fmt::format("`{}`", path));
+    }
+    if (addresses.empty()) continue;
+    page += fmt::format("| [{0}]({0}.md) | {1} | {2} |\n", name, fmt::join(addresses, ", "),
+                        fmt::join(guards, ", "));
+  }
+  return page;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) try {
@@ -133,6 +154,7 @@ int main(int argc, char** argv) try {
   for (const auto& [name, type] : types)
     pages[out / (name + ".md")] = page_of(*type, source, lists);
   pages[out / "README.md"] = index_of(types);
+  pages[out / "listeners.md"] = listeners_page(types);
   pages[out / "unsupported.md"] = unsupported_page(types);
   const fs::path reference = out.parent_path() / "reference";
   for (const auto& [name, page] : alloy::manual_pages(source)) pages[reference / name] = page;

@@ -59,8 +59,9 @@ std::string_view support_phrase(Support support) {
 }
 
 std::string full_description(const Field& field) {
-  if (field.support == Support::works) return std::string(field.doc);
-  return fmt::format("{} **It {}:** {}.", field.doc, support_phrase(field.support),
+  std::string doc = fmt::format("{}{}", field.doc, field.is_ours ? " Not in Grafana Alloy." : "");
+  if (field.support == Support::works) return doc;
+  return fmt::format("{} **It {}:** {}.", doc, support_phrase(field.support),
                      without_full_stop(field.reason));
 }
 

@@ -170,6 +170,8 @@ class Entrance(Story):
             if re.search(r"^\| .*(to listen on|Port for Catchpoint's)", page.read_text(), re.M):
                 listening.add(page.stem)
         self.assertEqual(listening, {name for name, *_ in ENTRANCES} | WITHOUT_BODIES)
+        declared = re.findall(r"^\| \[(.*?)\]", (DOCS / "components/listeners.md").read_text(), re.M)
+        self.assertEqual(set(declared), listening, "an address needs the mark listens()")
         for page, heading in (("limits.md", "Input that others send"),
                               ("protection.md", "Servers of components")):
             section = (DOCS / page).read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
