@@ -3,13 +3,15 @@
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
 .PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation cluster-trial cost-trial fuzz \
-  asan tsan check format lint lint-scripts bench compare conformance docs install deb image dist trials before-release clean
+  asan tsan check format lint lint-scripts bench compare conformance docs install deb image dist trials last-release before-release clean
 
 JOBS ?= $(shell nproc)
 PREFIX ?= /usr/local
 DESTDIR ?=
 COMPONENTS ?=
 BASE ?=
+# Release 1.0.0 has no tag.
+LAST ?= $(shell git describe --tags --abbrev=0 --match 'v*' HEAD^ 2>/dev/null || echo 8d011f01)
 SERVER ?=
 MORE_CASES ?=
 MINUTES ?= 60
@@ -158,8 +160,15 @@ trials: release ## Try build/dist in bare systems, with real servers and under q
 	@tests/dist/run
 	@packaging/portable/try-arm64
 
+last-release: deps release ## Build the last release and run it beside this program (LAST=COMMIT: another one)
+	@rm -rf build/last-release
+	@git clone -q --no-checkout . build/last-release
+	@git -C build/last-release checkout -q $$(git rev-parse '$(LAST)')
+	@$(MAKE) -C build/last-release release
+	@cd tests/e2e && ALLOY_LAST_RELEASE=$(CURDIR)/build/last-release python3 -B -m unittest last_release
+
 before-release: ## Run what is too slow for each change; it takes hours
-	@$(MAKE) --no-print-directory -j1 tsan interop interop-go simulation cluster-trial cost-trial fuzz dist trials
+	@$(MAKE) --no-print-directory -j1 last-release tsan interop interop-go simulation cluster-trial cost-trial fuzz dist trials
 
 clean: ## Remove all build folders
 	@rm -rf build

@@ -43,6 +43,8 @@ jobs:
           apt-get update && apt-get install -y --no-install-recommends
           bzip2 ca-certificates default-jdk-headless git make maven
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-go@v5
         with:
           go-version: stable
