@@ -126,6 +126,56 @@ class ImportGit(Story):
         self.commit()
         eventually(lambda: self.value() == 2, 30, "the new content")
 
+    def git(self, *arguments, text=""):
+        return subprocess.run(["git", "-C", self.repository, "-c", "user.name=a", "-c", "user.email=a@b", *arguments],
+                              input=text, text=True, capture_output=True, check=True).stdout.strip()
+
+    def test_a_small_repository_that_is_huge_when_it_is_checked_out(self):
+        self.alloy = self.enter(Alloy(self.folder, self.config()))
+        large = "100644 blob " + self.git("hash-object", "-w", "--stdin", text="x" * (1 << 20))
+        empty = "040000 tree " + self.git("mktree")
+        for entry, name, levels, limit in [(large, "f", 2, "8 GiB of files"),
+                                           ("160000 commit " + "1" * 40, "f", 2, "1000 submodules"),
+                                           (empty, "f" * 200, 9, "128 MiB of paths"),
+                                           (empty, "f" * 2000, 4, "4096 bytes in a path"),
+                                           (empty, "f", 4, "1000000 files and folders")]:
+            for _ in range(levels):
+                entry = "040000 tree " + self.git("mktree", text="".join(f"{entry}\t{name}{i}\n" for i in range(100)))
+            self.git("update-ref", "refs/heads/main", self.git("commit-tree", "-m", "huge", entry.split()[-1]))
+            eventually(lambda: f"more than {limit}" in self.alloy.log(), 60, limit)
+        self.assertEqual(self.value(), 1)
+
+    def test_the_files_of_a_module_share_one_limit(self):
+        self.alloy = self.enter(Alloy(self.folder, self.config(".")))
+        (self.repository / "blanks").write_text(" " * (1 << 20))
+        for number in range(257):
+            (self.repository / f"{number}.alloy").symlink_to("blanks")
+        self.commit()
+        eventually(lambda: "the module has more than 256 MiB" in self.alloy.log())
+        self.assertEqual(self.value(), 1)
+
+    def test_a_tag_with_the_name_of_a_locked_commit_changes_nothing(self):
+        inner = self.repository / "inner.alloy"
+        inner.write_text(MODULE.format(1))
+        self.module.write_text('import.file "i" {\n filename = module_path + "/inner.alloy"\n}\n'
+                               'declare "give" {\n i.give "g" { }\n export "value" {\n value = i.give.g.value\n}\n}\n')
+        self.commit()
+        locked, flag = self.git("rev-parse", "HEAD"), f"--config.lock-file={self.folder}/modules.lock"
+        self.alloy = Alloy(self.folder, self.config(), [flag])
+        subprocess.run([ALLOY, "lock", flag, self.alloy.config_path], capture_output=True, check=True)
+        inner.write_text(MODULE.format(2))
+        self.commit()
+        self.git("tag", locked)
+        self.enter(self.alloy)
+        self.assertEqual(self.value(), 1)
+
+    def test_an_error_hides_a_token_in_the_address(self):
+        address = self.enter(Elsewhere()).url() + "/r?token=hunter2"
+        alloy = self.enter(Alloy(self.folder, CONFIG.format(repository=address, path=".")).start_only())
+        eventually(lambda: not alloy.alive())
+        self.assertRegex(alloy.log(), r"fetching \S+token=xxxxx")
+        self.assertNotIn("hunter2", alloy.log())
+
     def test_a_repository_that_is_gone_for_a_while(self):
         self.alloy = self.enter(Alloy(self.folder, self.config()))
         self.assertEqual(self.value(), 1)

@@ -6,9 +6,11 @@
 #include <thread>
 
 #include "base/file.h"
+#include "base/formats/url_credentials.h"
 #include "base/system/private_storage.h"
 #include "base/system/thread.h"
 #include "base/text.h"
+#include "runtime/imports/checkout_budget.h"
 #include "runtime/imports/git_library.h"
 #include "runtime/imports/git_submodules.h"
 
@@ -21,19 +23,24 @@ namespace fs = std::filesystem;
 struct Progress {
   std::atomic<int64_t> heard_at_ns = 0;
   std::atomic<bool> is_given_up = false;
+  CheckoutBudget budget;  // Only the fetching thread uses it.
 
   static int64_t now_ns() { return std::chrono::steady_clock::now().time_since_epoch().count(); }
   void hear() { heard_at_ns = now_ns(); }
 };
 
 // The address without the credentials that may stand in it.
-std::string shown(const std::string& repository) {
+std::string without_login(const std::string& repository) {
   const size_t scheme = repository.find("://");
   if (scheme == std::string::npos) return repository;
   const size_t host = scheme + 3;
   const size_t at = repository.rfind('@', repository.find('/', host));
   if (at == std::string::npos || at < host) return repository;
   return repository.substr(0, host) + repository.substr(at + 1);
+}
+
+std::string shown(const std::string& repository) {
+  return hide_url_credentials(without_login(repository));
 }
 
 // The context that libgit2 passes to its callbacks.
@@ -137,7 +144,7 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
   // After a redirect to another host, that host would get the credentials, because libgit2 asks for
   // them without naming the host. Redirects within the host are followed all the same.
   const bool has_credentials =
-      !wanted.password.empty() || shown(wanted.repository) != wanted.repository;
+      !wanted.password.empty() || without_login(wanted.repository) != wanted.repository;
   if (has_credentials) options.follow_redirects = GIT_REMOTE_REDIRECT_NONE;
   options.prune = GIT_FETCH_PRUNE;
   options.update_fetchhead = 0;
@@ -151,8 +158,15 @@ Result<> fetch(const GitLibrary& git, git_repository* repository, const GitRevis
   return {};
 }
 
+std::string hex_id_of(const GitLibrary& git, const git_object* object) {
+  std::array<char, GIT_OID_HEXSZ + 1> hex{};
+  git.oid_tostr(hex.data(), hex.size(), git.object_id(object));
+  return hex.data();
+}
+
 Result<GitObjectPointer> find_commit(const GitLibrary& git, git_repository* repository,
-                                     const std::string& revision) {
+                                     const GitRevision& wanted) {
+  const std::string& revision = wanted.revision;
   for (const char* kind : {"refs/tags/", "refs/remotes/origin/", ""}) {
     git_object* found = nullptr;
     if (const int code = git.revparse_single(&found, repository, (kind + revision).c_str());
@@ -163,6 +177,7 @@ Result<GitObjectPointer> find_commit(const GitLibrary& git, git_repository* repo
       continue;
     }
     const GitObjectPointer object(found);
+    if (wanted.is_commit && hex_id_of(git, found) != revision) continue;
     git_object* commit = nullptr;
     if (git.object_peel(&commit, object.get(), GIT_OBJECT_COMMIT) < 0) continue;
     return GitObjectPointer(commit);
@@ -178,8 +193,9 @@ Result<GitObjectPointer> find_commit(const GitLibrary& git, git_repository* repo
 }
 
 Result<GitClone::Update> check_out(const GitLibrary& git, git_repository* repository,
-                                   const std::string& revision) {
-  TRY(const GitObjectPointer commit, find_commit(git, repository, revision));
+                                   const GitRevision& wanted, CheckoutBudget& budget) {
+  TRY(const GitObjectPointer commit, find_commit(git, repository, wanted));
+  TRY(budget.charge(git, repository, commit.get()));
   git_checkout_options options;
   git.checkout_options_init(&options, GIT_CHECKOUT_OPTIONS_VERSION);
   options.checkout_strategy = GIT_CHECKOUT_FORCE | GIT_CHECKOUT_REMOVE_UNTRACKED;
@@ -188,9 +204,7 @@ Result<GitClone::Update> check_out(const GitLibrary& git, git_repository* reposi
   const git_oid* id = git.object_id(commit.get());
   if (const int code = git.repository_set_head_detached(repository, id); code < 0)
     return git_failure(git, code);
-  std::array<char, GIT_OID_HEXSZ + 1> hex{};
-  git.oid_tostr(hex.data(), hex.size(), id);
-  return GitClone::Update{.commit = hex.data(), .fetched = {}};
+  return GitClone::Update{.commit = hex_id_of(git, commit.get()), .fetched = {}};
 }
 
 // The maximum depth of nested repositories.
@@ -207,10 +221,10 @@ Result<> update_submodule(const GitLibrary& git, const std::string& folder,
   if (!repository) repository = create(git, folder);
   if (!repository) return std::unexpected(repository.error());
   TRY(forget_settings(git, repository->get()));
-  if (!find_commit(git, repository->get(), wanted.revision)) {
+  if (!find_commit(git, repository->get(), wanted)) {
     TRY(fetch(git, repository->get(), wanted, progress));
   }
-  TRY(check_out(git, repository->get(), wanted.revision));
+  TRY(check_out(git, repository->get(), wanted, progress.budget));
   return update_submodules(git, repository->get(), folder, wanted, progress, depth + 1);
 }
 
@@ -220,7 +234,7 @@ Result<> update_submodules(const GitLibrary& git, git_repository* repository,
                            const std::string& folder, const GitRevision& wanted, Progress& progress,
                            int depth) {
   if (depth > submodule_depth_max) return fail("submodules lie too deep in each other");
-  TRY(const GitObjectPointer commit, find_commit(git, repository, wanted.revision));
+  TRY(const GitObjectPointer commit, find_commit(git, repository, wanted));
   TRY(const auto submodules, find_submodules(git, commit.get(), folder, wanted.repository));
   const std::string server = git_server_of(wanted.repository);
   Result<> result;
@@ -231,6 +245,7 @@ Result<> update_submodules(const GitLibrary& git, git_repository* repository,
     GitRevision inner = its_server == server ? wanted : GitRevision{};
     inner.repository = submodule.url;
     inner.revision = submodule.commit;
+    inner.is_commit = true;
     const bool is_local = its_server.empty() && !server.empty();
     auto updated =
         is_local ? fail("a folder of this machine")
@@ -249,7 +264,7 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
                                            const std::string& folder, const GitRevision& wanted,
                                            Progress& progress) {
   TRY(forget_settings(git, repository));
-  const std::string origin = shown(wanted.repository);
+  const std::string origin = without_login(wanted.repository);
   const Result<> fetched = fetch(git, repository, wanted, progress);
   const Result<std::string> last_origin = read_file(origin_file(folder));
   if (fetched) {
@@ -257,15 +272,16 @@ Result<GitClone::Update> update_repository(const GitLibrary& git, git_repository
       (void)replace_private_file(origin_file(folder), origin);
   } else if (last_origin && *last_origin != origin) {
     // A branch of another repository is no substitute, whatever its name.
-    return std::unexpected(Error(fetched.error()).with_context("fetching " + origin));
+    return std::unexpected(Error(fetched.error()).with_context("fetching " + shown(origin)));
   }
-  auto update = check_out(git, repository, wanted.revision);
+  progress.budget = {};
+  auto update = check_out(git, repository, wanted, progress.budget);
   if (update) {
     const auto inner = update_submodules(git, repository, folder, wanted, progress, /*depth=*/0);
     if (!inner && fetched) update->fetched = inner;
   }
   if (fetched) return update;
-  Error why = Error(fetched.error()).with_context("fetching " + origin);
+  Error why = Error(fetched.error()).with_context("fetching " + shown(origin));
   if (!update) return std::unexpected(std::move(why));
   update->fetched = std::unexpected(std::move(why));
   return update;

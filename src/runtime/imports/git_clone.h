@@ -20,6 +20,8 @@ struct GitRevision {
   std::string ssh_key;
   std::string ssh_key_file;
   std::string ssh_passphrase;
+  // The revision is the whole id of a commit, and no tag or branch of that name may take its place.
+  bool is_commit = false;
 
   bool operator==(const GitRevision&) const = default;
 };

@@ -56,6 +56,11 @@ Result<GitLibrary> load() {
   ALLOY_GIT_BIND(tree_entry_type);
   ALLOY_GIT_BIND(tree_entry_id);
   ALLOY_GIT_BIND(tree_entry_free);
+  ALLOY_GIT_BIND(tree_entry_name);
+  ALLOY_GIT_BIND(tree_walk);
+  ALLOY_GIT_BIND(repository_odb);
+  ALLOY_GIT_BIND(odb_read_header);
+  ALLOY_GIT_BIND(odb_free);
   ALLOY_GIT_BIND(credential_userpass_plaintext_new);
   ALLOY_GIT_BIND(credential_username_new);
   ALLOY_GIT_BIND(credential_ssh_key_new);

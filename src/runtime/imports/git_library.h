@@ -43,6 +43,11 @@ struct GitLibrary {
   ALLOY_GIT_FUNCTION(tree_entry_type);
   ALLOY_GIT_FUNCTION(tree_entry_id);
   ALLOY_GIT_FUNCTION(tree_entry_free);
+  ALLOY_GIT_FUNCTION(tree_entry_name);
+  ALLOY_GIT_FUNCTION(tree_walk);
+  ALLOY_GIT_FUNCTION(repository_odb);
+  ALLOY_GIT_FUNCTION(odb_read_header);
+  ALLOY_GIT_FUNCTION(odb_free);
   ALLOY_GIT_FUNCTION(credential_userpass_plaintext_new);
   ALLOY_GIT_FUNCTION(credential_username_new);
   ALLOY_GIT_FUNCTION(credential_ssh_key_new);

@@ -2,6 +2,7 @@
 #include <array>
 #include <filesystem>
 
+#include "base/file.h"
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/async_lock.h"
@@ -103,8 +104,15 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   TRY(check_inside(folder, whole));
   std::error_code failed;
   if (fs::is_directory(whole, failed)) {
-    for (const auto& entry : fs::directory_iterator(whole, failed))
-      if (entry.path().extension() == ".alloy") TRY(check_inside(folder, entry.path()));
+    // Links and equal files cost the repository nothing, so all files share the limit of one.
+    uintmax_t bytes = 0;
+    for (const auto& entry : fs::directory_iterator(whole, failed)) {
+      if (entry.path().extension() != ".alloy") continue;
+      TRY(check_inside(folder, entry.path()));
+      if (const uintmax_t size = entry.file_size(failed); !failed) bytes += size;
+    }
+    if (bytes > file_bytes_max)
+      return fail(fmt::format("the module has more than {} MiB", file_bytes_max >> 20));
   }
   TRY(auto content, read_config(whole.string()));
   content.module_path = folder;
@@ -168,6 +176,7 @@ class GitSource final : public ImportSource {
     if (module_lock != nullptr) {
       CO_TRY(const auto locked, module_lock->find(origin));
       if (locked) wanted.revision = locked->commit;
+      wanted.is_commit = locked.has_value();
     }
     CO_TRY(const auto update, co_await clone_.update(std::move(wanted), stop));
     auto content = co_await run_blocking(
