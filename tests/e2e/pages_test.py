@@ -199,6 +199,16 @@ http {
         page.wait_text("config reloaded")
         self.assertTrue(page.run("return location.pathname").startswith("/some/where/"))
 
+    def test_a_link_cannot_make_a_page_request_another_route(self):
+        self.begin()
+        for step in ("%252e%252e/", "..%5C", ".%09./", "%E0"):
+            with self.subTest(step):
+                self.browser.open(self.alloy.url(f"/component/{step * 3}-/reload"))
+                asked = eventually(lambda: self.browser.run(
+                    "return performance.getEntriesByType('resource').find(e => e.name.includes('-/reload'))?.name"))
+                self.assertIn("/api/v1/components/", asked)
+        self.assertNotIn("config reloaded", self.alloy.log())
+
     def test_users_text_stays_text(self):
         self.config = self.config.replace('"zone" = "a"', '"zone" = "<img src=x onerror=alert(1)>"')
         self.begin()

@@ -10,9 +10,22 @@ export interface Place {
   parameters: URLSearchParams;
 }
 
+/**
+ * Pages append parts of the path to addresses of the API. What could lead elsewhere stays encoded,
+ * or a link on another website could make a page request any route.
+ */
+function decodedPath(encoded: string): string {
+  try {
+    const path = decodeURIComponent(encoded);
+    return /[%\\?#\t\n\r]|\.\./.test(path) ? encoded : path;
+  } catch {
+    return encoded;
+  }
+}
+
 function place(): Place {
   return {
-    path: decodeURIComponent(location.pathname.slice(base.length)),
+    path: decodedPath(location.pathname.slice(base.length)),
     parameters: new URLSearchParams(location.search),
   };
 }
