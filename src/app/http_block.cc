@@ -245,6 +245,8 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   if (const auto& filter = arguments.auth->filter) {
     auth.paths = filter->paths;
     auth.authenticate_matching_paths = filter->authenticate_matching_paths;
+    // Every path begins with the empty text, which is what a variable gives that isn't set.
+    if (!auth.authenticate_matching_paths) std::erase(auth.paths, "");
   }
   return auth;
 }
@@ -265,6 +267,7 @@ class HttpBlock final : public runtime::ConfiguredService {
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
     warn_of_empty_guards(arguments);
+    if (arguments.auth && arguments.auth->filter) warn_of_empty_paths(*arguments.auth->filter);
     for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
       logger_.warn(warning);
     applied_ = arguments;
@@ -286,6 +289,13 @@ class HttpBlock final : public runtime::ConfiguredService {
       arguments.tls.reset();
     if (const auto guarded = check_guards(schema_of<HttpArguments>, &arguments); !guarded)
       logger_.warn(guarded.error().message());
+  }
+
+  void warn_of_empty_paths(const FilterArguments& filter) const {
+    if (filter.authenticate_matching_paths && filter.paths.empty())
+      logger_.warn("auth.filter.paths is empty, so no path needs credentials");
+    if (!filter.authenticate_matching_paths && contains(filter.paths, ""))
+      logger_.warn("auth.filter.paths contains an empty text, which exempts no path");
   }
 
   HttpService& http_;

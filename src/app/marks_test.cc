@@ -83,27 +83,20 @@ TEST_CASE("every argument that sounds like a credential is a secret or hidden") 
 }
 
 TEST_CASE("every argument that decides who is let in is a guard that can be told from none") {
-  constexpr std::string_view names[] = {"access_key",     "api_key",  "auth",
-                                        "client_ca_file", "password", "secret"};
-  constexpr std::string_view servers[] = {"faro.receiver/server/",
-                                          "http/auth/",
-                                          "loki.source.awsfirehose/",
-                                          "otelcol.extension.jaeger_remote_sampling/grpc/",
-                                          "otelcol.extension.jaeger_remote_sampling/http/",
-                                          "otelcol.receiver."};
-  // These receivers are clients.
-  constexpr std::string_view clients[] = {
-      "otelcol.receiver.httpcheck/",  "otelcol.receiver.kafka/", "otelcol.receiver.kafkametrics/",
-      "otelcol.receiver.postgresql/", "otelcol.receiver.redis/", "otelcol.receiver.solace/",
-      "otelcol.receiver.vcenter/"};
+  const auto owner_of = [](const std::string& path) { return path.substr(0, path.find('/')); };
+  std::set<std::string> servers = {"http"};
+  visit_all_arguments([&](const std::string& path, const Field& field) {
+    if (field.is_listening_address) servers.insert(owner_of(path));
+  });
+  // These prove who the component itself is.
+  constexpr std::string_view own_credentials[] = {"/key_pem", "/tpm/", "/source/remote/"};
   size_t guards = 0;
   visit_all_arguments([&](const std::string& path, const Field& field) {
-    const auto begins = [&](std::string_view start) { return path.starts_with(start); };
-    // Where there is client_auth_type, that decides whether clients need a certificate.
-    const bool decides = contains(names, field.name) && std::ranges::any_of(servers, begins) &&
-                         std::ranges::none_of(clients, begins) && !path.contains("/tpm/") &&
-                         path != "loki.source.awsfirehose/http/tls/client_ca_file" &&
-                         path != "loki.source.awsfirehose/grpc/tls/client_ca_file";
+    const auto is_in_path = [&](std::string_view part) { return path.contains(part); };
+    const bool is_authority = field.name.starts_with("client_ca");
+    const bool decides = servers.contains(owner_of(path)) &&
+                         (is_authority || sounds_secret(field.name)) &&
+                         std::ranges::none_of(own_credentials, is_in_path);
     CHECK_MESSAGE((field.is_guard || !decides), path, " needs the mark guard()");
     if (!field.is_guard) return;
     ++guards;

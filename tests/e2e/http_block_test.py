@@ -127,6 +127,12 @@ class Auth(Story):
     def test_an_empty_filter_asks_for_nothing(self):
         self.assertEqual(set(self.statuses("filter { }").values()), {200})
 
+    def test_a_path_that_turns_out_empty_exempts_nothing(self):
+        self.assertEqual(self.statuses('filter {\n paths = ["/metrics", sys.env("NOT_SET_ANYWHERE")]\n'
+                                       ' authenticate_matching_paths = false\n }'),
+                         {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
+        self.assertIn("which exempts no path", (self.folder / "alloy.log").read_text())
+
     def test_only_the_paths_that_are_named(self):
         self.assertEqual(self.statuses('filter {\n paths = ["/metrics", "/-/h"]\n }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})
