@@ -85,9 +85,8 @@ std::string Explainer::explain_statement(const StatementPlace& place) const {
   }
   const BlockMeaning around = meanings_.meaning_of({place.text, statement.parent});
   if (around.custom) {
-    for (const StatementPlace& argument : parts_of_declare(*around.custom, "argument")) {
-      if (argument.statement().label == statement.name) return describe_declared(argument);
-    }
+    if (const auto argument = find_part(*around.custom, "argument", statement.name))
+      return describe_declared(*argument);
   }
   if (around.schema == nullptr) return "";
   const std::string text = describe_attribute(*around.schema, statement.name);
@@ -102,10 +101,8 @@ std::string Explainer::explain_member(const StatementPlace& block, std::string_v
   if (meaning.component != nullptr) return describe_export(*meaning.component, name);
   if (block.statement().name == "argument") return describe_declared(block);
   if (!meaning.custom) return "";
-  for (const StatementPlace& exported : parts_of_declare(*meaning.custom, "export")) {
-    if (exported.statement().label == name) return describe_declared(exported);
-  }
-  return "";
+  const auto exported = find_part(*meaning.custom, "export", name);
+  return exported ? describe_declared(*exported) : "";
 }
 
 Explanation Explainer::explain_use(const NameUse& use, size_t offset) const {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <fmt/format.h>
+
 #include "runtime/graph/blocks.h"
 #include "runtime/lifecycle.h"
 #include "schema/find_field.h"
@@ -62,13 +64,16 @@ NamesPointer Meanings::find_import(const Names& names, const StatementPlace& imp
   std::error_code error;
   if (!fs::exists(found, error)) found = fs::absolute(*path, error);
   found = found.lexically_normal();
+  NamesPointer& known = imported_paths_[found.string()];
+  if (known != nullptr) return known;
   Configuration module;
   if (fs::is_directory(found, error)) {
     module = {session_.workspace.read_folder(found.string()), found.string()};
   } else if (TextPointer text = session_.workspace.read(found.string())) {
     module = {{std::move(text)}, folder_of(found.string())};
   }
-  return module.texts.empty() ? nullptr : std::make_shared<const Names>(std::move(module));
+  if (!module.texts.empty()) known = std::make_shared<const Names>(std::move(module));
+  return known;
 }
 
 std::optional<CustomComponent> Meanings::find_custom(const NamesPointer& names, size_t module,
@@ -141,10 +146,23 @@ std::vector<StatementPlace> parts_of_declare(const CustomComponent& component,
   const size_t module = component.names->module_inside(component.declare);
   std::vector<StatementPlace> parts;
   if (module == no_module) return parts;
-  for (const auto& [id, place] : component.names->module(module).blocks) {
-    if (place.statement().name == kind && place.statement().has_label) parts.push_back(place);
+  const auto& blocks = component.names->module(module).blocks;
+  for (auto block = blocks.lower_bound(kind);
+       block != blocks.end() && block->first.starts_with(kind); ++block) {
+    const OutlineStatement& statement = block->second.statement();
+    if (statement.name == kind && statement.has_label) parts.push_back(block->second);
   }
   return parts;
+}
+
+std::optional<StatementPlace> find_part(const CustomComponent& component, std::string_view kind,
+                                        std::string_view label) {
+  const size_t module = component.names->module_inside(component.declare);
+  if (module == no_module) return std::nullopt;
+  const auto& blocks = component.names->module(module).blocks;
+  const auto found = blocks.find(fmt::format("{}.{}", kind, label));
+  if (found == blocks.end() || found->second.statement().name != kind) return std::nullopt;
+  return found->second;
 }
 
 }  // namespace alloy::lsp

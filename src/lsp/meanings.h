@@ -54,6 +54,8 @@ class Meanings {
   NamesPointer names_;
   // The results of imports by URI and statement, because many blocks can refer to the same one.
   mutable std::map<std::pair<std::string, size_t>, NamesPointer> imports_;
+  // Imports of the same path share their names.
+  mutable std::map<std::string, NamesPointer> imported_paths_;
 };
 
 // The part of the schema that a block of the name inside of it is.
@@ -62,5 +64,9 @@ BlockMeaning meaning_in_schema(const Schema& schema, std::string_view name);
 // The labelled blocks of a kind right in a declare: its arguments or exports.
 std::vector<StatementPlace> parts_of_declare(const CustomComponent& component,
                                              std::string_view kind);
+
+// Returns the one of them that has the label.
+std::optional<StatementPlace> find_part(const CustomComponent& component, std::string_view kind,
+                                        std::string_view label);
 
 }  // namespace alloy::lsp

@@ -20,9 +20,7 @@ class MentionFinder {
   }
   void add_part(const CustomComponent& component, std::string_view kind, std::string_view label,
                 Extent extent) {
-    for (const StatementPlace& part : parts_of_declare(component, kind)) {
-      if (part.statement().label == label) add(extent, part);
-    }
+    if (const auto part = find_part(component, kind, label)) add(extent, *part);
   }
   void add_statement(const StatementPlace& place);
   void add_custom_block(const StatementPlace& block);

@@ -188,8 +188,11 @@ bool OutlineReader::at_next_statement() const {
 
 // False if the bracket belongs to the block around the value.
 bool OutlineReader::close_bracket() {
-  const auto opening = std::ranges::find(open_.rbegin(), open_.rend(), kind(), closing);
-  if (opening == open_.rend()) return kind() != TokenKind::right_curly;
+  // The parser allows no deeper nesting, and each stray bracket would search all open ones.
+  constexpr ptrdiff_t searched_max = 1000;
+  const auto outermost = open_.rbegin() + std::min(std::ssize(open_), searched_max);
+  const auto opening = std::ranges::find(open_.rbegin(), outermost, kind(), closing);
+  if (opening == outermost) return kind() != TokenKind::right_curly;
   open_.erase(opening.base() - 1, open_.end());
   return true;
 }
@@ -222,8 +225,9 @@ void OutlineReader::read_value(size_t statement) {
   OutlineStatement& attribute = outline_.statements[statement];
   // Blanks behind the value belong to it, the next lines don't.
   const uint32_t end = at_ == first ? attribute.inside.begin : outline_.tokens[at_ - 1].extent.end;
-  const size_t line_end = std::min(text_.find_first_of("\r\n", end), text_.size());
-  attribute.inside.end = std::min(token().extent.begin, static_cast<uint32_t>(line_end));
+  const std::string_view before_next = text_.substr(0, token().extent.begin);
+  attribute.inside.end =
+      static_cast<uint32_t>(std::min(before_next.find_first_of("\r\n", end), before_next.size()));
   attribute.inside.end = std::max(attribute.inside.end, end);
   attribute.extent.end = end;
 }

@@ -16,6 +16,8 @@ namespace {
 constexpr int fitting = 0;
 constexpr int possible = 1;
 constexpr int general = 2;
+// Each use of a `declare` has all its exports, so a short text can have millions of them.
+constexpr size_t proposals_bytes_max = 16 << 20;
 
 // The type that single values of an attribute or export have.
 const MemberType& element_of(const MemberType& type) {
@@ -55,7 +57,9 @@ class ValueProposer {
   }
 
  private:
+  bool is_full() const { return bytes_ > proposals_bytes_max; }
   void add(Proposal proposal) {
+    bytes_ += sizeof proposal + proposal.label.size() + proposal.documentation.size();
     if (labels_.insert(proposal.label).second) list_.push_back(std::move(proposal));
   }
   bool fits(const MemberType& type) const {
@@ -73,13 +77,14 @@ class ValueProposer {
   const MemberType* wanted_;
   std::set<std::string> labels_;
   std::vector<Proposal> list_;
+  size_t bytes_ = 0;
 };
 
 // Proposes the exports of a block, unless the attribute is inside that block.
 void ValueProposer::propose_block(const std::string& id, const StatementPlace& block) {
   const bool is_around = block.text->uri == attribute_.text->uri &&
                          block.statement().extent.touches(attribute_.statement().extent.begin);
-  if (is_around) return;
+  if (is_around || is_full()) return;
   if (is_local_value(block))
     return add({.label = id, .kind = ProposalKind::variable, .rank = possible});
   if (block.statement().name == "argument") {
@@ -91,10 +96,12 @@ void ValueProposer::propose_block(const std::string& id, const StatementPlace& b
   }
   const BlockMeaning meaning = meanings_.meaning_of(block);
   if (meaning.custom) {
-    for (const StatementPlace& exported : parts_of_declare(*meaning.custom, "export"))
+    for (const StatementPlace& exported : parts_of_declare(*meaning.custom, "export")) {
+      if (is_full()) return;
       add({.label = fmt::format("{}.{}", id, exported.statement().label),
            .kind = ProposalKind::variable,
            .documentation = describe_declared(exported)});
+    }
   }
   if (meaning.component == nullptr || meaning.component->exports == nullptr) return;
   for (const Field& field : meaning.component->exports->fields) {

@@ -23,6 +23,16 @@ TextPlaces::TextPlaces(std::string_view text) : line_starts_{0} {
     at += text.substr(at).starts_with("\r\n") ? 2 : 1;
     line_starts_.push_back(static_cast<uint32_t>(at));
   }
+  constexpr size_t mark_distance = 256;
+  for (size_t line = 0; line < line_starts_.size(); ++line) {
+    const size_t end = line + 1 < line_starts_.size() ? line_starts_[line + 1] : text.size();
+    std::string_view rest = text.substr(line_starts_[line], end - line_starts_[line]);
+    for (uint32_t units = 0; rest.size() > 2 * mark_distance;) {
+      for (const size_t left = rest.size() - mark_distance; rest.size() > left;)
+        units += take_character(rest, PositionEncoding::utf16);
+      marks_.push_back({static_cast<uint32_t>(end - rest.size()), units});
+    }
+  }
 }
 
 Place TextPlaces::place_of(std::string_view text, size_t offset, PositionEncoding encoding) const {
@@ -30,8 +40,11 @@ Place TextPlaces::place_of(std::string_view text, size_t offset, PositionEncodin
   const auto next = std::ranges::upper_bound(line_starts_, offset);
   const auto line = static_cast<uint32_t>(next - line_starts_.begin() - 1);
   const uint32_t start = line_starts_[line];
-  std::string_view before = text.substr(start, offset - start);
-  Place place{line, 0};
+  if (encoding == PositionEncoding::utf8) return {line, static_cast<uint32_t>(offset - start)};
+  Mark mark = *std::prev(std::ranges::upper_bound(marks_, offset, {}, &Mark::offset));
+  if (mark.offset < start) mark = {start, 0};
+  std::string_view before = text.substr(mark.offset, offset - mark.offset);
+  Place place{line, mark.utf16_units};
   while (!before.empty()) place.character += take_character(before, encoding);
   return place;
 }

@@ -44,7 +44,14 @@ class TextPlaces {
   size_t offset_of(std::string_view text, Place place, PositionEncoding encoding) const;
 
  private:
+  // A long line can have many names, and counting from its start for each would be quadratic.
+  struct Mark {
+    uint32_t offset = 0;
+    uint32_t utf16_units = 0;  // They are counted from the start of the line.
+  };
+
   std::vector<uint32_t> line_starts_;
+  std::vector<Mark> marks_ = {Mark{0, 0}};
 };
 
 }  // namespace alloy::lsp

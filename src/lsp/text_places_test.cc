@@ -34,4 +34,17 @@ TEST_CASE("a place that is none is the nearest one before it") {
   CHECK(offset(99, 0) == 7);
 }
 
+TEST_CASE("places in long lines are counted like those in short ones") {
+  std::string line;
+  for (int i = 0; i < 400; ++i) line += "a\U0001F600";
+  const std::string text = line + "\r\n" + line;
+  const TextPlaces places(text);
+  for (const uint32_t number : {0U, 1U}) {
+    for (uint32_t i = 0; i <= 400; ++i) {
+      const size_t offset = number * (line.size() + 2) + size_t{5} * i;
+      CHECK(places.place_of(text, offset, PositionEncoding::utf16) == Place{number, 3 * i});
+    }
+  }
+}
+
 }  // namespace alloy::lsp

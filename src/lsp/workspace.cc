@@ -1,6 +1,7 @@
 #include "lsp/workspace.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "base/file.h"
@@ -30,14 +31,17 @@ std::set<std::string, std::less<>> offered_names(const OpenText& text) {
 std::set<std::string, std::less<>> wanted_names(const OpenText& text) {
   std::set<std::string, std::less<>> names;
   const auto& statements = text.outline.statements;
-  const auto is_in_declare = [&](size_t at) {
-    while (statements[at].parent != no_statement) at = statements[at].parent;
-    return statements[at].name == "declare";
-  };
+  // No id has more parts, and all beginnings of a long chain would take quadratic memory.
+  constexpr size_t id_parts_max = 16;
+  std::vector<bool> is_in_declare;
+  is_in_declare.reserve(statements.size());
+  for (const OutlineStatement& statement : statements)
+    is_in_declare.push_back(statement.parent == no_statement ? statement.name == "declare"
+                                                             : is_in_declare[statement.parent]);
   for (const NameUse& use : text.outline.uses) {
-    if (is_in_declare(use.statement)) continue;
+    if (is_in_declare[use.statement]) continue;
     std::string path;
-    for (const Extent& name : use.names) {
+    for (const Extent& name : use.names | std::views::take(id_parts_max)) {
       if (!path.empty()) path += '.';
       names.insert(path += text.text(name));
     }
