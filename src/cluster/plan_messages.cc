@@ -146,6 +146,7 @@ Plan read_plan(ProtobufReader& outer) {
   Plan plan;
   ProtobufReader in(outer.bytes());
   while (in.next()) {
+    if (plan.members.size() > plan_members_max || plan.pins.size() > plan_pins_max) in.fail();
     if (in.field() == 1) plan.id = in.number();
     if (in.field() == 2) plan.ring_node = read_name(in);
     if (in.field() == 3) plan.zone_label = read_name(in);
@@ -186,7 +187,9 @@ PlanUpdate read_update(ProtobufReader& outer) {
     if (in.field() == 4) update.removed_pins.push_back(in.number());
     if (in.field() == 5) update.at_ms = static_cast<int64_t>(read_up_to(in, plan_time_ms_max));
     if (in.field() == 6) update.in_ms = static_cast<int64_t>(read_up_to(in, plan_lead_ms_max));
-    if (update.removed_members.size() > plan_members_max) in.fail();
+    if (update.removed_members.size() > plan_members_max ||
+        update.removed_pins.size() > plan_pins_max)
+      in.fail();
   }
   if (in.is_broken() || update.changes.id == 0) outer.fail();
   return update;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster/limits.h"
 #include "cluster/plan_schedule.h"
 
 namespace alloy::cluster {
@@ -63,6 +64,20 @@ TEST_CASE("a plan takes effect at its moment, which may be postponed") {
   REQUIRE(schedule.receive(update_at(first_plan(), first_plan(), now + 4s, 3s), now + 1s));
   CHECK(schedule.at(now + 3s)->id == 0);
   CHECK(*schedule.at(now + 4s) == first_plan());
+}
+
+TEST_CASE("a plan that is too large is refused while it is read") {
+  PlanMessage message{.sender = "a", .update = PlanUpdate::between({}, first_plan())};
+  PlanUpdate& update = *message.update;
+  SUBCASE("pins") {
+    for (uint64_t id = 0; id <= plan_pins_max; ++id) update.changes.pins[id] = {};
+  }
+  SUBCASE("members") {
+    for (size_t i = 0; i <= plan_members_max; ++i)
+      update.changes.members[std::to_string(i)] = update.changes.members.at("a");
+  }
+  SUBCASE("removed pins") { update.removed_pins.resize(plan_pins_max + 1); }
+  CHECK_FALSE(decode_plan_message(encode(message)));
 }
 
 }  // namespace

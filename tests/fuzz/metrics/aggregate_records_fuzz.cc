@@ -18,7 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (record.progress) table.adopt(record, now_ms, SIZE_MAX);
     for (const auto& [id, sample, histogram] : record.inputs) {
       InputNumber input = table.find_input(id);
-      if (input == IdTable::none) input = table.add_input(id, record.labels, 0);
+      if (input == IdTable::none)
+        input = table.add_input(id, table.find_or_add_group(record.labels), 0);
       table.offer_rule(table.group_of(input), record);
       if (!table.group_of(input).rule) table.match_rule(table.group_of(input), rule);
       table.count(input, sample, histogram ? &*histogram : nullptr);

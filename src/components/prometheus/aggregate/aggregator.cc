@@ -111,6 +111,12 @@ size_t Aggregator::room() {
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
+// The last batch that finds room may exceed the limit, so that its histograms stay whole.
+bool Aggregator::admits_input() const {
+  constexpr size_t surplus_inputs_max = 100'000;
+  return has_room_ && table_.inputs_count() < inputs_max_ + surplus_inputs_max;
+}
+
 void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed) {
   for (const SeriesMetadata& item : batch.metadata) {
     const Place place = find(*item.series);
@@ -229,7 +235,7 @@ Aggregator::Place Aggregator::find(const Series& series) {
   Place& place = places_[series.slot()];
   const bool is_known = place.generation == series.generation() &&
                         (place.input != 0 ? table_.input(place.input).slot == series.slot()
-                                          : !place.is_matched || !has_room_);
+                                          : !place.is_matched || !admits_input());
   if (!is_known) place = look_up(series);
   return place;
 }
@@ -247,8 +253,9 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
   InputNumber input = table_.find_input(id);
   if (input == IdTable::none) {
-    if (!has_room_) return place;
-    input = table_.add_input(id, result_.labels(), static_cast<uint32_t>(now_ms_ / 1000));
+    if (!admits_input()) return place;
+    input = table_.add_input(id, table_.find_or_add_group(result_.labels()),
+                             static_cast<uint32_t>(now_ms_ / 1000));
   }
   table_.input(input).slot = series.slot();
   Group& group = table_.group_of(input);
@@ -310,7 +317,7 @@ void Aggregator::take_records(std::string_view records) {
     // The parts of a classic histogram share their key, and are let in together.
     if (std::exchange(owner_key, record.head.owner_key) != owner_key) has_room_ = room() > 0;
     if (!record.progress) return count_record(record);
-    const size_t room_left = has_room_ ? std::max(room(), size_t{1}) : 0;
+    const size_t room_left = admits_input() ? std::max(room(), size_t{1}) : 0;
     if (!table_.adopt(record, now_ms_, room_left)) refuse(1);
   });
   ASSERT(result.has_value());
@@ -319,10 +326,13 @@ void Aggregator::take_records(std::string_view records) {
 }
 
 void Aggregator::count_record(const Record& record) {
+  std::optional<GroupNumber> result;
   for (const auto& [id, sample, histogram] : record.inputs) {
     InputNumber input = table_.find_input(id);
-    if (input == IdTable::none && has_room_)
-      input = table_.add_input(id, record.labels, static_cast<uint32_t>(now_ms_ / 1000));
+    if (input == IdTable::none && admits_input()) {
+      if (!result) result = table_.find_or_add_group(record.labels);
+      input = table_.add_input(id, *result, static_cast<uint32_t>(now_ms_ / 1000));
+    }
     if (input == IdTable::none) {
       refuse(1);
       continue;

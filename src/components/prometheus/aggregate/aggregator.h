@@ -77,6 +77,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   void end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
+  bool admits_input() const REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
   Place look_up(const Series& series) REQUIRES(mutex_);
   void count_sample(Place place, const Reading& sample, const Buckets* histogram) REQUIRES(mutex_);

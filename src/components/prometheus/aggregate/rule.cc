@@ -113,18 +113,18 @@ RulePointer Rule::from_recipe(uint64_t key, std::string_view recipe) {
   constexpr size_t outputs_max = 256;
   Rule rule;
   rule.key = key;
-  rule.recipe = recipe;
   ProtobufReader in(recipe);
   const uint64_t kind = in.varint();
   if (kind > static_cast<uint64_t>(Kind::gauge)) return nullptr;
   rule.kind = static_cast<Kind>(kind);
-  while (!in.is_broken() && !in.at_end()) {
+  while (!in.is_broken() && !in.at_end() && rule.outputs.size() <= outputs_max) {
     const uint64_t function = in.varint();
     const double rank = function == Output::quantile ? std::bit_cast<double>(in.fixed(8)) : 0;
     if (function > Output::quantile || !(rank >= 0 && rank <= 1)) return nullptr;
     rule.outputs.push_back({.function = static_cast<Output::Function>(function), .rank = rank});
   }
   if (in.is_broken() || rule.outputs.empty() || rule.outputs.size() > outputs_max) return nullptr;
+  rule.recipe = recipe;
   return std::make_shared<const Rule>(std::move(rule));
 }
 

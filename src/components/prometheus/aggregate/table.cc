@@ -82,8 +82,7 @@ InputNumber Table::find_input(uint64_t id) const {
   return input_ids_.find(id, [&](InputNumber number) { return inputs_[number].id == id; });
 }
 
-InputNumber Table::add_input(uint64_t id, std::span<const Label> result, uint32_t now_s) {
-  const GroupNumber group = find_or_add_group(result);
+InputNumber Table::add_input(uint64_t id, GroupNumber group, uint32_t now_s) {
   const InputNumber number = take_free(inputs_, free_inputs_);
   inputs_[number] = {.id = id, .reading = {.arrived_s = now_s}, .group = group};
   input_ids_.insert(id, number);
@@ -157,7 +156,8 @@ void Table::name_outputs(Group& group) {
 
 bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (room == 0 && find_group(stable_hash(record.labels)) == IdTable::none) return false;
-  Group& group = groups_[find_or_add_group(record.labels)];
+  const GroupNumber number = find_or_add_group(record.labels);
+  Group& group = groups_[number];
   offer_rule(group, record);
   if (group.head.declared == Kind::unknown) group.declare(record.head.declared);
   group.has_state = true;
@@ -175,6 +175,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
       has_all = has_all && room > 0;
       if (room == 0) continue;
       --room;
+      add_input(input.id, number, 0);
     }
     adopt_input(record, input, now_ms);
   }
@@ -182,8 +183,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
 }
 
 void Table::adopt_input(const Record& record, const Record::Input& input, int64_t now_ms) {
-  InputNumber number = find_input(input.id);
-  if (number == IdTable::none) number = add_input(input.id, record.labels, 0);
+  const InputNumber number = find_input(input.id);
   Reading& reading = inputs_[number].reading;
   if (input.reading.time_ms <= reading.time_ms) return;
   reading = input.reading;

@@ -101,7 +101,9 @@ class Table {
 
   InputNumber find_input(uint64_t id) const;
   // Adds an input, and its group if that is new.
-  InputNumber add_input(uint64_t id, std::span<const Label> result, uint32_t now_s);
+  InputNumber add_input(uint64_t id, GroupNumber group, uint32_t now_s);
+  // It reads all labels, so the inputs of a record share one call.
+  GroupNumber find_or_add_group(std::span<const Label> result);
   // Notes that a series has led to the group by this rule. Totals go on when their rule is edited.
   void match_rule(Group& group, const RulePointer& rule);
   // The same for the rule of a record, which this node needn't have.
@@ -146,7 +148,6 @@ class Table {
 
  private:
   GroupNumber find_group(uint64_t hash) const;
-  GroupNumber find_or_add_group(std::span<const Label> result);
   void set_rule(Group& group, RulePointer rule);
   void name_outputs(Group& group);
   void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
