@@ -196,7 +196,7 @@ void MetricWriter::add(const otlp::Metric& metric, const otlp::HistogramDataPoin
   }
   const HistogramMode mode = arguments_.histograms.mode;
   if (mode == HistogramMode::nobuckets) return;
-  Sketch sketch;
+  Sketch sketch(budget_);
   for (uint32_t i = 0; i < point.bucket_counts.size(); ++i) {
     // Each bucket has a copy of the frame, even if it goes into the sketch.
     if (!budget_.take(frame.bytes())) return;
@@ -231,12 +231,12 @@ void MetricWriter::add(const otlp::Metric& metric, const otlp::ExponentialHistog
     put(frame.with(".count"), SeriesType::count, static_cast<double>(point.count));
     put(frame.with(".sum"), SeriesType::count, *point.sum);
   }
-  const double base = std::exp2(std::exp2(-point.scale));
-  Sketch sketch;
+  const double base = std::exp2(std::exp2(-static_cast<double>(point.scale)));
+  Sketch sketch(budget_);
   sketch.add(0, 0, point.zero_count);
   const auto add_buckets = [&](const otlp::ExponentialBuckets& buckets, double sign) {
     for (uint32_t i = 0; i < buckets.bucket_counts.size(); ++i) {
-      const double near = sign * std::pow(base, buckets.offset + static_cast<int32_t>(i));
+      const double near = sign * std::pow(base, buckets.offset + static_cast<double>(i));
       sketch.add(std::min(near, near * base), std::max(near, near * base),
                  buckets.bucket_counts[i]);
     }

@@ -51,6 +51,8 @@ void Sketch::add(double lower, double upper, uint64_t count) {
   count_ += count;
   const int first = key_of(lower);
   const int last = key_of(upper);
+  // Two bounds can span 65,000 buckets. Each costs time, even if it stays empty.
+  if (!budget_.take(static_cast<size_t>(std::max(last - first, 0)))) return;
   // Each bucket gets what lies below its end, less what the ones before have.
   uint64_t given = 0;
   for (int key = first; key < last && given < count; ++key) {

@@ -5,11 +5,14 @@
 #include <map>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 
 namespace alloy::otelcol::exporter_datadog {
 
 class Sketch {
  public:
+  explicit Sketch(OutputBudget& budget) : budget_(budget) {}
+
   // Adds values that are spread evenly between the bounds.
   void add(double lower, double upper, uint64_t count);
   bool empty() const { return count_ == 0; }
@@ -30,6 +33,7 @@ class Sketch {
   static double begin_of(int key);
 
  private:
+  OutputBudget& budget_;
   std::map<int, uint64_t> buckets_;
   uint64_t count_ = 0;
   double sum_ = 0;

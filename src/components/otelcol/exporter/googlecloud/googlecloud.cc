@@ -121,10 +121,16 @@ class GoogleSender final : public PieceWriter {
 
   // Each metric once. One that can't be described is sent all the same.
   Task<> describe_metrics(std::vector<MetricDescriptor> descriptors, StopToken stop) {
+    constexpr size_t described_max = 100'000;
     for (const MetricDescriptor& descriptor : descriptors) {
+      if (stop.stop_requested()) break;
+      const otlp::Digest key = otlp::Digest().add(descriptor.project).add(descriptor.type);
       {
         const std::lock_guard lock(mutex_);
-        if (!described_.insert(descriptor.project + "/" + descriptor.type).second) continue;
+        if (described_.contains(key)) continue;
+        // Senders choose the names. Describing a metric again does no harm.
+        if (described_.size() >= described_max) described_.clear();
+        described_.insert(key);
       }
       const auto response = co_await parts_.clients.metrics->call(
           "/google.monitoring.v3.MetricService/CreateMetricDescriptor", descriptor.message,
@@ -134,7 +140,7 @@ class GoogleSender final : public PieceWriter {
                    {{"metric", descriptor.type}, {"err", response.status.to_string()}});
       const std::lock_guard lock(mutex_);
       if (!refusal_of(response.status).is_permanent) {
-        described_.erase(descriptor.project + "/" + descriptor.type);
+        described_.erase(key);
       }
     }
   }
@@ -145,7 +151,7 @@ class GoogleSender final : public PieceWriter {
   const Logger logger_;
   std::mutex mutex_;  // Guards everything below.
   std::string project_;
-  std::set<std::string> described_;
+  std::set<otlp::Digest> described_;
 };
 
 class GoogleCloudExporter final : public ExporterComponent<Arguments> {

@@ -188,19 +188,19 @@ TEST_CASE("Google Cloud tells how many points of a request it took") {
 TEST_CASE("counters that don't tell their start begin with their first point") {
   ManualClock clock;
   exporter_googlecloud::StartTimes starts(clock);
-  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}));
-  const auto second = starts.settle("s", {.start = 0, .time = 20, .numbers = {7}});
+  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}).value());
+  const auto second = starts.settle("s", {.start = 0, .time = 20, .numbers = {7}}).value();
   REQUIRE(second);
   CHECK(second->start == 10);
   CHECK(second->numbers.front() == 2);
   // The same request may be made again after a failure.
-  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}));
+  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}).value());
   // It has begun anew since.
-  const auto reset = starts.settle("s", {.start = 0, .time = 5'000'000, .numbers = {1}});
+  const auto reset = starts.settle("s", {.start = 0, .time = 5'000'000, .numbers = {1}}).value();
   REQUIRE(reset);
   CHECK(reset->start == 4'000'000);
   CHECK(reset->numbers.front() == 1);
-  CHECK(starts.settle("t", {.start = 3, .time = 4, .numbers = {1}})->start == 3);
+  CHECK(starts.settle("t", {.start = 3, .time = 4, .numbers = {1}}).value()->start == 3);
 }
 
 TEST_CASE("an exponential histogram that gains buckets hasn't been reset") {
@@ -208,8 +208,8 @@ TEST_CASE("an exponential histogram that gains buckets hasn't been reset") {
   ManualClock clock;
   exporter_googlecloud::StartTimes starts(clock);
   const auto settle = [&](uint64_t time, std::vector<double> numbers, Point::Buckets buckets) {
-    return starts.settle("s",
-                         {.time = time, .numbers = std::move(numbers), .exponential = buckets});
+    return starts.settle("s", {.time = time, .numbers = std::move(numbers), .exponential = buckets})
+        .value();
   };
   CHECK_FALSE(settle(10, {1000, 0, 0, 600, 400}, {.offset = 5}));
   const auto wider = settle(20, {1002, 0, 0, 1, 600, 400, 1}, {.offset = 4});
@@ -224,13 +224,13 @@ TEST_CASE("a sender whose clock is years ahead doesn't end the counters of other
   constexpr uint64_t year = 365 * 24 * 3600 * uint64_t{1'000'000'000};
   ManualClock clock;
   exporter_googlecloud::StartTimes starts(clock);
-  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}));
-  CHECK_FALSE(starts.settle("ahead", {.start = 0, .time = year, .numbers = {1}}));
-  CHECK(starts.settle("s", {.start = 0, .time = 20, .numbers = {7}}));
+  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 10, .numbers = {5}}).value());
+  CHECK_FALSE(starts.settle("ahead", {.start = 0, .time = year, .numbers = {1}}).value());
+  CHECK(starts.settle("s", {.start = 0, .time = 20, .numbers = {7}}).value());
   // Those that are silent are forgotten all the same.
   clock.advance(21min);
-  CHECK_FALSE(starts.settle("t", {.start = 0, .time = 30, .numbers = {1}}));
-  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 40, .numbers = {9}}));
+  CHECK_FALSE(starts.settle("t", {.start = 0, .time = 30, .numbers = {1}}).value());
+  CHECK_FALSE(starts.settle("s", {.start = 0, .time = 40, .numbers = {9}}).value());
 }
 
 TEST_CASE("resources are what Google Cloud knows them as") {
@@ -277,6 +277,20 @@ TEST_CASE(
   REQUIRE(exporter.wait_until([&] {
     return exporter.harness().metric("otelcol_exporter_send_failed_log_records_total") == 1100;
   }));
+}
+
+TEST_CASE("counters without a start take limited memory, and known ones keep their place") {
+  ManualClock clock;
+  exporter_googlecloud::StartTimes starts(clock, 20'000);
+  const auto settle = [&](const std::string& series, uint64_t time, size_t numbers) {
+    return starts.settle(series, {.time = time, .numbers = std::vector<double>(numbers)});
+  };
+  CHECK(settle("a", 10, 1000));
+  CHECK_FALSE(settle("b", 10, 1000));
+  CHECK_FALSE(settle("a", 20, 2000));
+  CHECK(settle("a", 30, 1000).value().value().start == 10);
+  clock.advance(21min);
+  CHECK(settle("b", 40, 1000));
 }
 
 }  // namespace otelcol

@@ -2,6 +2,7 @@
 // (cloud.google.com/monitoring/api/ref_v3/rpc/google.monitoring.v3).
 #include <algorithm>
 #include <cmath>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -132,6 +133,9 @@ class MetricConverter {
     });
   }
 
+  size_t refused() const { return refused_; }
+  const std::string& problem() const { return problem_; }
+
  private:
   struct PointFrame {
     const otlp::Metric& metric;
@@ -151,7 +155,12 @@ class MetricConverter {
   std::optional<CumulativePoint> settle(const PointFrame& frame, CumulativePoint point) {
     const bool is_settled =
         !frame.is_cumulative || !arguments_.cumulative_normalization || start_times_ == nullptr;
-    return is_settled ? point : start_times_->settle(frame.series, std::move(point));
+    if (is_settled) return point;
+    auto settled = start_times_->settle(frame.series, std::move(point));
+    if (settled) return *std::move(settled);
+    ++refused_;
+    problem_ = settled.error().message();
+    return std::nullopt;
   }
 
   SeriesPoint make(const PointFrame& frame, const std::string& name, MetricKind kind,
@@ -246,7 +255,7 @@ class MetricConverter {
       constexpr double zero = 0;
       options = explicit_buckets({&zero, 1});
     } else {
-      const double growth = std::exp2(std::exp2(-point.scale));
+      const double growth = std::exp2(std::exp2(-static_cast<double>(point.scale)));
       ProtobufWriter buckets;
       buckets.number(1, positive.bucket_counts.size());
       buckets.real(2, growth);
@@ -281,6 +290,8 @@ class MetricConverter {
   const MetricArguments& arguments_;
   StartTimes* const start_times_;
   OutputBudget& budget_;
+  size_t refused_ = 0;
+  std::string problem_;
 };
 
 ProtobufWriter metric_message(const SeriesPoint& point) {
@@ -374,6 +385,8 @@ GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& 
         });
       });
   GoogleRequests made;
+  made.refused = converter.refused();
+  made.problem = converter.problem();
   const std::string method = fmt::format("/google.monitoring.v3.MetricService/Create{}TimeSeries",
                                          arguments.create_service_timeseries ? "Service" : "");
   for (const auto& [project, rounds] : by_project) {
@@ -396,15 +409,13 @@ std::vector<MetricDescriptor> metric_descriptors(std::string_view encoded,
                                                  const std::string& usual_project,
                                                  OutputBudget& budget) {
   std::vector<MetricDescriptor> made;
+  std::set<std::pair<std::string, std::string>> described;
   MetricConverter converter(arguments, nullptr, budget);
   for_each_metric(encoded, arguments, resource_labels, usual_project, budget,
                   [&](const std::string& project, const ProtobufWriter&, const otlp::Metric& metric,
                       const Labels& labels) {
                     converter.convert(metric, "", labels, [&](const SeriesPoint& point) {
-                      const auto is_same = [&](const MetricDescriptor& known) {
-                        return known.project == project && known.type == point.type;
-                      };
-                      if (std::ranges::any_of(made, is_same)) return;
+                      if (!described.emplace(project, point.type).second) return;
                       ProtobufWriter descriptor;
                       for (const auto& [name, value] : point.labels) {
                         ProtobufWriter label;

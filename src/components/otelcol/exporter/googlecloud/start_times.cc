@@ -27,14 +27,23 @@ double base_number(const CumulativePoint& base, const CumulativePoint& point, si
 
 }  // namespace
 
-std::optional<CumulativePoint> StartTimes::settle(const std::string& series,
-                                                  CumulativePoint point) {
+Result<std::optional<CumulativePoint>> StartTimes::settle(const std::string& series,
+                                                          CumulativePoint point) {
   if (point.start != 0 && point.start < point.time) return point;
   const std::lock_guard lock(mutex_);
   const SteadyTime now = clock_.steady();
   forget_idle(now);
   const auto [found, is_new] = series_.try_emplace(otlp::Digest().add(series));
   Series& known = found->second;
+  // The vectors keep the capacity of their largest point.
+  const size_t bytes =
+      std::max(known.bytes, sizeof *found + 2 * sizeof(double) * point.numbers.size());
+  if (bytes - known.bytes > bytes_max_ - bytes_) {
+    if (is_new) series_.erase(found);
+    return fail("too many counters lack a start time", ErrorKind::full);
+  }
+  bytes_ += bytes - known.bytes;
+  known.bytes = bytes;
   known.seen = now;
   if (is_new) known.base = known.last = point;
   if (point.time <= known.base.time) return std::nullopt;
@@ -61,6 +70,8 @@ void StartTimes::forget_idle(SteadyTime now) {
   if (now < looked_at_ + idle_max) return;
   looked_at_ = now;
   std::erase_if(series_, [now](const auto& entry) { return entry.second.seen + idle_max < now; });
+  bytes_ = 0;
+  for (const auto& [key, known] : series_) bytes_ += known.bytes;
 }
 
 }  // namespace alloy::otelcol::exporter_googlecloud

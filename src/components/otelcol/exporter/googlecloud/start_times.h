@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/error.h"
 #include "signals/otlp/digest.h"
 
 namespace alloy::otelcol::exporter_googlecloud {
@@ -30,10 +31,13 @@ struct CumulativePoint {
 // From any thread.
 class StartTimes {
  public:
-  explicit StartTimes(Clock& clock) : clock_(clock) {}
+  static constexpr size_t state_bytes_max = 512 << 20;
+
+  explicit StartTimes(Clock& clock, size_t bytes_max = state_bytes_max)
+      : clock_(clock), bytes_max_(bytes_max) {}
   // The point as it is to be sent; nothing for the first one of a series without a start. The same
-  // point may come again.
-  std::optional<CumulativePoint> settle(const std::string& series, CumulativePoint point);
+  // point may come again. It fails if there is no room to remember the point.
+  Result<std::optional<CumulativePoint>> settle(const std::string& series, CumulativePoint point);
 
  private:
   static constexpr Duration idle_max = 20min;
@@ -42,13 +46,16 @@ class StartTimes {
     CumulativePoint base;  // Its time is the start of what follows.
     CumulativePoint last;
     SteadyTime seen;
+    size_t bytes = 0;
   };
   // Goes by our own clock: a sender's may be years ahead.
   void forget_idle(SteadyTime now);
 
   Clock& clock_;
+  const size_t bytes_max_;
   std::mutex mutex_;  // Guards everything below.
   std::map<otlp::Digest, Series> series_;
+  size_t bytes_ = 0;
   SteadyTime looked_at_;  // When idle ones were searched for.
 };
 

@@ -69,7 +69,7 @@ std::vector<NamedValue> values_of(const otlp::HistogramDataPoint& point) {
 // Splunk has no such histograms; their buckets become those of ordinary ones.
 std::vector<NamedValue> values_of(const otlp::ExponentialHistogramDataPoint& point) {
   std::vector<NamedValue> values = totals_of(point, point.sum);
-  const double base = std::exp2(std::exp2(-point.scale));
+  const double base = std::exp2(std::exp2(-static_cast<double>(point.scale)));
   uint64_t total = 0;
   const auto add = [&](double bound, uint64_t count) {
     if (count == 0) return;
@@ -78,13 +78,13 @@ std::vector<NamedValue> values_of(const otlp::ExponentialHistogramDataPoint& poi
   };
   const otlp::ExponentialBuckets& negative = point.negative.read();
   for (uint32_t i = negative.bucket_counts.size(); i > 0; --i) {
-    add(-std::pow(base, negative.offset + static_cast<int32_t>(i) - 1),
+    add(-std::pow(base, negative.offset + static_cast<double>(i) - 1),
         negative.bucket_counts[i - 1]);
   }
   add(point.zero_threshold, point.zero_count);
   const otlp::ExponentialBuckets& positive = point.positive.read();
   for (uint32_t i = 0; i < positive.bucket_counts.size(); ++i) {
-    add(std::pow(base, positive.offset + static_cast<int32_t>(i) + 1), positive.bucket_counts[i]);
+    add(std::pow(base, positive.offset + static_cast<double>(i) + 1), positive.bucket_counts[i]);
   }
   values.push_back({"_bucket", std::to_string(point.count), "le", "+Inf"});
   return values;
