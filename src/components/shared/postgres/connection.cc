@@ -38,6 +38,7 @@ struct Library {
     file.bind(send_query, "PQsendQuery");
     file.bind(set_nonblocking, "PQsetnonblocking");
     file.bind(set_notice_processor, "PQsetNoticeProcessor");
+    file.bind(set_single_row_mode, "PQsetSingleRowMode");
     file.bind(socket, "PQsocket");
     file.bind(status, "PQstatus");
   }
@@ -64,6 +65,7 @@ struct Library {
   decltype(&PQsendQuery) send_query = nullptr;
   decltype(&PQsetnonblocking) set_nonblocking = nullptr;
   decltype(&PQsetNoticeProcessor) set_notice_processor = nullptr;
+  decltype(&PQsetSingleRowMode) set_single_row_mode = nullptr;
   decltype(&PQsocket) socket = nullptr;
   decltype(&PQstatus) status = nullptr;
 };
@@ -163,7 +165,24 @@ sql::ColumnType column_type_of(Oid type) {
   }
 }
 
-Result<sql::Rows> read_result(const PGresult* result) {
+// Returns the memory that the new values take.
+size_t add_values(const PGresult* result, std::vector<sql::Rows::Value>& values) {
+  const Library& pq = library();
+  size_t bytes = 0;
+  for (int row = 0; row < pq.rows(result); ++row) {
+    for (int i = 0; i < pq.fields(result); ++i) {
+      const auto size = static_cast<size_t>(pq.get_length(result, row, i));
+      bytes += sizeof(sql::Rows::Value) + size;
+      values.emplace_back();
+      if (pq.is_null(result, row, i) == 0)
+        values.back() = std::string(pq.get_value(result, row, i), size);
+    }
+  }
+  return bytes;
+}
+
+// The result is the one that ends a statement.
+Result<sql::Rows> read_result(const PGresult* result, std::vector<sql::Rows::Value> values) {
   const Library& pq = library();
   const ExecStatusType status = pq.result_status(result);
   if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK && status != PGRES_EMPTY_QUERY) {
@@ -175,19 +194,6 @@ Result<sql::Rows> read_result(const PGresult* result) {
   for (int i = 0; i < width; ++i) {
     columns.emplace_back(pq.field_name(result, i));
     types.push_back(column_type_of(pq.field_type(result, i)));
-  }
-  std::vector<sql::Rows::Value> values;
-  const int height = pq.rows(result);
-  values.reserve(static_cast<size_t>(width) * static_cast<size_t>(height));
-  for (int row = 0; row < height; ++row) {
-    for (int i = 0; i < width; ++i) {
-      if (pq.is_null(result, row, i) != 0) {
-        values.emplace_back();
-      } else {
-        values.emplace_back(std::string(pq.get_value(result, row, i),
-                                        static_cast<size_t>(pq.get_length(result, row, i))));
-      }
-    }
   }
   return sql::Rows(std::move(columns), std::move(values), std::move(types));
 }
@@ -213,12 +219,22 @@ Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
 
 Result<sql::Rows> PostgresConnection::read_results() {
   const Library& pq = library();
+  constexpr size_t answer_bytes_max = 256 << 20;
+  // Otherwise, the library would collect any number of rows before we see the first one.
+  pq.set_single_row_mode(handle_);
   Result<sql::Rows> last;
+  std::vector<sql::Rows::Value> values;
+  size_t bytes = 0;
   while (true) {
     TRY(wait_for_result());
     PGresult* result = pq.get_result(handle_);
     if (result == nullptr) return last;
-    if (last) last = read_result(result);
+    // The remaining rows are still read, so that the connection can be used again.
+    if (last) bytes += add_values(result, values);
+    if (last && bytes > answer_bytes_max)
+      last = fail(fmt::format("the answer takes more than {} MiB", answer_bytes_max >> 20));
+    if (last && pq.result_status(result) != PGRES_SINGLE_TUPLE)
+      last = read_result(result, std::exchange(values, {}));
     pq.clear(result);
   }
 }

@@ -1,5 +1,7 @@
 #include "components/shared/redis/client.h"
 
+#include <fmt/format.h>
+
 #include "base/contains.h"
 #include "base/text.h"
 #include "net/url.h"
@@ -9,6 +11,8 @@ namespace {
 
 constexpr uint16_t port_usual = 6379;
 constexpr int redirections_max = 5;
+// Each short line of INFO becomes an entry of a map, and then metrics.
+constexpr size_t info_bytes_max = 16 << 20;
 
 }  // namespace
 
@@ -121,6 +125,8 @@ Task<Result<Reply>> Client::read_reply(Node* node, Command command) {
     node->waiting.pop_front();
     if (!is_wanted) continue;
     if (reply->kind == Reply::Kind::error) co_return fail(reply->text, ErrorKind::invalid);
+    if (reply->text.size() > info_bytes_max && contains(command, "INFO"))
+      co_return fail(fmt::format("the answer to INFO is larger than {} MiB", info_bytes_max >> 20));
     co_return *std::move(reply);
   }
 }

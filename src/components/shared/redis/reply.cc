@@ -8,8 +8,9 @@ namespace alloy::redis {
 namespace {
 
 constexpr size_t line_size_max = 64 << 10;
-constexpr size_t text_size_max = 512 << 20;  // The server's own limit.
-constexpr size_t items_max = 16 << 20;
+// These limits hold for all parts of an answer together. The first is the server's own for a text.
+constexpr size_t answer_bytes_max = 512 << 20;
+constexpr size_t items_max = 4'000'000;
 constexpr size_t depth_max = 32;
 
 }  // namespace
@@ -26,6 +27,7 @@ const Reply* Reply::find(std::string_view name) const {
 }
 
 Result<std::optional<ReplyReader::Open>> ReplyReader::element() {
+  if (at_ > answer_bytes_max) return fail("an answer of Redis is too large");
   const size_t end = buffer_.find("\r\n", at_);
   if (end == buffer_.npos) {
     if (buffer_.size() - at_ > line_size_max)
@@ -51,14 +53,15 @@ Result<std::optional<ReplyReader::Open>> ReplyReader::element() {
   if (*count == -1) return simple(Reply::Kind::null);
   const auto size = static_cast<size_t>(*count);
   if (type == '*') {
-    if (size > items_max || open_.size() >= depth_max)
+    if (size > items_max - items_ || open_.size() >= depth_max)
       return fail("an answer of Redis is too large");
     element.reply.kind = Reply::Kind::array;
     element.missing = size;
+    items_ += size;
     at_ = end + 2;
     return element;
   }
-  if (size > text_size_max) return fail("an answer of Redis is too large");
+  if (at_ + size > answer_bytes_max) return fail("an answer of Redis is too large");
   if (buffer_.size() - end - 2 < size + 2) return std::nullopt;
   element.reply.kind = Reply::Kind::text;
   element.reply.text = buffer_.substr(end + 2, size);
@@ -86,6 +89,7 @@ Result<std::optional<Reply>> ReplyReader::next() {
     }
     if (!is_whole) continue;
     buffer_.erase(0, std::exchange(at_, 0));
+    items_ = 0;
     return done;
   }
 }

@@ -46,6 +46,7 @@ class ReplyReader {
 
   std::string buffer_;
   size_t at_ = 0;
+  size_t items_ = 0;        // The arrays of the present answer have announced this many together.
   std::vector<Open> open_;  // Arrays that miss items, the outermost first.
 };
 

@@ -39,5 +39,18 @@ TEST_CASE("what is not Redis is refused") {
   }
 }
 
+TEST_CASE("the limits of an answer hold for all its parts together") {
+  for (const char* text : {"*3000000\r\n*3000000\r\n", "*2\r\n$1\r\na\r\n$536870912\r\n"}) {
+    CAPTURE(text);
+    ReplyReader reader;
+    reader.add(text);
+    CHECK_FALSE(reader.next());
+  }
+  ReplyReader reader;
+  reader.add("*1\r\n:1\r\n*4000000\r\n");
+  CHECK(reader.next().value());
+  CHECK(reader.next());
+}
+
 }  // namespace
 }  // namespace alloy::redis

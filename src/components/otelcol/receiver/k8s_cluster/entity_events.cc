@@ -1,6 +1,7 @@
 #include "components/otelcol/receiver/k8s_cluster/entity_events.h"
 
 #include <algorithm>
+#include <set>
 
 namespace alloy::otelcol::k8s_cluster {
 namespace {
@@ -80,9 +81,10 @@ otlp::Part EntityEvents::take(size_t objects_max, WallTime now) {
     const auto& [before, after] = change.mapped();
     const auto present = after != nullptr ? after->entities(kind, cluster_) : std::vector<Entity>();
     if (before != nullptr && before != after) {
+      std::set<std::string_view> present_ids;
+      for (const Entity& entity : present) present_ids.insert(entity.id);
       for (const Entity& former : before->entities(kind, cluster_)) {
-        if (std::ranges::find(present, former.id, &Entity::id) == present.end())
-          writer.add_deletion(former);
+        if (!present_ids.contains(former.id)) writer.add_deletion(former);
       }
     }
     for (const Entity& entity : present) writer.add_state(entity);

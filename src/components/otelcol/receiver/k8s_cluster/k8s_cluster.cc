@@ -217,6 +217,10 @@ Task<std::optional<Refusal>> ClusterReceiver::collect(Following* following, Wall
     const size_t count = std::min(rest.size(), objects_per_batch);
     otlp::Part part = measure(rest.first(count));
     rest = rest.subspan(count);
+    if (const Result<> fits = check_collection_size(part); !fits) {
+      last_refusal = Refusal{.message = fits.error().message()};
+      continue;
+    }
     auto refusal = co_await forwarder().take_whole(otlp::Signal::metrics, std::move(part.encoded),
                                                    part.items, nullptr, "http", stop);
     if (refusal) last_refusal = std::move(refusal);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/formats/unicode.h"
 
 namespace alloy::otelcol::k8s_cluster {
 
@@ -48,9 +49,9 @@ const OwnerReference* ObservedObject::find_owner(std::string_view kind) const {
 
 void ObservedObject::read_metadata(JsonNode object, Detail detail) {
   const JsonNode metadata = object["metadata"];
-  meta.name = metadata["name"].text();
-  meta.name_space = metadata["namespace"].text();
-  meta.uid = metadata["uid"].text();
+  meta.name = read_name(metadata["name"]);
+  meta.name_space = read_name(metadata["namespace"]);
+  meta.uid = read_name(metadata["uid"]);
   if (detail == Detail::metrics) {
     facts = Texts();
     return;
@@ -58,9 +59,9 @@ void ObservedObject::read_metadata(JsonNode object, Detail detail) {
   meta.labels = read_texts(metadata["labels"]);
   created = metadata["creationTimestamp"].text();
   for (const JsonNode owner : metadata["ownerReferences"].elements()) {
-    owners.push_back({.kind = std::string(owner["kind"].text()),
-                      .name = std::string(owner["name"].text()),
-                      .uid = std::string(owner["uid"].text())});
+    owners.push_back({.kind = read_name(owner["kind"]),
+                      .name = read_name(owner["name"]),
+                      .uid = read_name(owner["uid"])});
   }
 }
 
@@ -68,6 +69,11 @@ void add_choice(SwitchedMetricsBuilder& builder, std::string_view metric,
                 std::span<const std::string_view> texts, std::string_view chosen) {
   if (!builder.wants(metric)) return;
   for (const std::string_view text : texts) builder.add(metric, text == chosen, {{metric, text}});
+}
+
+std::string read_name(JsonNode name) {
+  constexpr size_t name_bytes_max = 512;
+  return valid_utf8(name.text().substr(0, name_bytes_max));
 }
 
 Texts read_texts(JsonNode map, std::string_view key_prefix) {

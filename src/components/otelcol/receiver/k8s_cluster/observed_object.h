@@ -121,6 +121,9 @@ constexpr Kind make_kind(const KindNames& names) {
 // Adds 1 for the chosen text and 0 for the others. The attribute has the name of the metric.
 void add_choice(SwitchedMetricsBuilder& builder, std::string_view metric,
                 std::span<const std::string_view> texts, std::string_view chosen);
+// Names and ids are repeated with each part of an object, so one that is far longer than Kubernetes
+// allows is cut.
+std::string read_name(JsonNode name);
 // Returns the members of a JSON object of texts.
 Texts read_texts(JsonNode map, std::string_view key_prefix = {});
 // Returns the annotations, without the copy of the whole object that kubectl leaves there.

@@ -209,19 +209,20 @@ ObservedPod read_pod(JsonNode object) {
   const JsonNode spec = object["spec"];
   const JsonNode status = object["status"];
   ObservedPod pod;
-  pod.node = spec["nodeName"].text();
+  pod.node = read_name(spec["nodeName"]);
   pod.phase = status["phase"].text();
   pod.reason = status["reason"].text();
   pod.quality_of_service = status["qosClass"].text();
   const std::vector<JsonNode> containers = spec["containers"].elements();
-  const std::vector<JsonNode> statuses = status["containerStatuses"].elements();
+  std::map<std::string_view, JsonNode> statuses;
+  for (const JsonNode each : status["containerStatuses"].elements())
+    statuses.insert_or_assign(each["name"].text(), each);
   pod.containers.reserve(containers.size());
   for (const JsonNode given : containers) {
     PodContainer& container = pod.containers.emplace_back();
     container.name = given["name"].text();
     container.read_resources(given["resources"]);
-    for (const JsonNode each : statuses)
-      if (each["name"].text() == container.name) container.read_status(each);
+    if (const auto own = statuses.extract(container.name)) container.read_status(own.mapped());
   }
   return pod;
 }

@@ -1,42 +1,78 @@
 #include "components/otelcol/shared/receiving/metrics_builder.h"
 
+#include <fmt/format.h>
+
 namespace alloy::otelcol {
+namespace {
 
 using otlp::AnyValue;
 
-AnyValue MetricsBuilder::keep(const AnyValue& value) {
-  Scratch& scratch = builder_.scratch();
+constexpr size_t collection_points_max = 2'000'000;
+constexpr size_t collection_bytes_max = 256 << 20;
+
+AnyValue copy_of_value(const AnyValue& value, Scratch& scratch) {
   if (value.is(otlp::AnyKind::text)) return AnyValue::text(scratch.keep(value.as_text()));
   if (!value.is(otlp::AnyKind::array)) return value;
   const AnyValue kept = AnyValue::array(scratch);
   for (const AnyValue& element : value.as_array())
-    kept.as_array().push_back(scratch, keep(element));
+    kept.as_array().push_back(scratch, copy_of_value(element, scratch));
   return kept;
 }
 
-otlp::Attributes MetricsBuilder::keep(std::span<const Pair> attributes) {
-  otlp::Attributes kept;
+size_t text_bytes_in(const AnyValue& value) {
+  if (value.is(otlp::AnyKind::text)) return value.as_text().size();
+  if (!value.is(otlp::AnyKind::array)) return 0;
+  size_t bytes = 0;
+  for (const AnyValue& element : value.as_array()) bytes += text_bytes_in(element);
+  return bytes;
+}
+
+}  // namespace
+
+Result<> check_collection_size(const otlp::Part& metrics) {
+  if (metrics.items < collection_points_max && metrics.encoded.size() < collection_bytes_max)
+    return {};
+  return fail(fmt::format("the collection reaches the limit of {} points or {} MiB",
+                          collection_points_max, collection_bytes_max >> 20),
+              ErrorKind::full);
+}
+
+bool MetricsBuilder::is_full() const {
+  return points_ >= collection_points_max || text_bytes_ >= collection_bytes_max;
+}
+
+void MetricsBuilder::keep_texts(otlp::Attributes& attributes) {
   Scratch& scratch = builder_.scratch();
-  for (const auto& [name, value] : attributes) put(scratch, kept, scratch.keep(name), keep(value));
-  return kept;
+  for (otlp::KeyValue& pair : attributes) {
+    text_bytes_ += pair.key.size() + text_bytes_in(pair.value);
+    pair = {scratch.keep(pair.key), copy_of_value(pair.value, scratch)};
+  }
 }
 
 void MetricsBuilder::begin_resource(std::initializer_list<Pair> attributes) {
-  resource_ = keep(attributes);
+  resource_ = {};
+  resource_memory_.reset();
   scope_ = nullptr;
   metrics_.clear();
+  for (const Pair& attribute : attributes) add_to_resource(attribute);
 }
 
 void MetricsBuilder::add_to_resource(const Pair& attribute) {
-  Scratch& scratch = builder_.scratch();
-  put(scratch, resource_, scratch.keep(attribute.name), keep(attribute.value));
+  if (is_full()) return;
+  put(resource_memory_, resource_, resource_memory_.keep(attribute.name),
+      copy_of_value(attribute.value, resource_memory_));
 }
 
-otlp::NumberDataPoint& MetricsBuilder::add_point(const MetricKind& kind,
+otlp::NumberDataPoint* MetricsBuilder::add_point(const MetricKind& kind,
+                                                 const otlp::NumberValue& value,
                                                  std::span<const Pair> attributes) {
+  if (is_full()) return nullptr;
+  ++points_;
   if (scope_ == nullptr) {
     Builder::ResourceItems& resource = builder_.add_resource();
-    if (!resource_.empty()) resource.resource.edit().attributes = resource_;
+    for (const otlp::KeyValue& pair : resource_)
+      resource.resource.edit().attributes.push_back(builder_.scratch(), pair);
+    if (!resource_.empty()) keep_texts(resource.resource.edit().attributes);
     resource.schema_url = origin_.schema_url;
     scope_ = &builder_.add_scope(resource);
     scope_->scope.edit().name = origin_.scope;
@@ -56,10 +92,13 @@ otlp::NumberDataPoint& MetricsBuilder::add_point(const MetricKind& kind,
   }
   otlp::NumberDataPoint& point =
       builder_.append(is_gauge ? metric->gauge.edit().points : metric->sum.edit().points);
-  point.attributes = keep(attributes);
+  for (const Pair& pair : attributes)
+    put(builder_.scratch(), point.attributes, pair.name, pair.value);
+  keep_texts(point.attributes);
+  point.value = value;
   point.time_unix_nano = static_cast<uint64_t>(now_.time_since_epoch().count());
   point.start_time_unix_nano = static_cast<uint64_t>(origin_.start.time_since_epoch().count());
-  return point;
+  return &point;
 }
 
 }  // namespace alloy::otelcol

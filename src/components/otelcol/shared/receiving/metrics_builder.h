@@ -38,6 +38,11 @@ struct MetricKind {
   std::string_view attributes = {};
 };
 
+// A server decides how many points there are, and each of them may repeat a long name. A builder
+// therefore takes no more points once it has reached a limit. This function fails for what such a
+// builder has made, which must not be passed on.
+Result<> check_collection_size(const otlp::Part& metrics);
+
 class MetricsBuilder {
  public:
   struct Origin {
@@ -70,13 +75,15 @@ class MetricsBuilder {
   void set_start(WallTime start) { origin_.start = start; }
   // `kind` must live as long as the builder.
   void add(const MetricKind& kind, int64_t value, std::initializer_list<Pair> attributes = {}) {
-    add_point(kind, attributes).value = otlp::NumberValue::of(value);
+    add_point(kind, otlp::NumberValue::of(value), attributes);
   }
   void add(const MetricKind& kind, double value, std::initializer_list<Pair> attributes = {}) {
-    add_point(kind, attributes).value = otlp::NumberValue::of(value);
+    add_point(kind, otlp::NumberValue::of(value), attributes);
   }
-  // Returns a point without a value. It doesn't move.
-  otlp::NumberDataPoint& add_point(const MetricKind& kind, std::span<const Pair> attributes);
+  // The point doesn't move. It is null if the builder is full.
+  otlp::NumberDataPoint* add_point(const MetricKind& kind, const otlp::NumberValue& value,
+                                   std::span<const Pair> attributes);
+  bool is_full() const;
 
   // Resources without a metric are left out.
   otlp::Part build() const { return builder_.build(); }
@@ -84,12 +91,15 @@ class MetricsBuilder {
  private:
   using Builder = TelemetryBuilder<otlp::Metric>;
 
-  otlp::Attributes keep(std::span<const Pair> attributes);
-  otlp::AnyValue keep(const otlp::AnyValue& value);
+  void keep_texts(otlp::Attributes& attributes);
 
   Origin origin_;
   const WallTime now_;
   Builder builder_;
+  size_t points_ = 0;
+  size_t text_bytes_ = 0;  // It is never more than the size of the encoded result.
+  // A resource only takes the builder's memory once it has a point.
+  Scratch resource_memory_{4 << 10};
   otlp::Attributes resource_;
   Builder::ScopeItems* scope_ = nullptr;
   std::map<const MetricKind*, otlp::Metric*> metrics_;  // The metrics of the current resource.

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
+#include "components/otelcol/shared/receiving/metrics_builder.h"
 #include "services/identity.h"
 
 namespace alloy::otelcol {
@@ -101,8 +102,10 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
     while (co_await clock.sleep_until(next, stop) == Wake::elapsed) {
       // After a delay, collections are skipped.
       next = std::max(next + schedule.interval, clock.steady());
-      const Scraped scraped = co_await scrape(&scraper, schedule.timeout, stop);
+      Scraped scraped = co_await scrape(&scraper, schedule.timeout, stop);
       if (stop.stop_requested()) break;
+      if (const Result<> fits = check_collection_size(scraped.metrics); !fits)
+        scraped = Scraped::of(std::unexpected(fits.error()));
       if (scraped.problem.empty()) {
         this->report_healthy("the last collection succeeded");
       } else {

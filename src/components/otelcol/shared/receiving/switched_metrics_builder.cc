@@ -87,7 +87,7 @@ void SwitchedMetricsBuilder::add_to_resource(const Pair& attribute) {
 void SwitchedMetricsBuilder::add(std::string_view metric, NumberValue value,
                                  std::span<const Pair> attributes) {
   const size_t index = index_of(metric);
-  if (!choices_[index].is_on || !is_resource_admitted_) return;
+  if (!choices_[index].is_on || !is_resource_admitted_ || builder_.is_full()) return;
   const MetricKind& kind = catalog_.metrics[index];
   if (kind.values == MetricKind::Values::real) {
     value = NumberValue::of(value.as_real());
@@ -98,7 +98,7 @@ void SwitchedMetricsBuilder::add(std::string_view metric, NumberValue value,
     value = NumberValue::of(static_cast<int64_t>(value.real));
   }
   if (choices_[index].left_out.empty()) {
-    builder_.add_point(kind, attributes).value = value;
+    builder_.add_point(kind, value, attributes);
   } else {
     merge(index, value, attributes);
   }
@@ -116,7 +116,7 @@ void SwitchedMetricsBuilder::merge(size_t index, const NumberValue& value,
   }
   MergedPoint& merged = merged_[{index, std::move(key)}];
   if (++merged.count == 1) {
-    merged.point = &builder_.add_point(catalog_.metrics[index], kept);
+    merged.point = builder_.add_point(catalog_.metrics[index], value, kept);
     merged.total = value;
   } else {
     merged.total = combine_numbers(choice.strategy, merged.total, value);
