@@ -89,7 +89,7 @@ TEST_CASE("every argument that decides who is let in is a guard that can be told
     if (field.is_listening_address) servers.insert(owner_of(path));
   });
   // These prove who the component itself is.
-  constexpr std::string_view own_credentials[] = {"/key_pem", "/tpm/", "/source/remote/"};
+  constexpr std::string_view own_credentials[] = {"/key_pem", "/tpm/", "/remote/", "/proxy/"};
   size_t guards = 0;
   visit_all_arguments([&](const std::string& path, const Field& field) {
     const auto is_in_path = [&](std::string_view part) { return path.contains(part); };

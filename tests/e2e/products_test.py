@@ -5,16 +5,16 @@ import contextlib
 import json
 import pathlib
 import re
+import resource
 import socketserver
 import struct
 import subprocess
-import threading
 import time
 import unittest
 
 from kubernetes_api import KubernetesApi
 from lsp_test import Editor
-from peers import BUSY, Alloy, Story, eventually
+from peers import Alloy, Story, eventually
 from scraping_receivers_test import ReceiverStory
 
 MIB = 1 << 20
@@ -153,9 +153,8 @@ class LanguageServer(Story):
         path = self.folder / "a.alloy"
         for name, text in TEXTS.items():
             with self.subTest(name), Editor() as editor:
-                watchdog = threading.Timer(60 * BUSY, editor.server.kill)
-                watchdog.start()
-                self.addCleanup(watchdog.cancel)
+                # This limits the time on the processor, which other programs don't add to.
+                resource.prlimit(editor.server.pid, resource.RLIMIT_CPU, (8, 8))
                 lines = text.split("|")[0].split("\n")
                 path.write_text(text.replace("|", ""))
                 editor.diagnostics(path, path.read_text())
