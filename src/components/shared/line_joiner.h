@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/memory/memory_budget.h"
 #include "signals/delivery.h"
 
 namespace alloy {
@@ -20,6 +21,8 @@ namespace alloy {
 // These apply unless the configuration asks for longer lines.
 inline constexpr size_t joined_bytes_max = size_t{4} << 20;
 inline constexpr size_t all_joined_bytes_max = size_t{32} << 20;
+// While memory is short, longer lines are passed on in pieces.
+inline constexpr size_t joined_bytes_short = size_t{64} << 10;
 
 struct JoinLimits {
   Duration quiet_max;  // It counts from the last part,
@@ -54,7 +57,8 @@ class LineJoiner {
     SteadyTime grown_at_;
   };
 
-  explicit LineJoiner(JoinLimits limits) : limits_(limits) {}
+  // `memory` is null where there is no budget.
+  LineJoiner(JoinLimits limits, MemoryBudget* memory) : limits_(limits), memory_(memory) {}
 
   const JoinLimits& limits() const { return limits_; }
   size_t size() const { return groups_.size(); }
@@ -80,6 +84,9 @@ class LineJoiner {
       deliveries.push_back(std::move(part.delivery));
     if (group.parts_++ == 0) group.begun_at_ = now;
     group.grown_at_ = now;
+    if (text.size() > joined_bytes_short && memory_ != nullptr &&
+        memory_->is_at_least(MemoryLevel::high))
+      return false;
     return text.size() <= limits_.bytes_max &&
            bytes_ <= std::max(all_joined_bytes_max, limits_.bytes_max);
   }
@@ -119,6 +126,7 @@ class LineJoiner {
   }
 
   const JoinLimits limits_;
+  MemoryBudget* const memory_;
   std::map<Key, Group> groups_;
   size_t bytes_ = 0;
 };

@@ -104,7 +104,7 @@ TEST_CASE("stage.docker joins the parts of a long line for each stream") {
 }
 
 TEST_CASE("many open lines together take no more than their limit") {
-  LineJoiner<int, int> joiner({.quiet_max = 1s, .age_max = 1s});
+  LineJoiner<int, int> joiner({.quiet_max = 1s, .age_max = 1s}, nullptr);
   const std::string part(1 << 20, '.');
   size_t held = 0;
   for (int stream = 0; stream < 100; ++stream) {
@@ -113,6 +113,21 @@ TEST_CASE("many open lines together take no more than their limit") {
     held += group.bytes();
   }
   CHECK(held == all_joined_bytes_max);
+}
+
+TEST_CASE("a long line isn't held while memory is short") {
+  for (const JoiningCase& each : joining_cases()) {
+    CAPTURE(each.stage);
+    MemoryBudget memory(100 << 20, real_clock(), [] { return uint64_t{99} << 20; });
+    ProcessFixture process;
+    process.harness.services().add(memory);
+    REQUIRE(process.configure(each.stage));
+    process.harness.start();
+    REQUIRE(process.send({each.first, each.next}));
+    CHECK(process.sink->take().empty());
+    REQUIRE(process.send({each.next, each.next, each.next}));
+    CHECK(process.harness.metric("loki_process_split_lines_total") == 1);
+  }
 }
 
 }  // namespace alloy

@@ -76,14 +76,16 @@ Pipeline::~Pipeline() = default;
 Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArguments> arguments,
                                                    MetricRegistry& metrics,
                                                    CustomMetrics& custom_metrics, Logger logger,
-                                                   SeriesStore& store, Clock& clock) {
+                                                   SeriesStore& store, Clock& clock,
+                                                   MemoryBudget* memory) {
   std::unique_ptr<Pipeline> pipeline(new Pipeline);
   StageContext context{.names = pipeline->names_,
                        .metrics = metrics,
                        .custom_metrics = custom_metrics,
                        .logger = std::move(logger),
                        .store = store,
-                       .clock = clock};
+                       .clock = clock,
+                       .memory = memory};
   TRY(pipeline->chain_, StageChain::create(arguments, context));
   pipeline->first_ = &pipeline->chain_.connect(*pipeline->output_);
   return pipeline;

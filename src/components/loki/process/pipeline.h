@@ -36,7 +36,8 @@ class Pipeline {
   static Result<std::unique_ptr<Pipeline>> create(std::span<const StageArguments> arguments,
                                                   MetricRegistry& metrics,
                                                   CustomMetrics& custom_metrics, Logger logger,
-                                                  SeriesStore& store, Clock& clock);
+                                                  SeriesStore& store, Clock& clock,
+                                                  MemoryBudget* memory);
   ~Pipeline();
 
   // One thread at a time. Appends what comes through to the run's output.

@@ -100,7 +100,7 @@ Result<> Process::update(Arguments arguments) {
   // Stages that stay as they are keep what they know.
   if (!stages_ || !equal(*stages_, stages)) {
     TRY(pipeline, Pipeline::create(stages.stages, options().metrics, custom_metrics_, logger(),
-                                   store_, clock()));
+                                   store_, clock(), options().services.find<MemoryBudget>()));
     stages_ = std::move(stages);
   }
   processor_->configure(std::move(pipeline), std::move(arguments.forward_to));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/memory/memory_budget.h"
 #include "base/metrics.h"
 #include "components/loki/process/run.h"
 #include "text/template/allowance.h"
@@ -27,6 +28,7 @@ struct StageContext {
   Logger logger;
   SeriesStore& store;
   Clock& clock;
+  MemoryBudget* memory = nullptr;
   // A trial limits its templates, and puts a check behind each stage, also within `match`.
   go_template::Allowance* allowance = nullptr;
   std::function<std::unique_ptr<Stage>()> make_check = nullptr;

@@ -7,7 +7,7 @@ JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContex
       stage_(name),
       names_(context.names),
       metrics_(context.metrics),
-      joiner_(limits) {}
+      joiner_(limits, context.memory) {}
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
   joiner_.flush(now, [&](Joiner::Group& group) { release(group, run); });

@@ -34,7 +34,8 @@ RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Forwarder> forw
       forwarder_(std::move(forwarder)) {}
 
 Result<> RecordMaker::update(const Arguments& arguments) {
-  const operators::OperatorContext around{options_.clock, options_.logger};
+  const operators::OperatorContext around{options_.clock, options_.logger,
+                                          options_.services.find<MemoryBudget>()};
   auto rules = std::make_shared<Rules>();
   rules->arguments = arguments;
   rules->arguments.output = {};

@@ -183,7 +183,7 @@ class Recombine final : public Transformer {
       settings.refuse("one of is_first_entry and is_last_entry must be set");
     RecombineSettings read = read_recombining(settings);
     read.matches_first = first_.has_value();
-    recombiner_.emplace(std::move(read), around.clock,
+    recombiner_.emplace(std::move(read), around,
                         [this](Entry& entry, Batch& batch) { pass(entry, batch); });
   }
 

@@ -38,7 +38,9 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
       if (options) TRY(LineSplitter::create(options->splitting));
     const OperatorList operators = arguments.operators();
     if (chain_ && is_same(operators, operators_)) return {};
-    TRY(chain_, Chain::create(operators, {this->clock(), this->logger()}));
+    const Services& services = this->options().services;
+    TRY(chain_,
+        Chain::create(operators, {this->clock(), this->logger(), services.find<MemoryBudget>()}));
     operators_ = operators;
     return {};
   }

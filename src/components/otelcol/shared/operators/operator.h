@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/memory/memory_budget.h"
 #include "components/otelcol/shared/operators/expression.h"
 #include "components/otelcol/shared/operators/settings.h"
 #include "signals/delivery.h"
@@ -84,6 +85,7 @@ using OperatorPointer = std::unique_ptr<Operator>;
 struct OperatorContext {
   Clock& clock;
   Logger logger;
+  MemoryBudget* memory = nullptr;
 };
 
 // The base of operators that change one record at a time, perhaps only some, and may fail.

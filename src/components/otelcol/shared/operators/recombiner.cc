@@ -2,14 +2,15 @@
 
 namespace alloy::otelcol::operators {
 
-Recombiner::Recombiner(RecombineSettings settings, Clock& clock, Pass pass)
+Recombiner::Recombiner(RecombineSettings settings, const OperatorContext& around, Pass pass)
     : settings_(std::move(settings)),
-      clock_(clock),
+      clock_(around.clock),
       pass_(std::move(pass)),
       joiner_({.quiet_max = settings_.timeout,
                .age_max = settings_.timeout,
                .bytes_max = settings_.bytes_max > 0 ? static_cast<size_t>(settings_.bytes_max)
-                                                    : joined_bytes_max}) {}
+                                                    : joined_bytes_max},
+              around.memory) {}
 
 void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {
   JoinedText joined = joiner_.take(group);

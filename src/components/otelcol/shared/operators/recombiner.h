@@ -30,7 +30,7 @@ struct RecombineSettings {
 class Recombiner {
  public:
   using Pass = std::function<void(Entry& entry, Batch& batch)>;
-  Recombiner(RecombineSettings settings, Clock& clock, Pass pass);
+  Recombiner(RecombineSettings settings, const OperatorContext& around, Pass pass);
 
   void add(Entry& entry, bool is_match, Batch& batch);
   // Passes on the groups whose time is up.
