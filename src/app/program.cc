@@ -35,6 +35,7 @@
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/outgoing/storage/stored_data.h"
@@ -85,6 +86,7 @@ class Program {
     services_.add<outgoing::SendingThreads>(sending_threads_);
     services_.add<outgoing::GracePeriod>(grace_period_);
     services_.add<outgoing::StoredData>(stored_data_);
+    services_.add<file_tail::FileTable>(file_table_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
     services_.add<ComponentHttp>(http_);
@@ -157,6 +159,7 @@ class Program {
                                      .is_synced = options_.storage_is_synced,
                                      .sends_by_command = one_shot_run_ != nullptr},
                                     real_clock()};
+  file_tail::FileTable file_table_;
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   UsedMemory used_memory_{memory_limit_.bytes};

@@ -1,6 +1,7 @@
 """Writes, rotates and removes log files while alloy reads them, is killed and starts again. Each
 line must arrive; only those that were on their way at a kill may arrive twice."""
 import collections
+import gzip
 import itertools
 import random
 import time
@@ -62,6 +63,28 @@ class LogFiles(Story):
                 action(writer)
             also(i)
             time.sleep(0.02)
+
+    def test_a_log_that_another_component_asks_for_is_no_rotated_file(self):
+        logs = self.folder / "logs"
+        (logs / "db.log").write_text("one\n")
+        alloy = self.enter(Alloy(self.folder, CONFIG.format(folder=self.folder, pattern="db.log", url=self.sink.url) + f"""
+            loki.source.file "second" {{
+              targets    = [{{"__path__" = "{logs}/db-2.log"}}]
+              forward_to = []
+            }}
+            otelcol.receiver.filelog "third" {{
+              include = ["{logs}/db-3*.log"]
+              output {{ }}
+            }}""", ["--stability.level=public-preview"]))
+        eventually(lambda: "one" in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        (logs / "db.log").unlink()
+        for name in ("db-2.log.gz", "db-3.log.gz"):
+            (logs / name).write_bytes(gzip.compress(f"a line of {name}\n".encode()))
+        (logs / "db.log").write_text("two\n")
+        alloy.start()
+        eventually(lambda: "two" in self.sink.lines)
+        self.assertEqual(set(self.sink.lines), {"one", "two"})
 
     def test_a_storm_of_rotations_loses_and_repeats_nothing(self):
         writers = self.writers(6)

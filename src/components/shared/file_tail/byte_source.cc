@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <bzlib.h>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
+#include <optional>
 #include <unistd.h>
 #include <vector>
 
@@ -101,21 +103,42 @@ class Bzip2Inflater final : public Inflater {
   bz_stream stream_ = {};
 };
 
+constexpr int64_t tar_block_size = 512;
+
+struct TarMember {
+  int64_t size = 0;      // This includes the header and the padding.
+  bool is_file = false;  // The others hold long names and attributes.
+};
+
+// Reads a header of POSIX's format ustar, or of GNU's variant.
+std::optional<TarMember> read_tar_header(std::string_view block) {
+  using namespace std::string_view_literals;
+  const std::string_view magic = block.substr(257, 8);
+  if (!magic.starts_with("ustar\0"sv) && magic != "ustar  \0"sv) return std::nullopt;
+  const std::string_view digits = block.substr(124, 12);
+  int64_t size = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), size, 8);
+  if (size < 0) return std::nullopt;
+  return TarMember{.size = (size + 2 * tar_block_size - 1) / tar_block_size * tar_block_size,
+                   .is_file = !"xgLK"sv.contains(block[156])};
+}
+
 // Decompresses on the way; keeps the last stretch, so that it can be read again.
 class CompressedSource final : public ByteSource {
  public:
-  CompressedSource(int descriptor, Compression compression)
-      : file_(descriptor), compression_(compression) {}
+  CompressedSource(int descriptor, Compression compression, TarHeaders headers)
+      : file_(descriptor), compression_(compression), headers_(headers) {}
 
   Result<size_t> read(int64_t position, std::span<char> into) override {
     if (inflater_ == nullptr || position < window_begin_) restart();
-    while (position + static_cast<int64_t>(into.size()) > window_end() && !is_at_end_) {
+    while (position + static_cast<int64_t>(into.size()) > ready_end() && !is_at_end_) {
       // Data before the requested position is no longer needed.
       const auto used = static_cast<size_t>(
-          std::clamp<int64_t>(position - window_begin_, 0, static_cast<int64_t>(window_.size())));
+          std::clamp<int64_t>(position - window_begin_, 0, ready_end() - window_begin_));
       window_.erase(0, used);
       window_begin_ += static_cast<int64_t>(used);
       TRY(inflate_more());
+      zero_tar_headers();
     }
     if (position >= window_end()) return size_t{0};
     const std::string_view found =
@@ -129,8 +152,28 @@ class CompressedSource final : public ByteSource {
   static constexpr size_t step = size_t{64} << 10;
 
   int64_t window_end() const { return window_begin_ + static_cast<int64_t>(window_.size()); }
+  // What may be the beginning of a header has to wait for the rest.
+  int64_t ready_end() const { return std::min(window_end(), next_header_.value_or(window_end())); }
+
+  void zero_tar_headers() {
+    const auto offset = [&](int64_t at) {
+      return std::clamp(at, window_begin_, window_end()) - window_begin_;
+    };
+    while (next_header_) {
+      std::fill(window_.begin() + offset(zeros_.first), window_.begin() + offset(zeros_.second),
+                '\0');
+      const int64_t at = *next_header_;
+      if (at + tar_block_size > window_end()) return;
+      const auto member = read_tar_header({window_.data() + offset(at), size_t{tar_block_size}});
+      if (!member) return next_header_.reset();
+      next_header_ = at + member->size;
+      zeros_ = {at, at + (member->is_file ? tar_block_size : member->size)};
+    }
+  }
 
   void restart() {
+    if (headers_ == TarHeaders::zeroed) next_header_ = 0;
+    zeros_ = {};
     if (compression_ == Compression::bz2)
       inflater_ = std::make_unique<Bzip2Inflater>();
     else
@@ -173,6 +216,9 @@ class CompressedSource final : public ByteSource {
 
   PlainSource file_;
   const Compression compression_;
+  const TarHeaders headers_;
+  std::optional<int64_t> next_header_;  // It is empty once the data has turned out to be no tar.
+  std::pair<int64_t, int64_t> zeros_;   // The last header begins and ends here.
   std::unique_ptr<Inflater> inflater_;
   std::string window_;  // Decompressed, from `window_begin_` on.
   int64_t window_begin_ = 0;
@@ -186,9 +232,10 @@ class CompressedSource final : public ByteSource {
 
 }  // namespace
 
-std::unique_ptr<ByteSource> ByteSource::create(int descriptor, Compression compression) {
+std::unique_ptr<ByteSource> ByteSource::create(int descriptor, Compression compression,
+                                               TarHeaders headers) {
   if (compression == Compression::none) return std::make_unique<PlainSource>(descriptor);
-  return std::make_unique<CompressedSource>(descriptor, compression);
+  return std::make_unique<CompressedSource>(descriptor, compression, headers);
 }
 
 }  // namespace alloy::file_tail

@@ -13,6 +13,9 @@ namespace alloy::file_tail {
 
 enum class Compression : unsigned char { none, gz, z, bz2 };
 
+// Says what becomes of tar's headers in compressed data. Zeros are no text, and move no position.
+enum class TarHeaders : unsigned char { kept, zeroed };
+
 class ByteSource {
  public:
   virtual ~ByteSource() = default;
@@ -21,7 +24,8 @@ class ByteSource {
   // positions increase or repeat the last one. Blocks.
   virtual Result<size_t> read(int64_t position, std::span<char> into) = 0;
 
-  static std::unique_ptr<ByteSource> create(int descriptor, Compression compression);
+  static std::unique_ptr<ByteSource> create(int descriptor, Compression compression,
+                                            TarHeaders headers = TarHeaders::kept);
 };
 
 }  // namespace alloy::file_tail

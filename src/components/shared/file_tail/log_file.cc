@@ -68,7 +68,8 @@ Result<> LogFile::open(Descriptor file, const ReadSettings& settings) {
 }
 
 ByteSource& LogFile::source() {
-  if (source_ == nullptr) source_ = ByteSource::create(file_.get(), compression_);
+  const TarHeaders headers = piece_bytes_ > 0 ? TarHeaders::kept : TarHeaders::zeroed;
+  if (source_ == nullptr) source_ = ByteSource::create(file_.get(), compression_, headers);
   return *source_;
 }
 

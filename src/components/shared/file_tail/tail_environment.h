@@ -8,6 +8,7 @@
 
 #include "components/shared/file_tail/log_file.h"
 #include "components/shared/file_tail/open_files.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/positions.h"
 #include "text/patterns/glob.h"
 
@@ -51,6 +52,7 @@ struct TailEnvironment {
   std::function<bool()> is_stopped = [] { return false; };
   // For compressed targets, this belongs to the plain targets that may have read their content.
   const TailEnvironment* plain = nullptr;
+  const FileTable* table = nullptr;
 };
 
 }  // namespace alloy::file_tail

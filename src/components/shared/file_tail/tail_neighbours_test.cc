@@ -175,4 +175,80 @@ TEST_CASE("a target that has left goes on where it was when it comes back") {
   }
 }
 
+TEST_CASE("a rotation sends nothing that the table of files knows as another log") {
+  enum class Known : unsigned char { by_path, by_content, in_same_component };
+  for (const Known known : {Known::by_path, Known::by_content, Known::in_same_component}) {
+    for (const std::string name : {"a-2.log", "a-2026-12-27.log"}) {
+      for (const char* change : {"gzip", "chmod 600"}) {
+        CAPTURE(fmt::format("{} {} {}", static_cast<int>(known), change, name));
+        const TestFolder folder;
+        const TestFolder elsewhere;
+        const std::string neighbour = folder.path + "/" + name;
+        folder.write("one\n");
+        FileTable table;
+        Run run(folder);
+        Run other(elsewhere);
+        run.environment.table = &table;
+        run.read();
+        Run& reader = known == Known::in_same_component ? run : other;
+        const auto section =
+            table.add({reader.environment.read.marks, [&](const std::string& path) {
+                         return known == Known::by_path && path == neighbour;
+                       }});
+        folder.let_time_pass();
+        append_to(neighbour, "foreign\n");
+        if (known != Known::by_path)
+          reader.read_with(*reader.make_tail(PositionKey{neighbour, "{b}"}));
+        run.collector->lines.clear();
+        folder.let_time_pass();
+        REQUIRE(std::system(fmt::format("{} {}", change, neighbour).c_str()) == 0);
+        std::filesystem::remove(folder.log);
+        folder.write("two\n");
+        CHECK(run.read() == "two ");
+      }
+    }
+  }
+}
+
+TEST_CASE("a log keeps its past although another component asks for it too") {
+  for (const std::string name : {"a.log.N", "a-N.log"}) {
+    CAPTURE(name);
+    const TestFolder folder;
+    const TestFolder elsewhere;
+    folder.write("one\n");
+    FileTable table;
+    Run run(folder);
+    run.environment.table = &table;
+    run.read();
+    const auto section =
+        table.add({*ReadMarks::open(elsewhere.path + "/read_marks"), [&](const std::string& path) {
+                     return name == "a-N.log" || path != folder.log;
+                   }});
+    for (const std::string number : {"1", "2"}) {
+      folder.let_time_pass();
+      std::filesystem::rename(
+          folder.log, folder.path + "/" + std::string(name).replace(name.find('N'), 1, number));
+      folder.write(number + "\n");
+    }
+    CHECK(run.read() == "one 1 2 ");
+  }
+}
+
+TEST_CASE("a compressed tar gives the lines of its files, and nothing of its headers") {
+  for (const char* format : {"gnu", "pax"}) {
+    const TestFolder folder;
+    const std::string long_name(150, 'n');
+    const std::string wide(200 * 512 - 2, 'w');
+    append_to(folder.path + "/b", many("b") + "unended");
+    append_to(folder.path + "/c", wide + "\n");
+    append_to(folder.path + "/" + long_name, "last");
+    Run run(folder);
+    REQUIRE(std::system(fmt::format("cd {} && tar --format={} -czf a.log b c {}", folder.path,
+                                    format, long_name)
+                            .c_str()) == 0);
+    restart_with(run, folder, {.read = {.encoding = "", .compression = Compression::gz}});
+    CHECK(brief(run.read()) == "[b] unended " + wide + " last ");
+  }
+}
+
 }  // namespace alloy::file_tail

@@ -41,6 +41,17 @@ bool is_older_than(const std::string& path, Duration age) {
 
 }  // namespace
 
+bool FileSearch::asks_for(const std::string& path) const {
+  const auto matches = [&](std::string_view text) {
+    const auto pattern = Glob::parse(text);
+    return pattern && pattern->matches(path);
+  };
+  return std::ranges::any_of(targets, [&](const Target& target) {
+    if (!has_patterns) return target.get(path_label) == path;
+    return matches(target.get(path_label)) && !matches(target.get(exclude_label));
+  });
+}
+
 TailedTargets::TailedTargets(TargetsOptions options)
     : options_(std::move(options)),
       mounts_(std::move(options_.mounts)),
@@ -72,7 +83,13 @@ TailEnvironment TailedTargets::make_environment() {
           .find_target = [this](const PositionKey& key) { return find_target(key); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
-          .plain = options_.plain != nullptr ? &options_.plain->environment_ : nullptr};
+          .plain = options_.plain != nullptr ? &options_.plain->environment_ : nullptr,
+          .table = options_.table};
+}
+
+void TailedTargets::announce(std::function<bool(const std::string& path)> asks_for) {
+  if (options_.table != nullptr)
+    section_ = options_.table->add({options_.marks, std::move(asks_for)});
 }
 
 // One without a file under its path still knows what its copies have.

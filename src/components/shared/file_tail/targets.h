@@ -23,6 +23,9 @@ struct FileSearch {
   bool has_patterns = false;  // Tells whether these are patterns, optionally with __path_exclude__.
   Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
   TailSettings settings;
+
+  // Tells whether a target names the path.
+  bool asks_for(const std::string& path) const;
 };
 
 // The state of a target.
@@ -51,12 +54,16 @@ struct TargetsOptions {
   MountWatch::System mounts = MountWatch::real_system();
   // Compressed targets leave out what these have read before it was compressed.
   const TailedTargets* plain = nullptr;
+  FileTable* table = nullptr;  // It is null where the component runs without a program.
 };
 
 class TailedTargets {
  public:
   explicit TailedTargets(TargetsOptions options);
 
+  // Enters the wanted paths into the program's table. A component calls it in update(), so that
+  // the others know of them before any file is read.
+  void announce(std::function<bool(const std::string& path)> asks_for);
   // Begins, goes on with and ends targets. Not twice at the same time. Blocks. False if a target
   // has to wait until its predecessor is gone or its mount answers: ask again soon. Patterns find
   // what is on other mounts, and the rest when they are searched again.
@@ -114,6 +121,7 @@ class TailedTargets {
   bool awaits_mount_ = false;             // Some targets are on a mount that doesn't answer.
   std::set<std::string> reported_;  // Patterns that can't be understood; only for reconcile().
   SearchedFolders searched_;
+  std::shared_ptr<const FileTable::Section> section_;  // Only announce() uses it.
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
 

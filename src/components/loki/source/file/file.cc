@@ -88,6 +88,7 @@ Task<Result<>> SourceFile::update(Arguments arguments) {
   if (given_ == nullptr) report_healthy("");
   fanout_.set_receivers(arguments.forward_to);
   auto search = arguments.search();
+  targets_->announce([search](const std::string& path) { return search.asks_for(path); });
   given_ = std::make_shared<const Given>(std::move(arguments), std::move(search));
   report_health();
   pause_.request_stop();
@@ -140,7 +141,8 @@ Task<Result<>> SourceFile::start(std::string legacy_positions) {
                                 .events = events_.get(),
                                 .data_folder = options().data_path,
                                 .marks = std::move(kept.marks),
-                                .positions = std::move(kept.positions)});
+                                .positions = std::move(kept.positions),
+                                .table = options().services.find<file_tail::FileTable>()});
   options().metrics.collector(
       [targets = targets_.get()](MetricFamilies& families) { collect(*targets, families); });
   co_return Result<>();

@@ -9,8 +9,6 @@
 
 #include <fmt/format.h>
 
-#include "components/shared/file_tail/rotation/file_identity.h"
-
 namespace alloy::otelcol::receiver_filelog {
 namespace {
 
@@ -45,6 +43,18 @@ std::string read_beginning(const std::string& path, size_t size) {
   const ssize_t got = ::pread(file->get(), text.data(), size, 0);
   text.resize(got > 0 ? static_cast<size_t>(got) : 0);
   return text;
+}
+
+// Tells whether one of the other files has the same bytes where this one ends.
+bool ends_within_any(const std::string& path, const std::vector<std::string>& others) {
+  const auto file = file_tail::open_file(path);
+  const auto info = inspect(path);
+  if (!file || !info) return false;
+  const auto end = file_tail::Print::of_file(file->get(), info->size);
+  return std::ranges::any_of(others, [&](const std::string& name) {
+    const auto other = file_tail::open_file(name);
+    return other && file_tail::Print::of_file(other->get(), info->size) == end;
+  });
 }
 
 }  // namespace
@@ -108,7 +118,13 @@ Result<FileSearch::Sorting> FileSearch::read_sorting(
 }
 
 bool FileSearch::includes(const std::string& path) const {
-  return std::ranges::any_of(included_, [&](const Glob& glob) { return glob.matches(path); });
+  const auto matches = [&](const Glob& glob) { return glob.matches(path); };
+  return std::ranges::any_of(included_, matches) && std::ranges::none_of(excluded_, matches);
+}
+
+bool FileSearch::is_too_old(const FileInfo& file) const {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return age_max_ > 0s && Duration(file.modified_ns) < now - age_max_;
 }
 
 bool FileSearch::is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const {
@@ -140,13 +156,12 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
     return std::ranges::binary_search(followed, path);
   };
   std::vector<std::string> paths;
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
   for (const std::string& path : found) {
     if (!is_wanted(path, unless_excluded)) continue;
     // Files that are already being read stay.
     if (!is_followed(path)) {
       const auto info = inspect(path);
-      if (age_max_ > 0s && info && Duration(info->modified_ns) < now - age_max_) continue;
+      if (info && is_too_old(*info)) continue;
       if (respects_locks_ && is_locked(path)) continue;
     }
     paths.push_back(path);
@@ -211,21 +226,28 @@ void FileSearch::pick_first(std::vector<std::string>& paths) const {
   std::ranges::sort(paths);
 }
 
-// Files that begin alike as far as fingerprints go are one, as in Grafana Alloy: copies that
-// rotation makes are not to be read again. An empty one may still become anything.
+// A copy of another file is not read again. Logs with a long banner begin alike too, so the end has
+// to agree as well. An empty file may still become anything.
 void FileSearch::remove_doubles(std::vector<std::string>& paths,
                                 const std::vector<std::string>& followed) const {
   if (fingerprint_bytes_ == 0) return;
   const bool has_new = std::ranges::any_of(
       paths, [&](const std::string& path) { return !std::ranges::binary_search(followed, path); });
   if (!has_new) return;
-  std::set<std::string> beginnings;
+  // Whoever asks for less than the Collector's default wants these bytes alone to decide.
+  constexpr size_t usual_fingerprint_bytes = 1000;
+  const bool beginning_decides = fingerprint_bytes_ < usual_fingerprint_bytes;
+  std::map<std::string, std::vector<std::string>> by_beginning;
   for (const bool is_followed : {true, false}) {
     std::erase_if(paths, [&](const std::string& path) {
       if (std::ranges::binary_search(followed, path) != is_followed) return false;
       std::string beginning = read_beginning(path, fingerprint_bytes_);
       if (beginning.empty()) return false;
-      return !beginnings.insert(std::move(beginning)).second && !is_followed;
+      std::vector<std::string>& alike = by_beginning[std::move(beginning)];
+      if (!is_followed && !alike.empty() && (beginning_decides || ends_within_any(path, alike)))
+        return true;
+      alike.push_back(path);
+      return false;
     });
   }
 }

@@ -8,6 +8,7 @@
 #include "base/time/time_layout.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/rotation/file_identity.h"
 #include "ottl/text/time_format.h"
 #include "text/patterns/glob.h"
 #include "text/patterns/search_expression.h"
@@ -24,8 +25,9 @@ class FileSearch {
                                         const file_tail::HangingMounts& hanging,
                                         const UnreadableHandler& on_unreadable = {}) const;
   const std::vector<Glob>& excluded() const { return excluded_; }
-  // Tells whether a pattern of `include` matches the path.
+  // Tells whether a pattern of `include` matches the path, and none of `exclude`.
   bool includes(const std::string& path) const;
+  bool is_too_old(const FileInfo& file) const;
 
  private:
   struct Sorting {

@@ -82,6 +82,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (!events_) CO_TRY(co_await start(arguments.storage));
     forwarder_->set_output(arguments.output);
     arguments.encoding = std::move(encoding);
+    plain_.targets->announce([search](const std::string& path) { return search.includes(path); });
     given_ = std::make_shared<const Given>(std::move(arguments), std::move(search), piece_bytes);
     pause_.request_stop();
     co_return Result<>();
@@ -147,7 +148,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
         .data_folder = folder,
         .marks = std::move(kept.marks),
         .positions = std::move(kept.positions),
-        .plain = &following == &compressed_ ? plain_.targets.get() : nullptr});
+        .plain = &following == &compressed_ ? plain_.targets.get() : nullptr,
+        .table = options().services.find<file_tail::FileTable>()});
     co_return Result<>();
   }
 
@@ -185,6 +187,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     std::ranges::set_difference(followed, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
+    leave_out_quiet(given, hanging, *found);
     std::vector<std::string> plain;
     std::vector<std::string> compressed;
     for (std::string& path : *found) {
@@ -202,6 +205,25 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (given.arguments.delete_after_read || given.arguments.file_cache_advise)
       for (Following* following : {&plain_, &compressed_})
         tidy_up(given.arguments, hanging, *following);
+  }
+
+  // Old files are closed once they have been read. Their marks stay.
+  void leave_out_quiet(const Given& given, const file_tail::HangingMounts& hanging,
+                       std::vector<std::string>& paths) const {
+    const Arguments& arguments = given.arguments;
+    // Only followed files are deleted, and only they keep their count of records.
+    if (arguments.exclude_older_than == 0s || arguments.delete_after_read ||
+        arguments.include_file_record_number)
+      return;
+    for (const Following* following : {&plain_, &compressed_}) {
+      for (const file_tail::TailState& state : following->targets->states()) {
+        if (hanging.concern(state.key.path)) continue;
+        const auto info = inspect(state.key.path);
+        if (info && given.search.is_too_old(*info) &&
+            state.durable == file_tail::Tail::Durable{info->inode, info->size})
+          std::erase(paths, state.key.path);
+      }
+    }
   }
 
   std::vector<std::string> followed_paths() const {

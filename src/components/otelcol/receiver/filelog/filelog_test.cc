@@ -71,6 +71,45 @@ TEST_CASE("files on a mount that hangs stay followed, and hold up no search") {
   CHECK(search->find(followed, {}).value().size() == 4);
 }
 
+TEST_CASE("logs with the same long banner are two files, and a copy is none") {
+  const otelcol::TestDirectory folder;
+  const std::string banner = std::string(2000, '*') + "\n";
+  folder.write("a.log", banner + "one\nmore\n");
+  folder.write("b.log", banner + "two\n");
+  folder.write("copy.log", banner + "one\n");
+  otelcol::receiver_filelog::Arguments arguments;
+  arguments.include = {folder.path + "/*.log"};
+  CHECK(otelcol::receiver_filelog::FileSearch::create(arguments)->find({}, {}).value() ==
+        std::vector{folder.path + "/a.log", folder.path + "/b.log"});
+}
+
+TEST_CASE(
+    "otelcol.receiver.filelog closes a file that has become old, and reads on when it grows") {
+  const otelcol::TestDirectory folder;
+  folder.write("a.log", "first\n");
+  otelcol::TestReceiver receiver(otelcol_receiver_filelog, fmt::format(R"(
+      include            = ["{}/*.log"]
+      start_at           = "beginning"
+      exclude_older_than = "1h"
+      output {{ logs = [test] }})",
+                                                                       folder.path));
+  std::string logs;
+  const auto wait_for = [&](std::string_view text, double open_files) {
+    return receiver.harness.wait_until([&] {
+      receiver.harness.clock().advance(200ms);
+      for (const std::string& batch : receiver.consumer->take()) logs += batch;
+      return logs.contains(text) &&
+             receiver.harness.metric("otelcol_fileconsumer_open_files") == open_files;
+    });
+  };
+  REQUIRE(wait_for("first", 1));
+  std::filesystem::last_write_time(folder.path + "/a.log", std::chrono::file_clock::now() - 2h);
+  REQUIRE(wait_for("first", 0));
+  folder.write("a.log", "second\n");
+  REQUIRE(wait_for("second", 1));
+  CHECK(logs.find("first") == logs.rfind("first"));
+}
+
 TEST_CASE("only the first lines of a file are its header") {
   const otelcol::TestDirectory folder;
   folder.write("a.log", "#level=high\none\n#two=2\nthree\n");
@@ -164,7 +203,6 @@ TEST_CASE("otelcol.receiver.filelog deletes files once all of them has been take
 
 TEST_CASE("a reload while nobody takes records loses none that waited for their end") {
   const otelcol::TestDirectory folder;
-  folder.write("a.log", "# first\nmore\n# second\nand more\n");
   const std::string arguments = fmt::format(R"(
       include            = ["{}/*"]
       start_at           = "beginning"
@@ -174,6 +212,7 @@ TEST_CASE("a reload while nobody takes records loses none that waited for their 
                                             folder.path);
   otelcol::TestReceiver receiver(otelcol_receiver_filelog, arguments);
   receiver.consumer->set_full(true);
+  folder.write("a.log", "# first\nmore\n# second\nand more\n");
   REQUIRE(receiver.harness.wait_until([&] {
     receiver.harness.clock().advance(200ms);
     return receiver.harness.metric("otelcol_receiver_refused_log_records_total") > 0;

@@ -107,7 +107,7 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
       };
       if (std::ranges::any_of(found, is_it)) continue;
       file.info.modified_ns = latest_change(file.info);
-      const Compression compression = split_ending(file.path).second;
+      const Compression compression = compression_by_name(file.path);
       found.push_back({std::move(file), compression});
     }
   }
@@ -140,6 +140,8 @@ RotationContext find_context(Directories& directories, const std::string& path) 
 std::string_view name_before_compression(std::string_view path) {
   return split_ending(name_in(path)).first;
 }
+
+Compression compression_by_name(std::string_view path) { return split_ending(path).second; }
 
 bool is_archive(int descriptor) {
   using namespace std::string_view_literals;

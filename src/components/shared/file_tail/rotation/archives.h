@@ -27,6 +27,7 @@ RotationContext find_context(Directories& directories, const std::string& path);
 
 // Returns the name of the file without an ending such as .gz.
 std::string_view name_before_compression(std::string_view path);
+Compression compression_by_name(std::string_view path);
 
 // Tells whether a file begins like one in a common compression format.
 bool is_archive(int descriptor);

@@ -96,9 +96,28 @@ bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
 
 bool DiskFolder::is_excluded(const FoundFile& found) {
   // A pattern that matches the log itself belongs to another target.
-  return std::ranges::any_of(turn_.settings->excluded, [&](const Glob& pattern) {
+  const auto excludes = [&](const Glob& pattern) {
     return pattern.matches(found.path) && !pattern.matches(turn_.key.path);
-  });
+  };
+  return std::ranges::any_of(turn_.settings->excluded, excludes) || is_of_other_log(found);
+}
+
+bool DiskFolder::is_of_other_log(const FoundFile& found) {
+  const FileTable* table = turn_.environment.table;
+  if (table == nullptr) return false;
+  // app.log.1 stays the past of app.log, even if another component collects the rotated files.
+  const std::string_view name = name_before_compression(found.path);
+  const auto is_past_of = [&](const std::string& own) {
+    return name.starts_with(own) && is_clearly_rotated_name(own, name);
+  };
+  if (std::ranges::any_of(own_names(), is_past_of) &&
+      (found.info.changed_ns > found.info.modified_ns || !is_being_written(found)))
+    return false;
+  const std::optional<ReadMark> last = turn_.state.current();
+  if (!table->is_of_other_log(found, {turn_.marks(), paths_, last ? last->inode() : Inode()}))
+    return false;
+  report_neighbour(found);
+  return true;
 }
 
 bool DiskFolder::is_being_written(const FoundFile& found) {

@@ -46,6 +46,7 @@ class DiskFolder final : public Folder {
 
  private:
   RotationContext around() const { return {turn_.environment.directories, paths_}; }
+  bool is_of_other_log(const FoundFile& found);
 
   Turn& turn_;
   std::vector<std::string> paths_;  // As in RotationContext.

@@ -37,7 +37,7 @@ class Folder {
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
   // Tells whether the file is a target of its own, or another target reads it.
   virtual bool is_read_elsewhere(const FoundFile& found) = 0;
-  // Tells whether the configuration excludes the file.
+  // Tells whether the configuration excludes the file, or gives it to another log.
   virtual bool is_excluded(const FoundFile& found) = 0;
   // Tells whether a process is known to have the file open for writing.
   virtual bool is_being_written(const FoundFile& found) = 0;

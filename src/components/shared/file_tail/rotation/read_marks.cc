@@ -225,13 +225,13 @@ std::vector<ReadMark> ReadMarks::find_path(std::string_view path) {
   return found;
 }
 
-std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::string_view labels) {
+std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::optional<std::string_view> labels) {
   std::vector<ReadMark> found;
-  const uint64_t wanted = hash(labels);
+  const uint64_t wanted = hash(labels.value_or(""));
   const std::lock_guard lock(mutex_);
   const auto [begin, end] = by_inode_.equal_range(inode.number);
   for (auto at = begin; at != end; ++at)
-    if (at->second->labels == wanted) found.push_back(ReadMark(at->second));
+    if (!labels || at->second->labels == wanted) found.push_back(ReadMark(at->second));
   std::ranges::sort(found, {}, &ReadMark::sequence);
   return found;
 }
@@ -256,7 +256,7 @@ int64_t ReadMarks::new_since_ns() {
 }
 
 bool ReadMarks::has_path(ReadMark mark, std::string_view path) const {
-  return mark.record_->path == hash(path);
+  return ReadMark::load(mark.record_->path) == hash(path);
 }
 
 }  // namespace alloy::file_tail

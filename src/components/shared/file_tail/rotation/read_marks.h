@@ -58,6 +58,10 @@ class ReadMark {
   // Tells whether the file is only known by its content. Nothing of it has been delivered.
   bool is_only_known() const { return is_finished() && offset() == 0; }
 
+  bool has_path_of(ReadMark other) const {
+    return load(record_->path) == load(other.record_->path);
+  }
+
   friend bool operator==(const ReadMark&, const ReadMark&) = default;
 
   void set_head(Head head) { store(record_->head, head.bits()); }
@@ -164,8 +168,8 @@ class ReadMarks {
   std::vector<ReadMark> find(const PositionKey& key);
   // Returns the marks of a path with any labels.
   std::vector<ReadMark> find_path(std::string_view path);
-  // Returns the marks of a file with these labels under any path.
-  std::vector<ReadMark> find_inode(Inode inode, std::string_view labels);
+  // Returns the marks of a file under any path, with these labels or with any.
+  std::vector<ReadMark> find_inode(Inode inode, std::optional<std::string_view> labels = {});
   bool has_path(ReadMark mark, std::string_view path) const;
   // Returns the marks of all files that begin like this text, older ones first.
   std::vector<ReadMark> find_beginning(std::string_view beginning);

@@ -1,0 +1,69 @@
+#include "components/shared/file_tail/rotation/file_table.h"
+
+#include <algorithm>
+#include <unistd.h>
+
+#include "components/shared/file_tail/rotation/archives.h"
+
+namespace alloy::file_tail {
+namespace {
+
+std::string path_before_compression(const std::string& path) {
+  return path.substr(0, path.rfind('/') + 1) += name_before_compression(path);
+}
+
+// Returns the marks of the file or, for an archive, those of the file that it was made of.
+std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
+  const Compression compression = compression_by_name(file.path);
+  if (compression == Compression::none) {
+    std::vector<ReadMark> found = marks.find_inode(file.info.inode);
+    std::erase_if(found, [&](ReadMark mark) { return !is_same_file(file, mark.identity()); });
+    return found;
+  }
+  ArchiveReader archive({{file.path, Descriptor(::dup(file.file.get())), file.info}, compression});
+  std::vector<ReadMark> found = marks.find_beginning(archive.beginning());
+  std::erase_if(found, [&](ReadMark mark) {
+    // Logs may begin alike, so a part of the content only counts together with the name.
+    return !archive.has_content_of(mark.identity()) ||
+           (archive.has_more_than(mark.print().end()) &&
+            !marks.has_path(mark, path_before_compression(file.path)));
+  });
+  return found;
+}
+
+}  // namespace
+
+std::shared_ptr<const FileTable::Section> FileTable::add(Section section) {
+  auto added = std::make_shared<const Section>(std::move(section));
+  const MutexLock lock(mutex_);
+  std::erase_if(sections_, [](const auto& other) { return other.expired(); });
+  sections_.push_back(added);
+  return added;
+}
+
+std::vector<std::shared_ptr<const FileTable::Section>> FileTable::sections() const {
+  std::vector<std::shared_ptr<const Section>> alive;
+  const MutexLock lock(mutex_);
+  for (const auto& section : sections_)
+    if (auto held = section.lock()) alive.push_back(std::move(held));
+  return alive;
+}
+
+bool FileTable::is_of_other_log(const FoundFile& file, const Log& log) const {
+  return std::ranges::any_of(sections(), [&](const auto& section) {
+    ReadMarks& marks = *section->marks;
+    if (&marks != &log.marks) {
+      // A component that reads this log too may well read its rotated files.
+      if (std::ranges::any_of(log.paths, std::cref(section->asks_for))) return false;
+      if (section->asks_for(path_before_compression(file.path))) return true;
+    }
+    // A path that has had the log's last file is a link to it, or one of its rotated names.
+    const std::vector<ReadMark> own = marks.find_inode(log.last);
+    return std::ranges::any_of(marks_of(file, marks), [&](ReadMark mark) {
+      return !mark.is_only_known() && !marks.has_path(mark, log.paths.front()) &&
+             std::ranges::none_of(own, [&](ReadMark last) { return last.has_path_of(mark); });
+    });
+  });
+}
+
+}  // namespace alloy::file_tail
