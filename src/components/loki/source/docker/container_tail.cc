@@ -29,6 +29,31 @@ int64_t to_integer(std::string_view text) {
 
 std::string seconds_text(int64_t timestamp_ns) { return std::to_string(timestamp_ns / second_ns); }
 
+// Removes what an earlier connection has delivered. Returns false if that is all of the line.
+bool remove_known(LogLine& line, OutputPlace& known) {
+  if (line.timestamp_ns != known.timestamp_ns) return line.timestamp_ns > known.timestamp_ns;
+  if (known.count > 0) {
+    if (!line.is_open) --known.count;
+    return false;
+  }
+  const size_t size = std::min(known.open_bytes, line.text.size());
+  line.text.erase(0, size);
+  known.open_bytes = line.is_open ? known.open_bytes - size : 0;
+  return true;
+}
+
+void move_behind(const LogLine& line, OutputPlace& place) {
+  if (line.timestamp_ns < place.timestamp_ns) return;
+  if (line.timestamp_ns > place.timestamp_ns) place = {.timestamp_ns = line.timestamp_ns};
+  if (!line.is_open) ++place.count;
+  place.open_bytes = line.is_open ? place.open_bytes + line.text.size() : 0;
+}
+
+Task<> stop_at(Clock* clock, SteadyTime deadline, StopSource source) {
+  co_await clock->sleep(deadline - clock->steady(), source.get_token());
+  source.request_stop();
+}
+
 }  // namespace
 
 Result<std::shared_ptr<Places>> Places::open(const std::string& folder,
@@ -48,8 +73,9 @@ Place Places::get(const std::string& container_id) const {
 }
 
 Place Places::get(const PositionKey& key, const std::string& seconds) const {
-  // It is a time and a count for each of: where to go on, stdout and stderr. Earlier releases wrote
-  // only the first pair. It is ignored if another program has changed the other file.
+  // It is a time and a count for each of: where to go on, stdout and stderr. The open bytes of both
+  // follow. Earlier releases wrote only the first pair. It is ignored if another program has
+  // changed the other file.
   const std::string exact = exact_->get(key).value_or("");
   const std::vector<std::string_view> words = split(exact, ' ');
   const auto pair_at = [&](size_t index) {
@@ -57,8 +83,12 @@ Place Places::get(const PositionKey& key, const std::string& seconds) const {
     return OutputPlace{to_integer(words[index]),
                        static_cast<uint64_t>(to_integer(words[index + 1]))};
   };
-  if (words.size() >= 2 && seconds_text(pair_at(0).timestamp_ns) == seconds)
-    return {pair_at(0).timestamp_ns, {pair_at(2), pair_at(4)}};
+  if (words.size() >= 2 && seconds_text(pair_at(0).timestamp_ns) == seconds) {
+    Place place{pair_at(0).timestamp_ns, {pair_at(2), pair_at(4)}};
+    for (size_t i = 0; i < place.outputs.size() && 6 + i < words.size(); ++i)
+      place.outputs[i].open_bytes = static_cast<size_t>(to_integer(words[6 + i]));
+    return place;
+  }
   const OutputPlace both{.timestamp_ns = to_integer(seconds) * second_ns};
   return {both.timestamp_ns, {both, both}};
 }
@@ -69,8 +99,9 @@ void Places::put(const std::string& container_id, const std::string& labels, Pla
   uint64_t count = 0;
   for (const OutputPlace& output : place.outputs)
     count += output.timestamp_ns == place.since_ns ? output.count : 0;
-  exact_->put(key, fmt::format("{} {} {} {} {} {}", place.since_ns, count, out.timestamp_ns,
-                               out.count, error.timestamp_ns, error.count));
+  exact_->put(key, fmt::format("{} {} {} {} {} {} {} {}", place.since_ns, count, out.timestamp_ns,
+                               out.count, error.timestamp_ns, error.count, out.open_bytes,
+                               error.open_bytes));
   seconds_->put(key, seconds_text(place.since_ns));
 }
 
@@ -180,12 +211,19 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
 
 Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                                    StopToken stop) {
-  LogStream log(form);
-  LinesLeftOut noted;
+  LogStream log(form, environment_.memory);
   Place skipped = place_;
   std::string refusal;
   while (true) {
-    CO_TRY(const std::string bytes, co_await stream->read(stop));
+    auto next = co_await read_until(stream, log.deadline(), stop);
+    if (!next && next.error().kind() == ErrorKind::stopped && log.deadline() &&
+        !stop.stop_requested()) {
+      std::vector<LogLine> pieces;
+      log.flush(*log.deadline(), pieces);
+      CO_TRY(co_await hand_on(std::move(pieces), log.open_since(), &skipped, stop));
+      continue;
+    }
+    CO_TRY(const std::string bytes, std::move(next));
     if (stream->status() != 200) {
       refusal.append(bytes, 0, error_size_max - refusal.size());
       if (!bytes.empty()) continue;
@@ -193,25 +231,29 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
           docker_engine_error(stream->status(), stream->status_line(), refusal));
     }
     std::vector<LogLine> lines;
-    const Result<> fed = bytes.empty() ? Result<>() : log.feed(bytes, lines);
+    const Result<> fed = log.feed(bytes, lines, environment_.clock.steady());
     if (bytes.empty()) log.finish(lines);
     set_error("");
-    note_left_out({.without_timestamp = log.left_out().without_timestamp - noted.without_timestamp,
-                   .too_long = log.left_out().too_long - noted.too_long});
-    noted = log.left_out();
+    note_untimed(log.take_untimed());
     CO_TRY(co_await hand_on(std::move(lines), log.open_since(), &skipped, stop));
     CO_TRY(fed);
     if (bytes.empty()) co_return Result<>();
   }
 }
 
-// Tells whether an earlier connection has already delivered the line.
-bool ContainerTail::is_known(const LogLine& line, Place& skipped) const {
-  OutputPlace& known = skipped.of(line.output);
-  if (line.timestamp_ns < known.timestamp_ns) return true;
-  if (line.timestamp_ns > known.timestamp_ns || known.count == 0) return false;
-  --known.count;
-  return true;
+// It fails as at a stop when the deadline has come.
+Task<Result<std::string>> ContainerTail::read_until(std::shared_ptr<net::AnswerStream> stream,
+                                                    std::optional<SteadyTime> deadline,
+                                                    StopToken stop) {
+  if (!deadline) co_return co_await stream->read(std::move(stop));
+  StopSource waiting;
+  const std::stop_callback pass_on(stop, [&waiting] { waiting.request_stop(); });
+  TaskGroup timer(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
+  timer.spawn(stop_at(&environment_.clock, *deadline, waiting));
+  auto bytes = co_await stream->read(waiting.get_token());
+  waiting.request_stop();
+  co_await timer.join();
+  co_return bytes;
 }
 
 struct ContainerTail::Batch {
@@ -224,19 +266,26 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, std::optional<
   const auto batch = std::make_shared<Batch>();
   batch->lines = std::move(lines);
   Place reached = place_;
-  for (const LogLine& line : batch->lines) {
-    if (is_known(line, *skipped)) continue;
-    OutputPlace& output = reached.of(line.output);
-    if (line.timestamp_ns > output.timestamp_ns) output = {.timestamp_ns = line.timestamp_ns};
-    if (line.timestamp_ns == output.timestamp_ns) ++output.count;
+  for (LogLine& line : batch->lines) {
+    if (!remove_known(line, skipped->of(line.output))) continue;
+    move_behind(line, reached.of(line.output));
+    if (line.text.empty()) continue;
+    if (line.is_open) {
+      environment_.metrics
+          .counter("loki_source_docker_split_lines_total",
+                   "Number of pieces that were passed on before their line had ended.")
+          .add();
+    }
     batch->entries.push_back(
         {.labels = line.output == Output::standard ? standard_output_.get() : standard_error_.get(),
          .timestamp_ns = line.timestamp_ns,
          .line = line.text});
   }
-  if (batch->entries.empty()) co_return Result<>();
-  CO_TRY(co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch, Duration::max(),
-                                     stop));
+  if (batch->entries.empty() && reached.outputs == place_.outputs) co_return Result<>();
+  if (!batch->entries.empty()) {
+    CO_TRY(co_await Forwarder::deliver(environment_.forwarder, batch->entries, batch,
+                                       Duration::max(), stop));
+  }
   environment_.entries.add(static_cast<double>(batch->entries.size()));
   const int64_t latest_ns = reached.latest().timestamp_ns;
   reached.since_ns = std::min(latest_ns, open_since.value_or(latest_ns));
@@ -245,14 +294,10 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, std::optional<
   co_return Result<>();
 }
 
-void ContainerTail::note_left_out(const LinesLeftOut& left_out) {
-  if (left_out.without_timestamp > 0)
-    logger_.error("could not extract timestamp, skipping lines",
-                  {{"count", std::to_string(left_out.without_timestamp)}});
-  if (left_out.too_long > 0)
-    logger_.error("lines too big, skipping", {{"count", std::to_string(left_out.too_long)}});
-  environment_.parsing_errors.add(
-      static_cast<double>(left_out.without_timestamp + left_out.too_long));
+void ContainerTail::note_untimed(uint64_t lines) {
+  if (lines == 0) return;
+  logger_.error("could not extract timestamp, skipping lines", {{"count", std::to_string(lines)}});
+  environment_.parsing_errors.add(static_cast<double>(lines));
 }
 
 ContainerTail::Status ContainerTail::status() const {

@@ -23,6 +23,7 @@ namespace alloy::loki::source_docker {
 struct OutputPlace {
   int64_t timestamp_ns = 0;
   uint64_t count = 0;
+  size_t open_bytes = 0;  // So much of a further line with that time has gone on in pieces.
   friend auto operator<=>(const OutputPlace&, const OutputPlace&) = default;
 };
 
@@ -72,6 +73,8 @@ struct Environment {
   std::shared_ptr<Places> places;
   Counter& entries;
   Counter& parsing_errors;
+  MetricRegistry& metrics;
+  MemoryBudget* memory;  // It is null where there is no budget.
 };
 
 class ContainerTail {
@@ -101,10 +104,11 @@ class ContainerTail {
                       StopToken stop);
   Task<Result<>> hand_on(std::vector<LogLine> lines, std::optional<int64_t> open_since,
                          Place* skipped, StopToken stop);
-  bool is_known(const LogLine& line, Place& skipped) const;
+  Task<Result<std::string>> read_until(std::shared_ptr<net::AnswerStream> stream,
+                                       std::optional<SteadyTime> deadline, StopToken stop);
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;
   std::string logs_path() const;
-  void note_left_out(const LinesLeftOut& left_out);
+  void note_untimed(uint64_t lines);
   void set_running(bool is_running);
   void set_error(std::string error);
 

@@ -239,7 +239,9 @@ void Docker::begin(const std::string& id, const LabelSet& labels) {
                   .forwarder = forwarder_,
                   .places = places_,
                   .entries = entries_,
-                  .parsing_errors = parsing_errors_},
+                  .parsing_errors = parsing_errors_,
+                  .metrics = options().metrics,
+                  .memory = options().services.find<MemoryBudget>()},
       logger().with({{"component", "tailer"}, {"container", "docker/" + id}}), engine_, id, labels,
       arguments_->relabel_rules);
   followed->tasks.spawn(follow(followed.get()));

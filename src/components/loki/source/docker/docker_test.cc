@@ -40,6 +40,9 @@ class FakeEngine {
     const std::lock_guard lock(mutex_);
     logs_[id] = std::move(logs);
   }
+  // The next answer ends only when end_answer() is called.
+  void keep_open() { keeps_open_ = true; }
+  void end_answer() { may_end_.notify(); }
   void set_framed() { has_terminal_ = false; }
   // From now on the containers have ended, at this time.
   void set_finished(std::string when) {
@@ -79,12 +82,26 @@ class FakeEngine {
       if (request.path != fmt::format("/v1.44/containers/{}/logs", id)) continue;
       const size_t begin = request.query.find("since=") + 6;
       self->sinces_.push_back(request.query.substr(begin, request.query.find('&', begin) - begin));
-      co_return net::ServerResponse{.body = logs};
+      if (!self->keeps_open_.exchange(false)) co_return net::ServerResponse{.body = logs};
+      net::ServerResponse response;
+      response.stream = [self, text = logs](std::shared_ptr<net::BodyWriter> writer) {
+        return send_and_break(self, text, std::move(writer));
+      };
+      co_return response;
     }
     co_return net::ServerResponse{.status = 404, .body = R"({"message":"No such container"})"};
   }
 
+  static Task<Result<>> send_and_break(FakeEngine* self, std::string text,
+                                       std::shared_ptr<net::BodyWriter> writer) {
+    CO_TRY(co_await writer->write(text));
+    co_await self->may_end_.wait(self->stop_.get_token());
+    co_return fail("the connection breaks");
+  }
+
   Executor executor_{1};
+  Event may_end_;
+  std::atomic<bool> keeps_open_ = false;
   std::atomic<bool> has_terminal_ = true;
   mutable std::mutex mutex_;  // Guards the next four.
   std::map<std::string, std::string> logs_;
@@ -204,6 +221,22 @@ TEST_CASE_FIXTURE(Fixture, "a long line neither moves the position back nor is p
   const std::string out = R"({job="j", stream="stdout"} )";
   CHECK(collector->lines() ==
         Lines{out + "one", out + "two", out + "three", R"({job="j", stream="stderr"} #)" + bar});
+}
+
+TEST_CASE_FIXTURE(Fixture, "a line that stays open is passed on, and later only its rest") {
+  const std::string bar(16 << 10, '#');
+  engine.set_framed();
+  engine.keep_open();
+  engine.set_logs("a", frame_of(1, 1, bar));
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(1));
+  engine.set_logs("a", frame_of(1, 1, bar) + frame_of(1, 1, "rest\n"));
+  engine.end_answer();
+  REQUIRE(wait_for(2));
+  const std::string out = R"({job="j", stream="stdout"} )";
+  CHECK(collector->lines() == Lines{out + bar, out + "rest"});
+  CHECK(docker.metric("loki_source_docker_split_lines_total") == 1);
 }
 
 TEST_CASE("positions of earlier releases and of Grafana Alloy count for both outputs") {

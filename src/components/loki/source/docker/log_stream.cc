@@ -15,7 +15,11 @@ constexpr size_t head_size = 8;
 constexpr size_t frame_size_max = 16 << 20;
 // The engine splits lines that are longer; each part is a frame with a time of its own.
 constexpr size_t part_size = 16 << 10;
-constexpr size_t line_size_max = 1 << 20;
+constexpr size_t time_size_max = 64;
+// An open line keeps no file open here, so it may wait longer than in a stage.
+constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
+// Docker 20.10 was seen to repeat up to 300 lines when it rotates its file.
+constexpr size_t recent_lines_max = 1024;
 
 enum class Kind : unsigned char { standard_input, standard_output, standard_error, system_error };
 
@@ -26,23 +30,27 @@ struct TimedText {
 
 std::optional<TimedText> split_timestamp(std::string_view line) {
   static const TimeLayout layout("2006-01-02T15:04:05.999999999Z07:00");
-  const size_t blank = line.find(' ');
+  const size_t blank = line.substr(0, time_size_max).find(' ');
   if (blank == line.npos) return std::nullopt;
   const auto time = layout.parse(line.substr(0, blank));
   if (!time) return std::nullopt;
   return TimedText{.timestamp_ns = time->unix_nanoseconds(), .text = line.substr(blank + 1)};
 }
 
-// Without the times at which the engine's parts of a long line begin: a terminal's have no frames.
-std::string join_parts(std::string_view text) {
-  std::string joined;
-  while (text.size() > part_size) {
-    const auto next = split_timestamp(text.substr(part_size));
-    if (!next) break;
-    joined += text.substr(0, part_size);
-    text = next->text;
-  }
-  return joined += text;
+// Returns the size of the first part, or 0 if that isn't known yet. A terminal's parts have no
+// frames, so only the time of the next one shows where a part ends.
+size_t terminal_part_size(std::string_view text) {
+  // The engine replaces each byte of an invalid or cut character by three.
+  constexpr size_t size_max = 3 * part_size + 2 * time_size_max;
+  text = text.substr(0, size_max);
+  const size_t newline = text.find('\n');
+  if (newline == text.npos && text.size() < size_max) return 0;
+  if (newline != text.npos) text = text.substr(0, newline + 1);
+  const auto timed = text.size() > part_size ? split_timestamp(text) : std::nullopt;
+  if (!timed || timed->text.size() <= part_size) return text.size();
+  const std::string_view time = text.substr(0, text.size() - timed->text.size());
+  if (split_timestamp(timed->text.substr(part_size))) return time.size() + part_size;
+  return std::min(text.find(time, time.size() + part_size), text.size());
 }
 
 size_t size_in(std::string_view head) {
@@ -52,13 +60,25 @@ size_t size_in(std::string_view head) {
 
 }  // namespace
 
-Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines) {
-  if (form_ == Form::terminal) {
-    take_text(Output::standard, bytes, lines);
-    return {};
-  }
+LogStream::LogStream(Form form, MemoryBudget* memory) : form_(form), joiner_(line_limits, memory) {}
+
+Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, SteadyTime now) {
+  now_ = now;
   unframed_ += bytes;
   std::string_view rest = unframed_;
+  if (form_ == Form::frames) {
+    TRY(take_frames(rest, lines));
+  } else {
+    while (const size_t size = terminal_part_size(rest)) {
+      take_part(Output::standard, rest.substr(0, size), lines);
+      rest.remove_prefix(size);
+    }
+  }
+  unframed_.erase(0, unframed_.size() - rest.size());
+  return {};
+}
+
+Result<> LogStream::take_frames(std::string_view& rest, std::vector<LogLine>& lines) {
   while (rest.size() >= head_size) {
     const auto kind = static_cast<Kind>(rest[0]);
     const size_t size = size_in(rest);
@@ -66,86 +86,96 @@ Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines) {
       return fail(fmt::format("unrecognized stream: {}", static_cast<int>(kind)));
     if (size > frame_size_max) return fail(fmt::format("a frame of {} bytes", size));
     if (rest.size() < head_size + size) break;
-    const std::string_view payload = rest.substr(head_size, size);
+    std::string_view payload = rest.substr(head_size, size);
     if (kind == Kind::system_error)
       return fail(fmt::format("error from daemon in stream: {}", payload));
-    take_frame(kind == Kind::standard_error ? Output::error : Output::standard, payload, lines);
+    while (!payload.empty()) {
+      const size_t end = std::min(payload.find('\n'), payload.size() - 1) + 1;
+      take_part(kind == Kind::standard_error ? Output::error : Output::standard,
+                payload.substr(0, end), lines);
+      payload.remove_prefix(end);
+    }
     rest.remove_prefix(head_size + size);
   }
-  unframed_.erase(0, unframed_.size() - rest.size());
   return {};
 }
 
-void LogStream::take_frame(Output output, std::string_view payload, std::vector<LogLine>& lines) {
-  Pending& waiting = pending(output);
-  const bool is_continued = !waiting.text.empty() || waiting.is_too_long;
-  std::string_view content = payload;
-  if (is_continued || payload.size() >= part_size) {
-    const auto timed = split_timestamp(payload);
-    if (timed) content = timed->text;
-    if (is_continued && timed && waiting.is_split) {
-      payload = content;
-    } else if (is_continued && timed) {
-      end_line(output, lines);  // Its writer has ended without a line break.
-    }
-  }
-  waiting.is_split = content.size() >= part_size && !content.ends_with('\n');
-  take_text(output, payload, lines);
+void LogStream::take_part(Output output, std::string_view part, std::vector<LogLine>& lines) {
+  std::optional<OpenLine>& line = open(output);
+  const auto timed = split_timestamp(part);
+  // The writer of the open line has ended without a line break.
+  if (line && timed && !line->is_split) end_line(output, {}, lines);
+  if (!line)
+    line = OpenLine{.timestamp_ns = timed ? std::optional(timed->timestamp_ns) : std::nullopt};
+  if (timed) part = timed->text;
+  if (part.ends_with('\n')) return end_line(output, part.substr(0, part.size() - 1), lines);
+  line->is_split = part.size() >= part_size;
+  if (line->timestamp_ns && !joiner_.append(joiner_.open(output), {.text = part}, now_))
+    pass_piece(output, lines);
 }
 
-void LogStream::take_text(Output output, std::string_view text, std::vector<LogLine>& lines) {
-  while (true) {
-    const size_t end = text.find('\n');
-    append(pending(output), text.substr(0, end));
-    if (end == text.npos) return;
-    end_line(output, lines);
-    text.remove_prefix(end + 1);
-  }
+std::string LogStream::take_text(Output output) {
+  auto* group = joiner_.find(output);
+  if (group == nullptr) return {};
+  std::string text = joiner_.take(*group).text;
+  joiner_.close(output);
+  return text;
 }
 
-void LogStream::append(Pending& pending, std::string_view text) const {
-  if (pending.is_too_long) return;
-  pending.is_too_long = pending.text.size() + text.size() > line_size_max;
-  if (pending.is_too_long) {
-    pending.text.clear();
-  } else {
-    pending.text += text;
-  }
+void LogStream::pass_piece(Output output, std::vector<LogLine>& lines) {
+  OpenLine& line = *open(output);
+  line.has_pieces = true;
+  lines.push_back({.output = output,
+                   .timestamp_ns = *line.timestamp_ns,
+                   .text = take_text(output),
+                   .is_open = true});
 }
 
-void LogStream::end_line(Output output, std::vector<LogLine>& lines) {
-  Pending done = std::exchange(pending(output), {});
-  if (done.is_too_long) {
-    ++left_out_.too_long;
+void LogStream::end_line(Output output, std::string_view last, std::vector<LogLine>& lines) {
+  const OpenLine ended = *std::exchange(open(output), std::nullopt);
+  if (!ended.timestamp_ns) {
+    ++untimed_;
     return;
   }
-  std::string_view line = done.text;
-  if (line.ends_with('\r')) line.remove_suffix(1);
-  const auto timed = split_timestamp(line);
-  if (!timed) {
-    ++left_out_.without_timestamp;
-    return;
-  }
-  if (timed->text.empty()) return;
-  lines.push_back(
-      {.output = output,
-       .timestamp_ns = timed->timestamp_ns,
-       .text = form_ == Form::terminal ? join_parts(timed->text) : std::string(timed->text)});
+  LogLine line{.output = output, .timestamp_ns = *ended.timestamp_ns, .text = take_text(output)};
+  line.text += last;
+  if (line.text.ends_with('\r')) line.text.pop_back();
+  if (ended.has_pieces || (!line.text.empty() && !is_repeated(line)))
+    lines.push_back(std::move(line));
+}
+
+// An older time is not enough, because the engine's clock may have been set back.
+bool LogStream::is_repeated(const LogLine& line) {
+  Recent& recent = recent_[static_cast<size_t>(line.output)];
+  const size_t hash = std::hash<std::string>()(line.text) ^ static_cast<size_t>(line.timestamp_ns);
+  recent.is_repeating = (recent.is_repeating || line.timestamp_ns < recent.latest_ns) &&
+                        std::ranges::find(recent.hashes, hash) != recent.hashes.end();
+  if (recent.is_repeating) return true;
+  recent.latest_ns = line.timestamp_ns;
+  recent.hashes.push_back(hash);
+  if (recent.hashes.size() > recent_lines_max) recent.hashes.pop_front();
+  return false;
 }
 
 std::optional<int64_t> LogStream::open_since() const {
   std::optional<int64_t> oldest;
-  for (const Pending& open : pending_) {
-    constexpr size_t time_size_max = 64;
-    const auto timed = split_timestamp(std::string_view(open.text).substr(0, time_size_max));
-    if (timed && (!oldest || timed->timestamp_ns < *oldest)) oldest = timed->timestamp_ns;
-  }
+  for (const auto& line : open_)
+    if (line && line->timestamp_ns && (!oldest || line->timestamp_ns < oldest))
+      oldest = line->timestamp_ns;
   return oldest;
 }
 
-void LogStream::finish(std::vector<LogLine>& lines) {
+void LogStream::flush(SteadyTime now, std::vector<LogLine>& lines) {
   for (const Output output : {Output::standard, Output::error})
-    if (!pending(output).text.empty() || pending(output).is_too_long) end_line(output, lines);
+    if (const auto* group = joiner_.find(output); group != nullptr && joiner_.is_due(*group, now))
+      pass_piece(output, lines);
+}
+
+void LogStream::finish(std::vector<LogLine>& lines) {
+  // The text of a terminal is never refused.
+  if (form_ == Form::terminal && !unframed_.empty()) (void)feed("\n", lines, now_);
+  for (const Output output : {Output::standard, Output::error})
+    if (open(output)) end_line(output, {}, lines);
 }
 
 }  // namespace alloy::loki::source_docker

@@ -3,12 +3,15 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "base/error.h"
+#include "components/shared/line_joiner.h"
 
 namespace alloy::loki::source_docker {
 
@@ -18,48 +21,59 @@ struct LogLine {
   Output output = Output::standard;
   int64_t timestamp_ns = 0;
   std::string text;
-};
-
-// The reasons for dropping lines, and their numbers.
-struct LinesLeftOut {
-  uint64_t without_timestamp = 0;
-  uint64_t too_long = 0;
+  bool is_open = false;  // It is a piece, and its line goes on. The last piece may be empty.
 };
 
 class LogStream {
  public:
   // A container with a terminal sends plain text without frames, all of it as standard output.
   enum class Form : unsigned char { frames, terminal };
-  explicit LogStream(Form form) : form_(form) {}
+  explicit LogStream(Form form, MemoryBudget* memory = nullptr);
 
   // Appends the lines that are complete now. Fails when it is no such stream, or the engine tells
   // of an error; it is of no use afterwards.
-  Result<> feed(std::string_view bytes, std::vector<LogLine>& lines);
+  Result<> feed(std::string_view bytes, std::vector<LogLine>& lines, SteadyTime now = {});
+  // Appends what there is of the lines that have been open for too long.
+  void flush(SteadyTime now, std::vector<LogLine>& lines);
+  // Returns the time at which flush() has something to do.
+  std::optional<SteadyTime> deadline() const { return joiner_.deadline(); }
   // At the end, which may have come without a line break.
   void finish(std::vector<LogLine>& lines);
 
-  const LinesLeftOut& left_out() const { return left_out_; }
+  // Returns the number of lines that were left out since the last call, because they had no time.
+  uint64_t take_untimed() { return std::exchange(untimed_, 0); }
   // Returns the time of the oldest line that has begun and isn't complete yet.
   std::optional<int64_t> open_since() const;
 
  private:
-  // Text of one output that still waits for its line break.
-  struct Pending {
-    std::string text;
-    bool is_split = false;  // Its last frame was full: the engine splits long lines.
-    bool is_too_long = false;
+  // A line that still waits for its line break. The joiner has its text.
+  struct OpenLine {
+    std::optional<int64_t> timestamp_ns;
+    bool is_split = false;  // Its last part was full: the engine splits long lines.
+    bool has_pieces = false;
+  };
+  // The latest lines of an output.
+  struct Recent {
+    std::deque<size_t> hashes;
+    int64_t latest_ns = 0;
+    bool is_repeating = false;
   };
 
-  void take_frame(Output output, std::string_view payload, std::vector<LogLine>& lines);
-  void take_text(Output output, std::string_view text, std::vector<LogLine>& lines);
-  void append(Pending& pending, std::string_view text) const;
-  void end_line(Output output, std::vector<LogLine>& lines);
-  Pending& pending(Output output) { return pending_[static_cast<size_t>(output)]; }
+  Result<> take_frames(std::string_view& rest, std::vector<LogLine>& lines);
+  void take_part(Output output, std::string_view part, std::vector<LogLine>& lines);
+  void pass_piece(Output output, std::vector<LogLine>& lines);
+  void end_line(Output output, std::string_view last, std::vector<LogLine>& lines);
+  std::string take_text(Output output);
+  bool is_repeated(const LogLine& line);
+  std::optional<OpenLine>& open(Output output) { return open_[static_cast<size_t>(output)]; }
 
   const Form form_;
-  std::string unframed_;  // The beginning of a frame.
-  Pending pending_[2];
-  LinesLeftOut left_out_;
+  std::string unframed_;  // The beginning of a frame, or of a terminal's part.
+  LineJoiner<Output, std::monostate> joiner_;
+  std::optional<OpenLine> open_[2];
+  Recent recent_[2];
+  SteadyTime now_;
+  uint64_t untimed_ = 0;
 };
 
 }  // namespace alloy::loki::source_docker

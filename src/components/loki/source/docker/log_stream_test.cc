@@ -75,7 +75,7 @@ TEST_CASE("a terminal's lines come without frames") {
   reader.feed("e\r\nno time\r\n1970-01-01T00:00:02+01:00 two");
   reader.stream.finish(reader.lines);
   CHECK(reader.seen() == Lines{"out 1000000000 one", "out -3598000000000 two"});
-  CHECK(reader.stream.left_out().without_timestamp == 1);
+  CHECK(reader.stream.take_untimed() == 1);
 }
 
 TEST_CASE("a terminal's line that the engine has split has no times in its middle") {
@@ -88,12 +88,43 @@ TEST_CASE("a terminal's line that the engine has split has no times in its middl
   CHECK(reader.lines[1].text == part + " no time");
 }
 
-TEST_CASE("lines above a mebibyte are left out and counted, the next ones are not") {
+TEST_CASE("a terminal's part may be longer, because the engine has replaced a cut character") {
+  const std::string part = std::string((16 << 10) - 1, 'x') + "\uFFFD";
+  Reader reader(LogStream::Form::terminal);
+  reader.feed(timed(first, part) + timed(first, "\uFFFDy\r\n"));
+  CHECK(reader.seen() == Lines{"out 1500000000 " + part + "\uFFFDy"});
+}
+
+TEST_CASE("a long text without a time is left out and counted, the next lines are not") {
   Reader reader(LogStream::Form::terminal);
   for (int i = 0; i < 40; ++i) reader.feed(std::string(64 << 10, 'y'));
   reader.feed("\n1970-01-01T00:00:01Z after\n");
   CHECK(reader.seen() == Lines{"out 1000000000 after"});
-  CHECK(reader.stream.left_out().too_long == 1);
+  CHECK(reader.stream.take_untimed() == 1);
+}
+
+TEST_CASE("a line above a mebibyte is passed on in pieces") {
+  for (const auto form : {LogStream::Form::frames, LogStream::Form::terminal}) {
+    const std::string part = timed(first, std::string(16 << 10, 'y'));
+    Reader reader(form);
+    for (int i = 0; i < 150; ++i)
+      reader.feed(form == LogStream::Form::frames ? frame(1, part) : part);
+    CHECK(reader.lines.size() == 2);
+    CHECK(reader.stream.open_since() == 1'500'000'000);
+    reader.stream.finish(reader.lines);
+    size_t bytes = 0;
+    for (const LogLine& line : reader.lines) bytes += line.text.size();
+    CHECK(bytes == 150 * (16 << 10));
+  }
+}
+
+TEST_CASE(
+    "lines that the engine repeats are left out, but not those of a clock that was set back") {
+  Reader reader(LogStream::Form::terminal);
+  const std::string lines = timed(first, "a\n") + timed(second, "b\n") + timed(second, "b\n");
+  reader.feed(lines + lines + timed(first, "c\n"));
+  CHECK(reader.seen() ==
+        Lines{"out 1500000000 a", "out 2000000000 b", "out 2000000000 b", "out 1500000000 c"});
 }
 
 TEST_CASE("an error of the engine, or another kind of stream, ends it") {
