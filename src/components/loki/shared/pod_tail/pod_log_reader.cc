@@ -87,6 +87,7 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
       --replayed_until_->lines_at_last;
       return;
     }
+    has_gap_ = position_.lines_at_last > 0 && *replayed_until_ == position_;
     replayed_until_.reset();
   }
   if (time_ns < std::max(position_.last_ns, untimed_ns_) - disorder_max_ns) {

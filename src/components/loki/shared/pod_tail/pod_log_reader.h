@@ -42,6 +42,8 @@ class PodLogReader {
   const PodLogPosition& position() const { return position_; }
   // Returns the number of lines that were dropped because they are much older than a previous one.
   uint64_t take_dropped() { return std::exchange(dropped_, 0); }
+  // Tells once that the answer began behind the position, without the line that was read last.
+  bool take_gap() { return std::exchange(has_gap_, false); }
   // The kubelet reports some errors with the status 200, as a last text without a time. This
   // returns that text, or an empty one.
   const std::string& server_error() const { return server_error_; }
@@ -54,6 +56,7 @@ class PodLogReader {
   std::optional<PodLogPosition> replayed_until_;
   bool continues_ = false;  // The line that comes is the rest of one that was too long.
   uint64_t dropped_ = 0;
+  bool has_gap_ = false;
   std::optional<int64_t> line_ns_;  // The time of the last line, unless it was left out.
   std::string server_error_;
   // A line without a time counts as read now, as in Grafana Alloy, but only in this answer.

@@ -26,17 +26,24 @@ struct ContainerStatus {
   std::optional<int64_t> finished_ns;
   int64_t restart_count;
   std::string_view waiting_reason;  // The document owns it.
+  std::optional<int64_t> started_ns;
+  std::optional<int64_t> previous_ended_ns;
 };
 
 ContainerStatus read_status(JsonNode node, ContainerKind kind) {
   const JsonNode state = node["state"];
   const JsonNode terminated = state["terminated"];
-  ContainerStatus status{.kind = kind,
-                         .state = ContainerState::unknown,
-                         .exit_code = terminated["exitCode"].integer(),
-                         .finished_ns = kubernetes::parse_time(terminated["finishedAt"].text()),
-                         .restart_count = node["restartCount"].integer(),
-                         .waiting_reason = state["waiting"]["reason"].text()};
+  ContainerStatus status{
+      .kind = kind,
+      .state = ContainerState::unknown,
+      .exit_code = terminated["exitCode"].integer(),
+      .finished_ns = kubernetes::parse_time(terminated["finishedAt"].text()),
+      .restart_count = node["restartCount"].integer(),
+      .waiting_reason = state["waiting"]["reason"].text(),
+      .started_ns =
+          kubernetes::parse_time((terminated ? terminated : state["running"])["startedAt"].text()),
+      .previous_ended_ns =
+          kubernetes::parse_time(node["lastState"]["terminated"]["finishedAt"].text())};
   if (state["waiting"]) {
     status.state = ContainerState::waiting;
   } else if (state["running"]) {
@@ -97,7 +104,9 @@ std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
                           std::ranges::find(stuck, status->waiting_reason) == std::end(stuck);
   return ContainerRuns{
       .restart_count = status->restart_count,
-      .is_about_to_run = is_waiting || will_restart(*status, pod["spec"]["restartPolicy"].text())};
+      .is_about_to_run = is_waiting || will_restart(*status, pod["spec"]["restartPolicy"].text()),
+      .started_ns = status->started_ns,
+      .previous_ended_ns = status->previous_ended_ns};
 }
 
 bool is_another_pod(std::string_view pod_json, std::string_view uid) {

@@ -18,7 +18,9 @@ Result<bool> has_container_ended(std::string_view pod_json, std::string_view con
 // The runs of a container.
 struct ContainerRuns {
   int64_t restart_count = 0;
-  bool is_about_to_run = false;  // It may begin to write at any moment.
+  bool is_about_to_run = false;                      // It may begin to write at any moment.
+  std::optional<int64_t> started_ns = std::nullopt;  // The current run began in this second.
+  std::optional<int64_t> previous_ended_ns = std::nullopt;
 };
 // Returns nothing if the pod can't be read.
 std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,

@@ -22,6 +22,12 @@ constexpr Duration backoff_max = 45s;
 constexpr double backoff_jitter = 0.3;
 // The pause is shorter for a container that is about to run: its log may be rotated soon after.
 constexpr Duration start_pause_max = 1500ms;
+// The kubelet restarts a container at once after its first crash, and may remove that log a second
+// later. So a new container is asked for more often, for a while.
+constexpr Duration first_run_pause_max = 300ms;
+constexpr Duration first_run_wait = 30s;
+// A container that is new to us is read from its previous run on, if that has ended so recently.
+constexpr Duration crash_age_max = 60s;
 // One that ends earlier, without a line, is repeated ever more seldom.
 constexpr Duration connection_lasts = 10s;
 // A stream is checked this often for lines that have stopped arriving.
@@ -176,6 +182,11 @@ void PodTailer::report(WallTime when, std::string error) {
 Task<> PodTailer::run(StopToken stop) {
   logger_.info("tailer running");
   Backoff backoff(backoff_min, backoff_max);
+  // The container may have crashed already. Once its next run has moved the position, it is too
+  // late to ask for that log.
+  co_await look_up_name(stop);
+  const int64_t recent_ns = (environment_.clock.wall() - crash_age_max).time_since_epoch().count();
+  if (!position_ && runs_ && runs_->previous_ended_ns.value_or(0) < recent_ns) restarts_ = 0;
   Name name = Name::ours;
   while (!stop.stop_requested() && name != Name::taken) {
     if (name == Name::ours && restarts_ > 0) co_await catch_up(stop);
@@ -192,8 +203,11 @@ Task<> PodTailer::run(StopToken stop) {
     }
     if (std::exchange(has_worked_, false)) backoff.reset();
     Duration pause = backoff.next();
-    if (runs_ && std::exchange(runs_->is_about_to_run, false))
-      pause = std::min(pause, start_pause_max);
+    if (runs_ && std::exchange(runs_->is_about_to_run, false)) {
+      const bool is_new =
+          runs_->restart_count == 0 && environment_.clock.steady() - began_ < first_run_wait;
+      pause = std::min(pause, is_new ? first_run_pause_max : start_pause_max);
+    }
     co_await environment_.clock.sleep(jittered(pause, backoff_jitter), stop);
     if (!stop.stop_requested()) name = co_await look_up_name(stop);
     if (name == Name::free) environment_.health.recover(this);
@@ -205,11 +219,14 @@ Task<> PodTailer::run(StopToken stop) {
 // Reads what the run before the current one wrote after the position. The kubelet keeps no others.
 Task<> PodTailer::catch_up(StopToken stop) {
   // The run that was followed last is not counted, though its end may be missing.
-  if (const int64_t missed = std::exchange(restarts_, 0) - 2; missed > 0)
+  if (const int64_t missed = std::exchange(restarts_, 0) - 2; missed > 0) {
+    environment_.gaps("restarted").add(static_cast<double>(missed));
     logger_.warn("the logs of some runs of the container are out of reach", {{"runs", missed}});
+  }
   const auto read = co_await tail(Run::previous, stop);
-  if (!read && !stop.stop_requested())
-    logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
+  if (read || stop.stop_requested()) co_return;
+  if (!position_) environment_.gaps("restarted").add();
+  logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
 }
 
 // Where the pod can't be read, its log is tried anyway.
@@ -326,6 +343,12 @@ Task<Result<>> PodTailer::deliver(std::shared_ptr<Batch> batch, PodLogReader* re
   if (const uint64_t dropped = reader->take_dropped(); dropped > 0) {
     environment_.dropped_lines.add(static_cast<double>(dropped));
     logger_.warn("dropped lines that are older than those before them", {{"lines", dropped}});
+  }
+  // A run that began after the position can't have that line. Its time is cut to seconds.
+  if (reader->take_gap() && position_ && runs_ && runs_->started_ns &&
+      (runs_->restart_count == 0 || Duration(position_->last_ns - *runs_->started_ns) > 1s)) {
+    environment_.gaps("rotated").add();
+    logger_.warn("the log was rotated while it wasn't followed, so lines may be missing");
   }
   if (batch->builder.entries().empty()) co_return Result<>();
   has_worked_ = true;

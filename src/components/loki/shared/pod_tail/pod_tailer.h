@@ -31,6 +31,8 @@ struct PodTailEnvironment {
   Logger logger;
   Counter& dropped_lines;  // Counts lines that are out of order.
   kubernetes::ApiHealth& health;
+  // Returns the counter of places where a log may lack lines that the kubelet no longer serves.
+  std::function<Counter&(std::string reason)> gaps;
 };
 
 // The settings for reading logs. They are replaced as a whole.

@@ -54,7 +54,12 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                    .dropped_lines = options.metrics.counter(
                        std::move(metric), "Total number of lines that were left out.",
                        flow::lost(flow::logs), {{"reason", "out_of_order"}}),
-                   .health = health_},
+                   .health = health_,
+                   .gaps = [&metrics = options.metrics](std::string reason) -> Counter& {
+                     return metrics.counter("loki_source_kubernetes_log_gaps_total",
+                                            "Number of places where a log may lack lines.",
+                                            {{"reason", std::move(reason)}});
+                   }},
       tasks_(options.executor.any()) {}
 
 PodTailers::~PodTailers() = default;

@@ -3,6 +3,7 @@
 #include "component/testing/component_harness.h"
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/shared/testing/test_collector.h"
+#include "components/shared/kubernetes/times.h"
 #include "components/shared/positions.h"
 #include "components/shared/testing/fake_api_server.h"
 
@@ -200,10 +201,10 @@ TEST_CASE("loki.source.kubernetes asks every few seconds for a container that is
   f.server.refuse(400, "/log");
   f.start();
   REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > 0; }));
-  for (int i = 0; i < 20; ++i) {
+  for (int i = 0; i < 30; ++i) {
     REQUIRE(f.source.wait_until([&] { return f.source.clock().sleepers() == 3; }));
     const size_t requests = f.server.count("/log?");
-    f.source.clock().advance(2s);
+    f.source.clock().advance(i < 10 ? 400ms : 2000ms);
     REQUIRE(f.source.wait_until([&] { return f.server.count("/log?") > requests; }));
   }
 }
@@ -223,6 +224,36 @@ TEST_CASE("loki.source.kubernetes asks for the previous run of a container that 
   f.server.add_log_line(log_path, "2024-01-01T00:00:02Z two");
   REQUIRE(f.has_lines(2));
   CHECK(f.collector->lines().size() == 2);
+}
+
+TEST_CASE("loki.source.kubernetes begins with a run that has crashed just before it was found") {
+  for (const Duration age : {Duration(0s), Duration(1h)}) {
+    Fixture f;
+    const int64_t ended = (f.source.clock().wall() - age).time_since_epoch().count();
+    f.server.answer_with(pod_path, R"({"status":{"containerStatuses":[{"name":"c",)"
+                                   R"("restartCount":1,"lastState":{"terminated":{"finishedAt":")" +
+                                       kubernetes::format_time_in_seconds(ended) + R"("}}}]}})");
+    f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+    f.start();
+    REQUIRE(f.source.wait_until([&] { return f.server.count("&follow=true") == 1; }));
+    CHECK(f.server.count("&previous=true") == (age == 0s ? 1 : 0));
+  }
+}
+
+TEST_CASE("loki.source.kubernetes counts a log that was rotated between two connections") {
+  Fixture f;
+  f.server.answer_with(
+      pod_path, R"({"metadata":{"uid":"u"},"status":{"containerStatuses":[{)"
+                R"("name":"c","state":{"running":{"startedAt":"2024-01-01T00:00:00Z"}}}]}})");
+  f.server.answer_with(log_path, "2024-01-01T00:00:01Z one\n");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.answer_with(log_path, "2024-01-01T00:00:01Z one\n2024-01-01T00:00:02Z two\n");
+  REQUIRE(f.has_lines(2));
+  CHECK(f.source.metric("loki_source_kubernetes_log_gaps_total") == 0);
+  f.server.answer_with(log_path, "2024-01-01T00:00:09Z nine\n");
+  REQUIRE(f.has_lines(3));
+  CHECK(f.source.metric("loki_source_kubernetes_log_gaps_total") == 1);
 }
 
 TEST_CASE("loki.source.kubernetes is unhealthy while it may not read logs") {
