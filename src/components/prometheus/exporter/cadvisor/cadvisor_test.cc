@@ -123,9 +123,9 @@ TEST_CASE("a container keeps its name while Docker doesn't answer") {
   const FakeService docker([&](const std::string&) {
     net::ServerResponse response;
     if (!answers) response.status = 500;
-    response.body = fmt::format(
-        R"({{"Name": "/web", "State": {{"Pid": {}, "Health": {{"Status": "healthy"}}}}}})",
-        ::getpid());
+    response.body = fmt::format(R"({{"Name": "/web", "RestartCount": 2, )"
+                                R"("State": {{"Pid": {}, "Health": {{"Status": "healthy"}}}}}})",
+                                ::getpid());
     return response;
   });
   Executor executor{1};
@@ -138,6 +138,7 @@ TEST_CASE("a container keeps its name while Docker doesn't answer") {
     CHECK(docker.requests().size() > asked);
     REQUIRE(found.contains("abc"));
     CHECK(found.at("abc").name == "web");
+    CHECK(found.at("abc").labels["restartcount"] == "2");
     CHECK(found.at("abc").process == std::to_string(::getpid()));
   }
 }

@@ -50,6 +50,8 @@ Container read_docker_answer(JsonNode node) {
   if (container.name.starts_with('/')) container.name.erase(0, 1);
   for (const auto& [name, value] : node["Config"]["Labels"].members())
     container.labels.emplace(name, value.text());
+  if (const int64_t restarts = node["RestartCount"].integer(); restarts > 0)
+    container.labels["restartcount"] = std::to_string(restarts);
   for (const std::string_view variable : node["Config"]["Env"].texts())
     add_variable(variable, container);
   return container;
