@@ -37,7 +37,7 @@ def path_of(thing):
 class ApiServer:
     """Objects are in the namespace d unless they name another."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, flags=()):
         self.folder = pathlib.Path(folder)
         self.port = free_port()
         self.certificate = Certificate(folder, "api", f"DNS:localhost,IP:127.0.0.1,IP:{NODE_ADDRESS}")
@@ -60,7 +60,7 @@ class ApiServer:
             f"--service-account-key-file={folder}/sign.key", f"--service-account-signing-key-file={folder}/sign.key",
             "--service-cluster-ip-range=10.8.0.0/24", "--disable-admission-plugins=ServiceAccount",
             "--kubelet-preferred-address-types=InternalIP", f"--audit-policy-file={folder}/policy.json",
-            f"--audit-log-path={self.audit}"], folder, "kube-apiserver")
+            f"--audit-log-path={self.audit}", *flags], folder, "kube-apiserver")
 
     def __enter__(self):
         self.etcd.start()

@@ -1,0 +1,281 @@
+"""Collects the logs and metrics of real containers, from a kubelet with containerd and from a Docker engine."""
+import collections
+import contextlib
+import json
+import os
+import pathlib
+import queue
+import re
+import signal
+import tempfile
+import time
+import unittest
+
+import yaml
+
+from api_server import CREDENTIALS, NODE_ADDRESS, path_of
+from container_node import IMAGE, on_node, output_of, start_containerd, start_docker, start_kubelet
+from http_targets import Quiet, Server, sink
+from peers import ALLOY, Alloy, Story, eventually, http
+
+MANIFEST = pathlib.Path(__file__).parents[3] / "packaging/kubernetes/agent.yaml"
+SERVERS = pathlib.Path(tempfile.gettempdir())
+# A kill repeats what has arrived within so many seconds before it. stage.cri holds an open line, and with it the
+# position of its file, for 15 seconds.
+UNDER_WAY = 2
+BEHIND_OPEN_LINE = 15 + UNDER_WAY
+WRITER = 'loki.write "w" {\nendpoint {\nurl = "%s"\nbatch_wait = "200ms"\n}\n}\n'
+# It prints three lines and its last words, and fails twice.
+CRASHING = "echo >> /kept/runs; n=$(wc -l < /kept/runs); for i in a b c; do echo $n $i; done; " \
+           "printf \"$n fatal\"; [ $n = 3 ]"
+CRASHED = [f"{run} {word}" for run in "123" for word in ("a", "b", "c", "fatal")]
+
+
+def setUpModule():
+    start_containerd(SERVERS, unittest.enterModuleContext)
+
+
+def counting(rounds, each, width, redirect=""):
+    """Returns a command that prints `each` numbered lines per second."""
+    return (f"x=$(head -c {width} /dev/zero | tr '\\0' x); n=0; for r in $(seq {rounds}); do "
+            f"for i in $(seq {each}); do n=$((n + 1)); echo $n $x; done; sleep 1; done {redirect}")
+
+
+def counted(count, width):
+    return [f"{n} {'x' * width}" for n in range(1, count + 1)]
+
+
+class Backend(Server):
+    """Answers first and decodes later, because a slow answer causes retries that look like copies."""
+
+    def __init__(self):
+        self.bodies = bodies = queue.SimpleQueue()
+        self.streams = collections.defaultdict(list)
+
+        class Handler(Quiet):
+            def do_POST(self):
+                size = int(self.headers["Content-Length"])
+                body = self.rfile.read(size)
+                if len(body) == size:
+                    bodies.put((time.monotonic(), body))
+                    self.answer(204, b"")
+
+        super().__init__(Handler)
+        self.url = f"http://{self.address}/push"
+
+    def lines(self, **labels):
+        """Returns {line: its times of arrival} for the streams with these labels."""
+        while not self.bodies.empty():
+            when, body = self.bodies.get()
+            for stream, lines in sink.decode_push_request(body):
+                self.streams[stream] += [(line.removesuffix("\n"), when) for line in lines]
+        found = collections.defaultdict(list)
+        for stream, lines in self.streams.items():
+            if all(f'{name}="{value}"' in stream for name, value in labels.items()):
+                for line, when in lines:
+                    found[line].append(when)
+        return found
+
+    def count(self, character, **labels):
+        return sum(line.count(character) * len(times) for line, times in self.lines(**labels).items())
+
+
+class ContainerStory(Story):
+
+    def setUp(self):
+        super().setUp()
+        self.backend = self.enter(Backend())
+        self.kills = []
+
+    def check(self, expected, window=UNDER_WAY, **labels):
+        """Checks that exactly these lines arrive, and that only a kill repeats any."""
+        with self.subTest(**labels):
+            with contextlib.suppress(AssertionError):
+                eventually(lambda: expected[-1] in self.backend.lines(**labels), 15, step=1)
+            lines = self.backend.lines(**labels)
+            copies = [(line, first, second) for line, times in lines.items() for first, second in zip(times, times[1:])]
+            print(f"{labels}: {len(lines)} of {len(expected)} lines, {len(copies)} copies", flush=True)
+            faults = {"missing": set(expected) - set(lines), "strange": set(lines) - set(expected), "repeated": {
+                line for line, first, second in copies
+                if not any(kill - window < first and kill < second for kill in self.kills)}}
+            self.assertEqual({kind: [(line[:20], len(line)) for line in sorted(found)[:8]]
+                              for kind, found in faults.items() if found}, {})
+
+    def check_memory(self, receiver, metric, label):
+        """Checks that the receiver and cAdvisor's exporter both see the 20 MB of the container `large`."""
+        alloy = self.enter(Alloy(self.folder, receiver % 'collection_interval = "2s"\n'
+                                 'output { metrics = [otelcol.exporter.file.f.input] }' + f"""
+            otelcol.exporter.file "f" {{ path = "{self.folder}/metrics.json" }}
+            prometheus.exporter.cadvisor "c" {{ }}""", ["--stability.level=experimental"]))
+
+        def received():
+            for line in (self.folder / "metrics.json").read_text().splitlines():
+                for resource in json.loads(line)["resourceMetrics"]:
+                    if any(a["key"].endswith("container.name") and a["value"] == {"stringValue": "large"}
+                           for a in resource["resource"]["attributes"]):
+                        for each in resource["scopeMetrics"][0]["metrics"]:
+                            if each["name"] == metric:
+                                yield int((each.get("gauge") or each["sum"])["dataPoints"][0]["asInt"])
+
+        def exported():
+            page = http(alloy.url("/api/v0/component/prometheus.exporter.cadvisor.c/metrics"))[1]
+            return map(float, re.findall(rf"^container_memory_usage_bytes{{.*{label}.*}} (\S+)", page, re.M))
+
+        for values in (received, exported):
+            eventually(lambda: any(20e6 < value < 40e6 for value in values()), what=values.__name__, step=1)
+
+
+class Kubelet(ContainerStory):
+
+    @classmethod
+    def setUpClass(cls):
+        cls.api = start_kubelet(SERVERS, cls.enterClassContext)
+        for name in ("d", "alloy"):
+            cls.api.create("v1", "Namespace", name)
+
+    def pod(self, name, script, **spec):
+        self.api.create("v1", "Pod", name, spec=on_node({
+            "restartPolicy": "OnFailure", "volumes": [{"name": "kept", "emptyDir": {}}], **spec,
+            "containers": [{"name": name, "command": ["sh", "-c", script],
+                            "volumeMounts": [{"name": "kept", "mountPath": "/kept"}]}]}))
+
+    def status(self, name, namespace="d"):
+        return self.api.ask("GET", f"/api/v1/namespaces/{namespace}/pods/{name}")["status"]
+
+    def tearDown(self):
+        for namespace in ("d", "alloy"):
+            self.api.ask("DELETE", f"/api/v1/namespaces/{namespace}/pods")
+
+    def start_agent(self):
+        """Applies the manifest. The program and its libraries are mounted in place of an image."""
+        *things, daemons = yaml.safe_load_all(MANIFEST.read_text())
+        for thing in things:
+            self.api.ask("POST", path_of(thing), thing)
+        meta = {"namespace": "alloy"}
+        self.api.create("v1", "Secret", "backends", meta, stringData={
+            "LOGS_URL": self.backend.url, "METRICS_URL": self.backend.url,
+            "KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(self.api.port)})
+        self.api.create("v1", "ConfigMap", "trust", meta, data={"ca.crt": self.api.certificate.cert.read_text()})
+        volumes = {path: {"hostPath": {"path": path}} for path in ("/lib", "/lib64", "/usr/lib") if os.path.exists(path)}
+        volumes["/alloy"] = {"hostPath": {"path": ALLOY}}
+        volumes[str(CREDENTIALS)] = {"projected": {"sources": [
+            {"serviceAccountToken": {"path": "token"}}, {"configMap": {"name": "trust"}}]}}
+        spec = daemons["spec"]["template"]["spec"]
+        spec["containers"][0]["command"] = ["/alloy"]
+        for number, (path, volume) in enumerate(volumes.items()):
+            spec["volumes"].append({"name": f"v{number}", **volume})
+            spec["containers"][0]["volumeMounts"].append({"name": f"v{number}", "mountPath": path, "readOnly": True})
+        self.api.create("v1", "Pod", "agent", meta, spec=on_node(spec))
+        eventually(lambda: self.backend.lines(pod="agent"), what="the agent's own log", step=1)
+
+    @staticmethod
+    def agent():
+        """Returns the folder of the agent's process. Only the node's processes are visible."""
+        return eventually(lambda: next(process for process in pathlib.Path("/proc").glob("[0-9]*")
+                                       if (process / "cmdline").read_bytes().startswith(b"/alloy\0")), step=0.5)
+
+    def test_the_shipped_agent_collects_each_line_through_two_kills(self):
+        self.start_agent()
+        self.pod("crashing", CRASHING)
+        for job in ("job-1", "job-2", "job-3"):
+            self.pod(job, "seq 50")
+            eventually(lambda: self.status(job)["phase"] == "Succeeded", what=job, step=0.3)
+            self.api.ask("DELETE", f"/api/v1/namespaces/d/pods/{job}")
+        # The kubelet would remove these logs while the agent is away, so the kills come later.
+        self.check(CRASHED, pod="crashing")
+        self.pod("rotating", counting(40, 500, 100))
+        self.pod("long", f"({counting(40, 2, 40000, '>&2')}) & {counting(40, 2, 50000)}; wait")
+        self.pod("endless", f"({counting(40, 10, 10)}) & "
+                 "for i in $(seq 40); do head -c 1000000 /dev/zero | tr '\\0' .; sleep 1; done >&2; printf ! >&2; wait")
+        for arrived in (3000, 9000):
+            eventually(lambda: len(self.backend.lines(pod="rotating")) > arrived, what="lines", step=1)
+            os.kill(int(self.agent().name), signal.SIGKILL)
+            self.kills.append(time.monotonic())
+        for job in ("job-1", "job-2", "job-3"):
+            self.check([str(n) for n in range(1, 51)], pod=job)
+        self.check(counted(20000, 100), pod="rotating")
+        self.check(counted(80, 40000), pod="long", stream="stderr")
+        self.check(counted(80, 50000), pod="long", stream="stdout")
+        self.check(counted(400, 10), BEHIND_OPEN_LINE, pod="endless", stream="stdout")
+        eventually(lambda: self.backend.count("!", pod="endless"), what="the end of the endless line", step=1)
+        dots = self.backend.count(".", pod="endless")
+        print(f"{dots} of 40000000 dots;", re.search("VmHWM.*", (self.agent() / "status").read_text())[0])
+        self.assertTrue(40e6 <= dots <= 40e6 + len(self.kills) * (5 << 20), dots)  # A kill may repeat a piece.
+        self.check(CRASHED, pod="crashing")
+        self.api.ask("DELETE", "/api/v1/namespaces/d/pods")
+        eventually(lambda: not any("/pods/d_" in path or re.search(r"/var/l.*\(deleted\)", path)
+                                   for path in map(os.readlink, (self.agent() / "fd").iterdir())),
+                   what="the deleted logs to be closed", step=1)
+        self.assertEqual(self.status("agent", "alloy")["containerStatuses"][0]["restartCount"], len(self.kills))
+
+    def test_short_lives_are_seen_through_the_api(self):
+        self.api.allow(self.api.log_in(), {("list", "pods"), ("watch", "pods"), ("get", "pods"), ("get", "pods/log")})
+        self.enter(Alloy(self.folder, WRITER % self.backend.url + """
+            discovery.kubernetes "p" { role = "pod" }
+            loki.source.kubernetes "p" {
+              targets    = discovery.kubernetes.p.targets
+              forward_to = [loki.write.w.receiver]
+            }"""))
+        self.pod("late", counting(3, 100, 10), initContainers=[{"name": "i", "command": ["sleep", "10"]}])
+        self.pod("failing", CRASHING)
+        self.pod("brief", "seq 50")
+        self.check(counted(300, 10), instance="d/late:late")
+        self.check(CRASHED, instance="d/failing:failing")
+        self.check([str(n) for n in range(1, 51)], instance="d/brief:brief")
+
+    def test_memory_of_a_pod_is_reported(self):
+        self.api.allow(self.api.log_in(), {("get", "nodes/stats")})
+        self.pod("large", "dd if=/dev/zero bs=20M count=1 | sleep 999")
+        self.check_memory(f'otelcol.receiver.kubeletstats "k" {{\nendpoint = "{NODE_ADDRESS}:10250"\n'
+                          'auth_type = "serviceAccount"\n%s\n}', "container.memory.usage",
+                          'container_label_io_kubernetes_container_name="large"')
+
+
+class Docker(ContainerStory):
+
+    @classmethod
+    def setUpClass(cls):
+        start_docker(SERVERS, cls.enterClassContext)
+
+    def container(self, name, script, *flags):
+        output_of("docker", "run", "--detach", "--network=host", f"--name={name}", *flags, IMAGE, "sh", "-c", script)
+        self.addCleanup(output_of, "docker", "rm", "--force", name)
+
+    def test_each_line_arrives_once_through_a_restart(self):
+        alloy = self.enter(Alloy(self.folder, WRITER % self.backend.url + """
+            discovery.docker "d" {
+              host             = "unix:///run/docker.sock"
+              refresh_interval = "2s"
+            }
+            discovery.relabel "d" {
+              targets = discovery.docker.d.targets
+              rule {
+                source_labels = ["__meta_docker_container_name"]
+                target_label  = "name"
+              }
+            }
+            loki.source.docker "d" {
+              host       = "unix:///run/docker.sock"
+              targets    = discovery.relabel.d.output
+              forward_to = [loki.write.w.receiver]
+            }"""))
+        stay = "; sleep 999"
+        self.container("terminal", "printf x; yes é | head -n 15000 | tr -d '\\n'; echo" + stay, "--tty")
+        dots = "head -c 2500000 /dev/zero | tr '\\0' ."
+        self.container("huge", f"{dots}; sleep 20; {dots}; echo !" + stay)
+        self.container("rotating", counting(20, 600, 100) + stay, "--log-opt=max-size=200k", "--log-opt=max-file=30")
+        self.container("bar", f"head -c 20000 /dev/zero | tr '\\0' '#' >&2; {counting(20, 1, 1)}; echo >&2" + stay)
+        eventually(lambda: len(self.backend.lines(name="/bar")) > 3, what="the first steps", step=1)
+        self.assertEqual(alloy.stop(), 0)
+        alloy.start()
+        self.check(counted(20, 1) + ["#" * 20000], name="/bar")
+        self.check(counted(12000, 100), name="/rotating")
+        # The engine replaces both halves of the character at which it cuts.
+        self.check(["x" + "é" * 8191 + "\ufffd" * 2 + "é" * 6808], name="/terminal")
+        eventually(lambda: self.backend.count("!", name="/huge"), 5, "the end of the huge line", step=1)
+        self.assertEqual(self.backend.count(".", name="/huge"), 5000000)
+
+    def test_memory_of_a_restarted_container_is_reported(self):
+        self.container("large", "mkdir /once && exit 1; dd if=/dev/zero bs=20M count=1 | sleep 999", "--restart=always")
+        self.check_memory('otelcol.receiver.docker_stats "d" {\n%s\n}', "container.memory.usage.total",
+                          'container_label_restartcount="1".*name="large"')
