@@ -186,6 +186,9 @@ Result<> Path::set(Context& context, const Value& value) const {
     return field_.set_key(context, name, value);
   }
   if (!value.is(ValueKind::any)) {
+    // As in Grafana Alloy, a time or an id gives a new key an empty value, and replaces none.
+    if (const auto present = evaluate(context); present && present->is_nil())
+      return set_keyed(context, AnyValue());
     return fail(fmt::format("a {} is no value of telemetry", type_name(value)));
   }
   return set_keyed(context, value.any());

@@ -158,12 +158,12 @@ TEST_CASE("ottl: without a context the paths say it") {
   CHECK(run({.statements = {R"(set(span.name, "x"))"}}).error.contains("not a valid candidate"));
 }
 
-TEST_CASE("ottl: a set that fails leaves no trace") {
+TEST_CASE("ottl: a set that fails leaves no trace, and a time gives a new key an empty value") {
   const Outcome outcome =
       run({.context = Level::log,
            .statements = {R"(set(attributes["t"], time))", R"(set(attributes["n"]["x"]["y"], 1))",
                           R"(set(attributes["l"][99999999], 1))"}});
-  CHECK(outcome.attributes == R"({}{"n":0}{"n":1})");
+  CHECK(outcome.attributes == R"({}{"n":0,"t":null}{"n":1,"t":null})");
 }
 
 // The names and units of the metrics that there are after the statements, in the order of the
