@@ -1,12 +1,42 @@
 // The arguments of otelcol.exporter.prometheus.
 #pragma once
 
+#include <map>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "schema/fields.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::otelcol::exporter_prometheus {
+
+struct CollectorRules {
+  std::string name_space;
+  std::map<std::string, std::string> external_labels;
+  bool disable_scope_info = false;
+  bool exclude_service_attributes = false;
+  bool keep_characters = false;
+  bool keep_underscores = false;
+
+  static constexpr auto schema() {
+    using T = CollectorRules;
+    return fields(
+        optional<&T::name_space>("namespace", "Prefix of the names of metrics."),
+        optional<&T::external_labels>("external_labels", "Labels for series that don't have them."),
+        optional<&T::disable_scope_info>("disable_scope_info",
+                                         "Whether to leave out the labels for the scope."),
+        optional<&T::exclude_service_attributes>(
+            "exclude_service_attributes",
+            "Whether resource_to_telemetry_conversion leaves out what `job` and `instance` say."),
+        optional<&T::keep_characters>(
+            "keep_characters",
+            "Whether names keep the characters that Prometheus 2 doesn't allow."),
+        optional<&T::keep_underscores>("keep_underscores",
+                                       "Whether labels keep repeated and leading underscores."));
+  }
+  bool operator==(const CollectorRules&) const = default;
+};
 
 struct Arguments {
   bool include_target_info = true;
@@ -20,6 +50,7 @@ struct Arguments {
   bool convert_classic_histograms_to_nhcb = false;
   bool keep_identifying_resource_attributes = false;
   bool start_timestamp_zero_ingestion = false;
+  std::optional<CollectorRules> collector_rules;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -49,7 +80,10 @@ struct Arguments {
             "Whether target_info includes service.name, .namespace and .instance.id."),
         optional<&T::start_timestamp_zero_ingestion>(
             "start_timestamp_zero_ingestion",
-            "Whether to mark the start of counters, histograms and summaries with a sample of 0."));
+            "Whether to mark the start of counters, histograms and summaries with a sample of 0."),
+        block<&T::collector_rules>(
+            "collector_rules", "Converts as the Collector's exporter prometheusremotewrite does.")
+            .ours());
   }
   Result<> validate() const {
     if (gc_frequency != 0s) return {};

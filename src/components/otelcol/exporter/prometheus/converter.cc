@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/formats/number_order.h"
+#include "components/otelcol/exporter/prometheus_endpoint/served_names.h"
 #include "text/hex.h"
 #include "text/number_text.h"
 
@@ -65,6 +66,31 @@ void fill_buckets(std::span<const uint64_t> counts, int32_t first, std::vector<B
   }
 }
 
+using exporter_prometheus_endpoint::Naming;
+
+// Samples of the same time keep their order.
+std::vector<OfferedSample> sorted_by_time(std::span<const OfferedSample> samples) {
+  std::vector<std::pair<int64_t, size_t>> order;
+  order.reserve(samples.size());
+  for (const OfferedSample& sample : samples) order.emplace_back(sample.time_ms, order.size());
+  std::ranges::sort(order);
+  std::vector<OfferedSample> sorted;
+  sorted.reserve(samples.size());
+  for (const auto& [time_ms, index] : order) sorted.push_back(samples[index]);
+  return sorted;
+}
+
+// OpenMetrics limits the characters in all labels of an exemplar.
+bool fit_exemplar(std::span<const Label> labels) {
+  constexpr ptrdiff_t characters_max = 128;
+  const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
+  ptrdiff_t count = 0;
+  for (const Label& label : labels)
+    for (const std::string_view text : {label.name, label.value})
+      count += std::ranges::count_if(text, begins_character);
+  return count <= characters_max;
+}
+
 }  // namespace
 
 void Converter::add_labels(const otlp::Attributes& attributes, Labels& labels) {
@@ -74,6 +100,13 @@ void Converter::add_labels(const otlp::Attributes& attributes, Labels& labels) {
 
 Converter::Labels Converter::labels_of(const otlp::Attributes& attributes) {
   if (budget_.is_exceeded()) return {};
+  if (arguments_.collector_rules) {
+    size_t bytes = otlp::bytes_of(attributes) + otlp::bytes_of(scope_->attributes);
+    if (arguments_.resource_to_telemetry_conversion) bytes += otlp::bytes_of(*resource_attributes_);
+    if (!budget_.add_bytes(bytes)) return {};
+    return CollectorLabels{arguments_, *resource_attributes_, identity_}.of_point(*scope_,
+                                                                                  attributes);
+  }
   Labels labels = identity_;
   add_labels(attributes, labels);
   if (arguments_.resource_to_telemetry_conversion) add_labels(*resource_attributes_, labels);
@@ -114,7 +147,8 @@ const Series* Converter::sample(const Series* series, const Point& point, double
   const bool is_gone = (point.flags & otlp::no_recorded_value) != 0;
   samples_.push_back({.series = series,
                       .time_ms = to_ms(point.time_unix_nano),
-                      .value = is_gone ? stale_marker() : value});
+                      .value = is_gone ? stale_marker() : value,
+                      .if_late = arguments_.collector_rules ? IfLate::sent : IfLate::dropped});
   return series;
 }
 
@@ -155,6 +189,14 @@ void Converter::add_exemplar(const Series* series, const otlp::Exemplar& exempla
   };
   id("span_id", exemplar.span_id);
   id("trace_id", exemplar.trace_id);
+  if (arguments_.collector_rules) {
+    const size_t ids = labels.size();
+    for (const otlp::KeyValue& pair : exemplar.filtered_attributes)
+      if (!pair.key.empty())
+        labels.push_back({pair.key, texts_.emplace_back(pair.value.to_text())});
+    if (!fit_exemplar(labels)) labels.resize(ids);
+    std::ranges::sort(labels, {}, &Label::name);
+  }
   exemplars_.push_back({.series = series,
                         .labels = labels,
                         .value = exemplar.value.as_real(),
@@ -163,11 +205,12 @@ void Converter::add_exemplar(const Series* series, const otlp::Exemplar& exempla
 
 void Converter::add_number(const otlp::NumberDataPoint& point) {
   const Series* made = series("", labels_of(point.attributes));
-  if (!is_counter_) {
+  if (is_counter_) {
+    counting(made, point, point.value.as_real());
+  } else {
     sample(made, point, point.value.as_real());
-    return;
   }
-  counting(made, point, point.value.as_real());
+  if (!has_exemplars_) return;
   for (const auto& exemplar : point.exemplars) add_exemplar(made, exemplar.read());
 }
 
@@ -195,9 +238,11 @@ void Converter::add_histogram(const otlp::HistogramDataPoint& point) {
       counting(series("_bucket", labels, "le", "+Inf"), point, static_cast<double>(point.count));
   for (const auto& lazy : point.exemplars) {
     const otlp::Exemplar& exemplar = lazy.read();
-    // As in Grafana Alloy, a value at a bound goes to the next bucket.
-    const auto bucket = std::ranges::find_if(
-        buckets, [&](const auto& each) { return exemplar.value.as_real() < each.first; });
+    const double value = exemplar.value.as_real();
+    // In Grafana Alloy, a value at a bound goes to the next bucket.
+    const auto bucket = std::ranges::find_if(buckets, [&](const auto& each) {
+      return arguments_.collector_rules ? value <= each.first : value < each.first;
+    });
     add_exemplar(bucket == buckets.end() ? last : bucket->second, exemplar);
   }
 }
@@ -250,7 +295,11 @@ void Converter::add_summary(const otlp::SummaryDataPoint& point) {
 }
 
 void Converter::add_metric(const otlp::Metric& metric) {
-  const auto each = [](const auto& data, auto add) {
+  const auto each = [this](const auto& data, auto add) {
+    if (arguments_.collector_rules && name_.empty()) {
+      dropped_ += data.points.size();
+      return;
+    }
     for (const auto& point : data.points) add(point.read());
   };
   // Prometheus only has cumulative values.
@@ -263,7 +312,11 @@ void Converter::add_metric(const otlp::Metric& metric) {
   const MetricKind kind = is_counter_             ? MetricKind::counter
                           : metric.gauge.exists() ? MetricKind::gauge
                                                   : MetricKind::other;
-  name_ = metric_name(metric.name, metric.unit, kind, arguments_.add_metric_suffixes);
+  const auto& rules = arguments_.collector_rules;
+  has_exemplars_ = rules ? metric.sum.exists() : is_counter_;
+  name_ = rules ? Naming{rules->name_space, arguments_.add_metric_suffixes, rules->keep_characters}
+                      .metric_name(metric.name, metric.unit, kind)
+                : metric_name(metric.name, metric.unit, kind, arguments_.add_metric_suffixes);
   const bool is_histogram = metric.histogram.exists() || metric.exponential_histogram.exists();
   metadata_ = {.type = is_counter_               ? FamilyType::counter
                        : is_histogram            ? FamilyType::histogram
@@ -292,10 +345,10 @@ void Converter::add_metric(const otlp::Metric& metric) {
   }
 }
 
-void Converter::add_info(const Labels& labels) {
+void Converter::add_info(const Labels& labels, int64_t time_ms) {
   const Series* made = series("", labels);
   if (made != nullptr)
-    samples_.push_back({.series = made, .time_ms = OfferedSample::now, .value = 1});
+    samples_.push_back({.series = made, .time_ms = time_ms, .value = 1, .if_late = IfLate::moved});
 }
 
 void Converter::add_scope_info(const otlp::Scope& scope) {
@@ -311,15 +364,26 @@ void Converter::add_scope_info(const otlp::Scope& scope) {
 void Converter::add_target_info(const otlp::Attributes& attributes) {
   Labels labels = identity_;
   for (const otlp::KeyValue& pair : attributes) {
-    const bool is_identity = pair.key == "service.name" || pair.key == "service.namespace" ||
-                             pair.key == "service.instance.id";
-    if (!is_identity || arguments_.keep_identifying_resource_attributes) {
+    if (!is_identity(pair.key) || arguments_.keep_identifying_resource_attributes) {
       labels[label_name(pair.key)] = pair.value.to_text();
     }
   }
   name_ = "target_info";
   metadata_ = {.type = FamilyType::gauge, .help = "Target metadata", .unit = {}};
   add_info(labels);
+}
+
+// It has the time of the resource's newest sample.
+void Converter::add_collector_target_info(size_t first_sample) {
+  const auto labels =
+      CollectorLabels{arguments_, *resource_attributes_, identity_}.of_target_info();
+  if (!labels || first_sample == samples_.size()) return;
+  const CollectorRules& rules = *arguments_.collector_rules;
+  name_ = Naming{rules.name_space, false, rules.keep_characters}.metric_name("target_info", "",
+                                                                             MetricKind::other);
+  metadata_ = {.type = FamilyType::gauge, .help = "Target metadata", .unit = {}};
+  add_info(*labels,
+           std::ranges::max(samples().subspan(first_sample), {}, &OfferedSample::time_ms).time_ms);
 }
 
 void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) {
@@ -334,16 +398,21 @@ void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) 
   if (const otlp::AnyValue* instance = attributes.find("service.instance.id")) {
     identity_["instance"] = instance->to_text();
   }
-  if (arguments_.include_target_info) add_target_info(attributes);
+  const size_t first_sample = samples_.size();
+  if (arguments_.include_target_info && !arguments_.collector_rules) add_target_info(attributes);
   for (const auto& scope : resource.scopes) {
     if (budget_.is_exceeded()) return;
-    if (arguments_.include_scope_info) add_scope_info(scope.read().scope.read());
+    scope_ = &scope.read().scope.read();
+    if (arguments_.include_scope_info) add_scope_info(*scope_);
     for (const auto& metric : scope.read().items) add_metric(metric.read());
   }
+  if (arguments_.include_target_info && arguments_.collector_rules)
+    add_collector_target_info(first_sample);
 }
 
 Result<> Converter::add(const otlp::Telemetry<otlp::Metric>& metrics) {
   for (const auto& resource : metrics.resources) add_resource(resource.read());
+  if (arguments_.collector_rules) samples_ = sorted_by_time(samples_);
   return budget_.check();
 }
 

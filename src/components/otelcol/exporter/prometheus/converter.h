@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "components/otelcol/exporter/prometheus/arguments.h"
+#include "components/otelcol/exporter/prometheus/collector_labels.h"
 #include "components/otelcol/exporter/prometheus/names.h"
 #include "components/otelcol/exporter/prometheus/ordered_samples.h"
 #include "signals/metrics/declared_types.h"
@@ -35,10 +36,11 @@ class Converter {
   size_t dropped() const { return dropped_; }
 
  private:
-  using Labels = std::map<std::string, std::string, std::less<>>;
+  using Labels = LabelTexts;
 
   void add_resource(const otlp::ResourceItems<otlp::Metric>& resource);
   void add_target_info(const otlp::Attributes& attributes);
+  void add_collector_target_info(size_t first_sample);
   void add_scope_info(const otlp::Scope& scope);
   void add_metric(const otlp::Metric& metric);
   void add_number(const otlp::NumberDataPoint& point);
@@ -51,7 +53,7 @@ class Converter {
   // Labels for attributes; an attribute wins over an earlier one and over what is there.
   void add_labels(const otlp::Attributes& attributes, Labels& labels);
   Labels labels_of(const otlp::Attributes& attributes);
-  void add_info(const Labels& labels);
+  void add_info(const Labels& labels, int64_t time_ms = OfferedSample::now);
   // Returns null once the budget is exceeded.
   const Series* series(std::string_view suffix, const Labels& labels,
                        std::string_view extra_name = {}, std::string_view extra_value = {});
@@ -68,10 +70,12 @@ class Converter {
   const Arguments& arguments_;
   otlp::RequestBudget budget_;
   const otlp::Attributes* resource_attributes_ = nullptr;
+  const otlp::Scope* scope_ = nullptr;
   Labels identity_;   // The labels job and instance of the current resource.
   std::string name_;  // The name of the current metric.
   FamilyMetadata metadata_;
   bool is_counter_ = false;
+  bool has_exemplars_ = false;  // The exemplars of the current sum or gauge go on.
   size_t dropped_ = 0;
 
   std::vector<SeriesRef> held_;

@@ -7,8 +7,9 @@ void OrderedSamples::offer(const OfferedSample& offered) {
   int64_t& newest_ms = known->second;
   if (is_first) newest_ms = times_.newest(*offered.series);
   int64_t time_ms = offered.time_ms;
-  if (time_ms == OfferedSample::now) time_ms = std::max(now_ms_, newest_ms);
-  if (time_ms < newest_ms) {
+  if (time_ms == OfferedSample::now) time_ms = now_ms_;
+  if (offered.if_late == IfLate::moved) time_ms = std::max(time_ms, newest_ms);
+  if (time_ms < newest_ms && offered.if_late == IfLate::dropped) {
     ++late_;
     return;
   }
@@ -18,7 +19,7 @@ void OrderedSamples::offer(const OfferedSample& offered) {
   }
   // Samples from later than this have a wrong clock: those that follow may well be older.
   constexpr int64_t ahead_max_ms = int64_t{10} * 60 * 1000;
-  if (time_ms <= now_ms_ + ahead_max_ms) newest_ms = time_ms;
+  if (time_ms <= now_ms_ + ahead_max_ms) newest_ms = std::max(newest_ms, time_ms);
   if (offered.histogram != nullptr) {
     histograms_.push_back({offered.series, time_ms, offered.histogram});
   } else {

@@ -9,6 +9,9 @@
 
 namespace alloy::otelcol::exporter_prometheus {
 
+// Says what becomes of a sample that is older than the newest one of its series.
+enum class IfLate : unsigned char { dropped, moved, sent };
+
 // A sample before it is compared with the newest one of its series.
 struct OfferedSample {
   static constexpr int64_t no_start = INT64_MIN;
@@ -19,6 +22,7 @@ struct OfferedSample {
   int64_t start_ms = no_start;  // The start that is to be marked by a zero.
   double value = 0;
   const NativeHistogram* histogram = nullptr;  // In place of the value.
+  IfLate if_late = IfLate::dropped;
 };
 
 // What it hands out lives as long as it and the offered samples do.

@@ -21,6 +21,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       : ExportedReceiver(options.global_id() + ".input"),
         store_(options.services.get<SeriesStore>()),
         clock_(options.clock),
+        logger_(options.logger),
         metrics_(options.metrics),
         stability_min_(options.stability_min),
         limits_(OutputLimits::of(options.services)),
@@ -71,6 +72,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(converted).error());
     }
     TRY(pass_news(converter, batch.delivery, arguments->gc_frequency));
+    if (converter.dropped() > 0 && !has_warned_.test_and_set())
+      logger_.warn(
+          "dropping points that Prometheus has no place for; deltas need the processor "
+          "deltatocumulative");
     dropped_.add(static_cast<double>(converter.dropped()));
     return {};
   }
@@ -95,6 +100,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   SeriesStore& store_;
   Clock& clock_;
+  const Logger logger_;
+  std::atomic_flag has_warned_;
   MetricRegistry& metrics_;
   const Stability stability_min_;
   const OutputLimits limits_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 
 #include "wire/float_text.h"
 
@@ -80,6 +81,11 @@ std::string key_of_family(std::string_view name, Kind kind) {
   return key;
 }
 
+// A staleness marker is no time.
+int64_t created_ms_of(double seconds) {
+  return std::abs(seconds) < 1e15 ? static_cast<int64_t>(seconds * 1000) : 0;
+}
+
 }  // namespace
 
 std::string_view family_name(std::string_view name) {
@@ -93,6 +99,12 @@ std::string_view family_name(std::string_view name) {
 
 Result<Families::Place> Families::place_of(const Series& series) {
   std::vector<Label> labels = store_.labels_of(series);
+  if (rules_ != nullptr) {
+    for (const auto& external : rules_->external_labels) {
+      std::erase_if(labels, [&](const Label& label) { return label.name == external.first; });
+      labels.push_back({external.first, external.second});
+    }
+  }
   TargetKey key{value_of(labels, "job"), value_of(labels, "instance")};
   if (scraped_ != nullptr) {
     if (key.job.empty()) key.job = scraped_->job;
@@ -143,9 +155,13 @@ Family& Families::family_of(const Series& series, const Place& place,
     kind = Kind::exponential_histogram;  // Only the end of a native one comes as a sample.
   }
   ScopeFamilies& scope = place.target->scopes[place.scope];
-  // The start time of a counter joins it if the counter has the family's name, without "_total".
+  // The start time of a counter joins it if the counter has the family's name, without "_total". In
+  // the Collector it joins either.
   if (metadata.type == FamilyType::counter && name.ends_with(created_suffix)) {
-    const auto counter = scope.by_name.find(key_of_family(family_name(name), kind));
+    const std::string family(family_name(name));
+    auto counter = scope.by_name.find(key_of_family(family, kind));
+    if (counter == scope.by_name.end() && rules_ != nullptr)
+      counter = scope.by_name.find(key_of_family(family + "_total", kind));
     if (counter != scope.by_name.end() && known_.find(series) == nullptr) return *counter->second;
   }
   Family*& known = scope.by_name[key_of_family(name, kind)];
@@ -182,7 +198,7 @@ void Families::add_part(Family& family, Point& point, const Place& place, double
   } else if (place.name.ends_with("_count")) {
     point.count = value;
   } else if (place.name.ends_with(created_suffix)) {
-    point.created_ms = static_cast<int64_t>(value * 1000);
+    point.created_ms = created_ms_of(value);
   } else {
     const auto bound = wire::parse_float(value_of(place.labels, bound_label(family.kind)));
     if (bound) {
@@ -214,7 +230,7 @@ void Families::add_sample(const Sample& sample, const Place& place) {
     case Kind::sum:
       // A counter with metadata of its own may just have such a name.
       if (is_created && family.is_monotonic && known_.find(*sample.series) == nullptr) {
-        point.created_ms = static_cast<int64_t>(sample.value * 1000);
+        point.created_ms = created_ms_of(sample.value);
       } else {
         point.value = sample.value;
       }

@@ -10,11 +10,26 @@
 #include <vector>
 
 #include "components/otelcol/receiver/prometheus/known_metadata.h"
+#include "schema/fields.h"
 #include "signals/batch_target.h"
 #include "signals/otlp/request_budget.h"
 #include "signals/series.h"
 
 namespace alloy::otelcol::receiver_prometheus {
+
+struct CollectorRules {
+  std::map<std::string, std::string> external_labels;
+  bool trim_metric_suffixes = false;
+
+  static constexpr auto schema() {
+    using T = CollectorRules;
+    return fields(
+        optional<&T::external_labels>("external_labels", "Labels to set on every series."),
+        optional<&T::trim_metric_suffixes>("trim_metric_suffixes",
+                                           "Whether names lose `_total` and their unit."));
+  }
+  bool operator==(const CollectorRules&) const = default;
+};
 
 // The kind of metric that a family becomes.
 enum class Kind : uint8_t { gauge, sum, histogram, exponential_histogram, summary };
@@ -68,9 +83,11 @@ std::string_view family_name(std::string_view name);
 
 class Families {
  public:
-  // `scraped` is the target that the samples come from, or null.
-  Families(const SeriesStore& store, const KnownMetadata& known, const BatchTarget* scraped)
-      : store_(store), known_(known), scraped_(scraped) {}
+  // `scraped` is the target that the samples come from, or null. Without `rules`, those of Grafana
+  // Alloy apply.
+  Families(const SeriesStore& store, const KnownMetadata& known, const BatchTarget* scraped,
+           const CollectorRules* rules)
+      : store_(store), known_(known), scraped_(scraped), rules_(rules) {}
 
   // Fails for a series without name, job or instance, or if the labels exceed the budget: then
   // nothing of the batch counts.
@@ -78,6 +95,7 @@ class Families {
 
   const std::map<TargetKey, Target>& targets() const { return targets_; }
   const BatchTarget* scraped() const { return scraped_; }
+  const CollectorRules* collector_rules() const { return rules_; }
   // Samples that have no place beside another one of their series, or no bound.
   size_t dropped() const { return dropped_; }
   // Native histograms whose buckets lie too far apart to be written out.
@@ -101,6 +119,7 @@ class Families {
   const SeriesStore& store_;
   const KnownMetadata& known_;
   const BatchTarget* const scraped_;
+  const CollectorRules* const rules_;
   std::map<TargetKey, Target> targets_;
   std::unordered_map<const Series*, Point*> points_;  // For what refers to samples.
   otlp::RequestBudget budget_;

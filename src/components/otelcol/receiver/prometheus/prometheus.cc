@@ -11,11 +11,15 @@ namespace {
 struct Arguments {
   OutputArguments output;
   std::optional<DebugMetricsArguments> debug_metrics;
+  std::optional<CollectorRules> collector_rules;
 
   static constexpr auto schema() {
     using T = Arguments;
     return fields(required_block<&T::output>("output", "Components that receive the metrics."),
-                  block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
+                  block<&T::debug_metrics>("debug_metrics", "The component's own metrics."),
+                  block<&T::collector_rules>(
+                      "collector_rules", "Converts as the Collector's receiver prometheus does.")
+                      .ours());
   }
   bool operator==(const Arguments&) const = default;
 };
@@ -37,8 +41,16 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
         dropped_(counter_of_dropped(options, "second_time_or_no_bound")),
         too_wide_(counter_of_dropped(options, "too_wide")),
         without_count_(counter_of_dropped(options, "no_count")),
+        accepted_(options.metrics.counter("otelcol_receiver_prometheus_accepted_points_total",
+                                          "Data points that were passed on.")),
+        refused_(options.metrics.counter("otelcol_receiver_prometheus_unaccepted_points_total",
+                                         "Data points that a next component did not take.")),
         outputs_(options) {}
-  void configure(const Arguments& arguments) { outputs_.set(arguments.output); }
+  void configure(const Arguments& arguments) {
+    outputs_.set(arguments.output);
+    const std::lock_guard lock(known_.mutex());
+    rules_ = arguments.collector_rules;
+  }
   bool takes_inexact_counts() override { return true; }
 
  private:
@@ -55,7 +67,7 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
       for (const SeriesMetadata& told : batch.metadata) {
         known_.learn(told, family_name(store_.label(*told.series, metric_name_label)));
       }
-      Families families(store_, known_, current_batch_target());
+      Families families(store_, known_, current_batch_target(), rules_ ? &*rules_ : nullptr);
       TRY(families.add(batch));
       dropped_.add(static_cast<double>(families.dropped()));
       too_wide_.add(static_cast<double>(families.too_wide()));
@@ -68,11 +80,13 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
     if (written.points == 0) return {};
     // Remote write is answered when this call returns, so nobody would learn of a later failure.
     const bool is_awaited = batch.delivery && !batch.delivery->is_stored();
-    return outputs_.receive({.signal = otlp::Signal::metrics,
-                             .encoded = written.encoded,
-                             .items = written.points,
-                             .delivery = is_awaited ? batch.delivery : nullptr,
-                             .client = nullptr});
+    auto taken = outputs_.receive({.signal = otlp::Signal::metrics,
+                                   .encoded = written.encoded,
+                                   .items = written.points,
+                                   .delivery = is_awaited ? batch.delivery : nullptr,
+                                   .client = nullptr});
+    (taken ? accepted_ : refused_).add(static_cast<double>(written.points));
+    return taken;
   }
 
   SeriesStore& store_;
@@ -80,7 +94,10 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
   Counter& dropped_;
   Counter& too_wide_;
   Counter& without_count_;
+  Counter& accepted_;
+  Counter& refused_;
   KnownMetadata known_;
+  std::optional<CollectorRules> rules_;  // The mutex of `known_` guards them.
   Outputs outputs_;
 };
 

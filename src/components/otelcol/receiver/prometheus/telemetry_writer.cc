@@ -19,6 +19,8 @@ using otlp::AnyValue;
 using otlp::Lazy;
 
 constexpr std::string_view own_scope = "otelcol/prometheusreceiver";
+constexpr std::string_view collector_scope =
+    "github.com/open-telemetry/opentelemetry-collector-contrib/receiver/prometheusreceiver";
 constexpr uint64_t nanoseconds_in_millisecond = 1'000'000;
 constexpr size_t trace_id_size = 16;
 constexpr size_t span_id_size = 8;
@@ -55,6 +57,17 @@ std::optional<std::string> id_of(std::string_view text, size_t size) {
   auto bytes = from_hex(text.substr(0, size * 2));
   if (bytes) bytes->insert(0, size - bytes->size(), '\0');
   return bytes;
+}
+
+std::string_view without_suffixes(const Family& family) {
+  std::string_view name = family.name;
+  for (const std::string_view word :
+       {std::string_view(family.kind == Kind::sum ? "total" : ""), family.metadata.unit}) {
+    const std::string suffix = "_" + std::string(word);
+    if (!word.empty() && name.ends_with(suffix) && name != suffix)
+      name.remove_suffix(suffix.size());
+  }
+  return name;
 }
 
 class Writer {
@@ -94,16 +107,17 @@ class Writer {
   void fill_resource(otlp::Resource& resource, const TargetKey& key, const Target& target) {
     otlp::Attributes& attributes = resource.attributes;
     const auto [host, port] = split_instance(key.instance);
+    const bool has_older_names = families_.collector_rules() == nullptr;
     set(attributes, "service.name", key.job);
     if (is_known_elsewhere(host)) {
-      set(attributes, "net.host.name", host);
+      if (has_older_names) set(attributes, "net.host.name", host);
       set(attributes, "server.address", host);
     }
     set(attributes, "service.instance.id", key.instance);
-    set(attributes, "net.host.port", port);
+    if (has_older_names) set(attributes, "net.host.port", port);
     const BatchTarget* const scraped = families_.scraped();
     const std::string_view scheme = scraped != nullptr ? scraped->scheme : "http";
-    set(attributes, "http.scheme", scheme);
+    if (has_older_names) set(attributes, "http.scheme", scheme);
     set(attributes, "server.port", port);
     set(attributes, "url.scheme", scheme);
     if (scraped != nullptr) set(attributes, kubernetes_attributes(scraped->discovered));
@@ -114,7 +128,7 @@ class Writer {
                   const Target& target) {
     otlp::Scope& named = scope.scope.edit();
     if (key == ScopeKey()) {
-      named.name = own_scope;
+      named.name = families_.collector_rules() == nullptr ? own_scope : collector_scope;
       named.version = version_;
       return;
     }
@@ -130,6 +144,9 @@ class Writer {
     const auto lazy = Lazy<otlp::Metric>::create(scratch_);
     otlp::Metric& metric = lazy.edit();
     metric.name = family.name;
+    if (const auto* rules = families_.collector_rules();
+        rules != nullptr && rules->trim_metric_suffixes)
+      metric.name = without_suffixes(family);
     metric.description = family.metadata.help;
     metric.unit = scratch_.keep(std::string_view(unit_of_words(family.metadata.unit)));
     set(metric.metadata, "prometheus.type", name_of(family.metadata.type));
