@@ -1,0 +1,146 @@
+#include "components/otelcol/extension/own_metrics/collector_metrics.h"
+
+#include <algorithm>
+
+namespace alloy::otelcol {
+namespace {
+
+struct Counterpart {
+  std::string_view ours;
+  std::string_view theirs;
+  std::string_view role = {};  // This label gets the id of the component.
+  std::pair<std::string_view, std::string_view> label = {};
+};
+
+constexpr std::string_view sent_points = "otelcol_exporter_sent_metric_points_total";
+constexpr std::string_view failed_points = "otelcol_exporter_send_failed_metric_points_total";
+constexpr Counterpart counterparts[] = {
+    {"process_cpu_seconds_total", "otelcol_process_cpu_seconds"},
+    {"process_resident_memory_bytes", "otelcol_process_memory_rss"},
+    {"go_memstats_heap_inuse_bytes", "otelcol_process_runtime_heap_alloc_bytes"},
+    {"prometheus_remote_storage_samples_total", sent_points, "exporter"},
+    {"prometheus_remote_storage_histograms_total", sent_points, "exporter"},
+    {"prometheus_remote_storage_samples_failed_total", failed_points, "exporter"},
+    {"prometheus_remote_storage_samples_dropped_total", failed_points, "exporter"},
+    {"prometheus_remote_storage_histograms_failed_total", failed_points, "exporter"},
+    {"prometheus_remote_storage_histograms_dropped_total", failed_points, "exporter"},
+    {"prometheus_remote_storage_samples_pending",
+     "otelcol_exporter_queue_size",
+     "exporter",
+     {"data_type", "metrics"}},
+    {"otelcol_exporter_prometheus_endpoint_points_total", sent_points, "exporter"},
+    {"otelcol_exporter_prometheus_endpoint_dropped_points_total", failed_points, "exporter"},
+    {"loki_write_sent_entries_total", "otelcol_exporter_sent_log_records_total", "exporter"},
+    {"loki_write_dropped_entries_total", "otelcol_exporter_send_failed_log_records_total",
+     "exporter"},
+    {"otelcol_receiver_prometheus_accepted_points_total",
+     "otelcol_receiver_accepted_metric_points_total",
+     "receiver",
+     {"transport", "http"}},
+    {"otelcol_receiver_prometheus_unaccepted_points_total",
+     "otelcol_receiver_refused_metric_points_total",
+     "receiver",
+     {"transport", "http"}},
+};
+
+bool names_component(const MetricLabel& label) {
+  return label.first == "component_id" || label.first == "component_path";
+}
+
+void add_up_equal_series(MetricFamily& family) {
+  std::map<std::pair<std::string, MetricLabels>, size_t> places;
+  for (MetricSample& sample : std::exchange(family.samples, {})) {
+    const auto [place, is_new] =
+        places.try_emplace({sample.name, sample.labels}, family.samples.size());
+    if (is_new) {
+      family.samples.push_back(std::move(sample));
+    } else {
+      family.samples[place->second].value += sample.value;
+    }
+  }
+}
+
+void add_counterpart(const Counterpart& counterpart, MetricFamilies& families) {
+  const auto source = families.find(counterpart.ours);
+  if (source == families.end()) return;
+  const std::string name(counterpart.theirs);
+  MetricFamily& family =
+      families.try_emplace(name, MetricFamily{name, source->second.help, source->second.type, {}})
+          .first->second;
+  for (MetricSample sample : source->second.samples) {
+    sample.name = name;
+    std::erase_if(sample.labels, std::not_fn(names_component));
+    if (!counterpart.role.empty()) sample.labels.emplace_back(counterpart.role, "");
+    if (!counterpart.label.first.empty()) sample.labels.emplace_back(counterpart.label);
+    std::ranges::sort(sample.labels);
+    family.samples.push_back(std::move(sample));
+  }
+}
+
+void set_collector_id(MetricLabels& labels, const CollectorIdentity& identity) {
+  const auto component = std::ranges::find(labels, "component_id", &MetricLabel::first);
+  if (component == labels.end()) return;
+  const auto id = identity.ids.find(component->second);
+  if (id == identity.ids.end()) return;
+  for (auto& [name, value] : labels)
+    if (name == "receiver" || name == "processor" || name == "exporter") value = id->second;
+}
+
+}  // namespace
+
+std::map<std::string, std::string> CollectorIdentity::attributes(const Identity& program) const {
+  auto all = resource;
+  all.insert({{"service.name", "otelcol"},
+              {"service.instance.id", program.uid},
+              {"service.version", program.version}});
+  std::erase_if(all, [](const auto& pair) { return pair.second.empty(); });
+  return all;
+}
+
+void add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
+                            WallTime now) {
+  for (const Counterpart& counterpart : counterparts) add_counterpart(counterpart, families);
+  if (const double start = process_start_of(families); start > 0) {
+    const std::string name = "otelcol_process_uptime";
+    const double seconds = static_cast<double>(to_unix_milliseconds(now)) / 1000 - start;
+    families[name] = {name,
+                      "Seconds since the start of the process.",
+                      MetricType::counter,
+                      {{name, {}, std::max(seconds, 0.0)}}};
+  }
+  for (auto& [name, family] : families) {
+    if (collector_name_of(family).empty()) continue;
+    for (MetricSample& sample : family.samples) set_collector_id(sample.labels, identity);
+    add_up_equal_series(family);
+  }
+}
+
+void join_components(MetricFamily& family) {
+  const auto is_ours = [](const MetricLabel& label) {
+    return names_component(label) || label.first.starts_with("otel_scope_");
+  };
+  for (MetricSample& sample : family.samples) std::erase_if(sample.labels, is_ours);
+  add_up_equal_series(family);
+}
+
+std::string_view collector_name_of(const MetricFamily& family) {
+  constexpr std::string_view suffix = "_total";
+  std::string_view name = family.name;
+  if (!name.starts_with("otelcol_")) return {};
+  if (family.type == MetricType::counter && name.ends_with(suffix))
+    name.remove_suffix(suffix.size());
+  return name;
+}
+
+std::string_view collector_unit_of(std::string_view name) {
+  if (name.ends_with("_seconds") || name == "otelcol_process_uptime") return "s";
+  return name.ends_with("_bytes") || name == "otelcol_process_memory_rss" ? "By" : "";
+}
+
+double process_start_of(const MetricFamilies& families) {
+  const auto start = families.find("process_start_time_seconds");
+  if (start == families.end() || start->second.samples.empty()) return 0;
+  return start->second.samples.front().value;
+}
+
+}  // namespace alloy::otelcol

@@ -1,0 +1,46 @@
+// The program's own metrics as the dashboards of an OpenTelemetry Collector expect them.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "schema/fields.h"
+#include "services/identity.h"
+
+namespace alloy::otelcol {
+
+struct CollectorIdentity {
+  std::map<std::string, std::string> ids;
+  std::map<std::string, std::string> resource;
+
+  static constexpr auto schema() {
+    using T = CollectorIdentity;
+    return fields(optional<&T::ids>("ids", "The Collector's id for the id of each component."),
+                  optional<&T::resource>(
+                      "resource", "Attributes of this process. An empty one removes a default."));
+  }
+  bool operator==(const CollectorIdentity&) const = default;
+
+  // Returns `resource` with its defaults.
+  std::map<std::string, std::string> attributes(const Identity& program) const;
+};
+
+// Puts the Collector's ids into the labels, and adds those of its families that ours have under
+// other names.
+void add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
+                            WallTime now);
+
+// Adds up the components that are one to the Collector, such as a processor's copies in pipelines.
+void join_components(MetricFamily& family);
+
+// Returns the name that the family has in OTLP, or an empty text if it is none of the Collector's.
+std::string_view collector_name_of(const MetricFamily& family);
+// Returns "s", "By" or nothing for such a name.
+std::string_view collector_unit_of(std::string_view name);
+// Returns the start of the process in Unix seconds, or 0.
+double process_start_of(const MetricFamilies& families);
+
+}  // namespace alloy::otelcol
