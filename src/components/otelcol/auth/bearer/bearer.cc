@@ -1,4 +1,6 @@
 // otelcol.auth.bearer gives clients a token, and asks it of the clients of servers.
+#include <algorithm>
+
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
 #include "services/http/basic_auth.h"
@@ -9,6 +11,7 @@ namespace {
 struct Arguments {
   std::string scheme = "Bearer";
   Secret token;
+  std::vector<Secret> other_tokens;
   std::string header = "Authorization";
   std::optional<DebugMetricsArguments> debug_metrics;
 
@@ -17,6 +20,9 @@ struct Arguments {
     return fields(
         optional<&T::scheme>("scheme", "Scheme in front of the token."),
         required<&T::token>("token", "The token."),
+        optional<&T::other_tokens>("other_tokens",
+                                   "Further tokens that servers accept. Empty ones don't count.")
+            .ours(),
         optional<&T::header>("header", "Header that contains the token."),
         block<&T::debug_metrics>("debug_metrics", "Settings for the component's own metrics.")
             .ignored("This component has no metrics."));
@@ -24,13 +30,18 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
+std::string with_scheme(const Arguments& arguments, const Secret& token) {
+  return arguments.scheme.empty() ? token.value : arguments.scheme + " " + token.value;
+}
+
 class Handler final : public AuthHandler {
  public:
   explicit Handler(const Arguments& arguments)
-      : header_(arguments.header),
-        value_(arguments.scheme.empty() ? arguments.token.value
-                                        : arguments.scheme + " " + arguments.token.value),
-        has_token_(!arguments.token.empty()) {}
+      : header_(arguments.header), value_(with_scheme(arguments, arguments.token)) {
+    if (!arguments.token.empty()) accepted_.push_back(value_);
+    for (const Secret& token : arguments.other_tokens)
+      if (!token.empty()) accepted_.push_back(with_scheme(arguments, token));
+  }
 
   bool serves_clients() const override { return true; }
   bool serves_servers() const override { return true; }
@@ -46,22 +57,26 @@ class Handler final : public AuthHandler {
   Result<Attributes> authenticate(const net::Headers& headers) const override {
     const std::string_view given = headers.get(header_);
     if (given.empty()) return fail("missing or empty authorization header: " + header_);
-    if (!has_token_) return fail("the server's token is empty, so every client is refused");
-    if (!equal_in_constant_time(given, value_)) return fail("scheme or token does not match");
+    if (accepted_.empty()) return fail("the server's token is empty, so every client is refused");
+    const auto is_given = [&](const std::string& each) {
+      return equal_in_constant_time(given, each);
+    };
+    if (std::ranges::none_of(accepted_, is_given)) return fail("scheme or token does not match");
     return Attributes{{"raw", std::string(given)}};
   }
 
  private:
   const std::string header_;
   const std::string value_;
-  const bool has_token_;
+  std::vector<std::string> accepted_;
 };
 
 class Bearer final : public ComponentWith<Arguments, AuthExports> {
  public:
   using ComponentWith::ComponentWith;
   Result<> update(Arguments arguments) override {
-    if (arguments.token.empty()) logger().warn("token is empty, so servers refuse every client");
+    if (arguments.token.empty() && std::ranges::all_of(arguments.other_tokens, &Secret::empty))
+      logger().warn("token is empty, so servers refuse every client");
     set_exports({.handler = std::make_shared<Handler>(arguments)});
     return {};
   }

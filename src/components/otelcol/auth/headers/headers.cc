@@ -1,6 +1,7 @@
 // otelcol.auth.headers sets headers of requests, also from what the sender of the telemetry sent.
 #include <algorithm>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
@@ -56,6 +57,8 @@ struct HeaderRule {
   std::optional<OptionalSecret> value;
   std::optional<std::string> from_context;
   std::optional<std::string> from_attribute;
+  std::optional<std::string> value_file;
+  std::optional<OptionalSecret> default_value;
   ActionName action;
 
   static constexpr auto schema() {
@@ -67,12 +70,20 @@ struct HeaderRule {
                                    "Copies the value from this header of the incoming request."),
         optional<&T::from_attribute>(
             "from_attribute", "Copies the value from this attribute of the authenticated client."),
+        optional<&T::value_file>("value_file",
+                                 "Path of a file with the value, which is read for each request.")
+            .ours(),
+        optional<&T::default_value>("default_value",
+                                    "Value for clients that have no such header or attribute.")
+            .hidden()
+            .ours(),
         optional<&T::action>("action",
                              "What to do with the header: insert, update, upsert or delete."));
   }
   Result<> validate() const {
     if (key.empty()) return fail("key must be set to a non-empty string", ErrorKind::invalid);
-    const int sources = value.has_value() + from_context.has_value() + from_attribute.has_value();
+    const int sources = value.has_value() + from_context.has_value() + from_attribute.has_value() +
+                        value_file.has_value();
     if (sources == 0 && action.action != Action::erase) {
       return fail("either value, from_context or from_attribute must be provided",
                   ErrorKind::invalid);
@@ -113,8 +124,10 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
   }
 
   void identify(outgoing::DestinationIdentity& destination) const override {
-    for (const HeaderRule& rule : arguments_.headers)
+    for (const HeaderRule& rule : arguments_.headers) {
       if (rule.value) destination.add_header(rule.key, value_of(rule, nullptr));
+      if (rule.value_file) destination.add_header(rule.key, *rule.value_file);
+    }
   }
 
   Task<Result<>> authorize(net::Headers& headers, OutgoingRequest request, StopToken) override {
@@ -125,13 +138,21 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
         headers.remove(rule.key);
       } else if ((action == Action::insert && !is_there) ||
                  (action == Action::update && is_there) || action == Action::upsert) {
-        headers.set(rule.key, value_of(rule, request.client));
+        std::string value = value_of(rule, request.client);
+        if (rule.value_file) {
+          CO_TRY(const std::string content, read_file(*rule.value_file, value_bytes_max));
+          value = trim(content);
+        }
+        if (value.empty() && rule.default_value) value = rule.default_value->value;
+        headers.set(rule.key, value);
       }
     }
     co_return Result<>();
   }
 
  private:
+  static constexpr size_t value_bytes_max = 64 << 10;
+
   static std::string value_of(const HeaderRule& rule, const otlp::ClientContext* client) {
     if (rule.value) return rule.value->value;
     if (client == nullptr) return "";

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/connector/signaltometrics/number_arguments.h"
 #include "components/otelcol/shared/processing/connector_output.h"
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/item_matcher.h"
@@ -71,14 +72,6 @@ struct ExponentialArguments {
   }
 };
 
-struct NumberArguments {
-  std::string value;
-
-  static constexpr auto schema() {
-    return fields(required<&NumberArguments::value>("value", "OTTL expression for the value."));
-  }
-};
-
 struct MetricArguments {
   std::string name;
   std::string description;
@@ -88,7 +81,7 @@ struct MetricArguments {
   std::vector<std::string> conditions;
   std::optional<HistogramArguments> histogram;
   std::optional<ExponentialArguments> exponential_histogram;
-  std::optional<NumberArguments> sum;
+  std::optional<SumArguments> sum;
   std::optional<NumberArguments> gauge;
 
   static constexpr auto schema() {
@@ -458,6 +451,7 @@ class SignalToMetrics final : public Processor<Arguments> {
       Lazy<otlp::Sum>& data = arguments.sum ? metric.sum : metric.gauge;
       data = Lazy<otlp::Sum>::create(scratch);
       if (arguments.sum) data.edit().temporality = otlp::Temporality::delta;
+      data.edit().is_monotonic = arguments.sum && arguments.sum->monotonic;
       data.edit().points.push_back(scratch, point);
     }
     otlp::visit_data(metric, [&](const auto& data) {

@@ -48,6 +48,8 @@ struct GroupByArguments {
 struct Arguments {
   std::string path;
   bool append = false;
+  bool create_directory = false;
+  std::string directory_permissions = "0755";
   std::optional<RotationArguments> rotation;
   std::string format = "json";
   std::string encoding;
@@ -63,6 +65,12 @@ struct Arguments {
         required<&T::path>(
             "path", "Path of the file. With group_by, it contains a * for the name of the group."),
         optional<&T::append>("append", "Whether to keep the content of an existing file."),
+        optional<&T::create_directory>("create_directory",
+                                       "Whether to create the folders of the path.")
+            .ours(),
+        optional<&T::directory_permissions>("directory_permissions",
+                                            "Permissions of these folders, as an octal number.")
+            .ours(),
         block<&T::rotation>("rotation", "Rotates full files."),
         optional<&T::format>(
             "format", "json (one line per batch), or proto (each batch begins with its length)."),

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
 #include <filesystem>
+#include <sys/stat.h>
 
 #include <fmt/format.h>
 
@@ -60,11 +62,29 @@ Sorted sort_by(const std::string& attribute, const otlp::Batch& batch) {
   return {};
 }
 
+// The folders of groups are made when their files are.
+Result<> create_folders(const Arguments& arguments) {
+  const std::string& digits = arguments.directory_permissions;
+  mode_t mode = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), mode, 8);
+  if (error != std::errc() || *end != '\0' || mode > 0777)
+    return fail("directory_permissions must be an octal number up to 0777");
+  const std::string path = arguments.path.substr(
+      0, arguments.has_groups() ? arguments.path.find('*') : std::string::npos);
+  for (size_t at = path.find('/', 1); at != std::string::npos; at = path.find('/', at + 1)) {
+    const std::string folder = path.substr(0, at);
+    if (::mkdir(folder.c_str(), mode) != 0 && errno != EEXIST)
+      return std::unexpected(Error::from_errno("mkdir " + folder));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<> TelemetryFiles::configure(const Arguments& arguments) {
   const std::lock_guard lock(mutex_);
   const std::optional<Rotation> rotation = rotation_of(arguments);
+  if (arguments.create_directory) TRY(create_folders(arguments));
   if (!arguments.has_groups() && !files_.contains(arguments.path)) {
     const size_t hash = std::hash<std::string>()(arguments.path);
     const bool stays = arguments.append || rotation || begun_.contains(hash);

@@ -1,8 +1,8 @@
 // otelcol.extension.health_check answers the probes of an orchestrator.
 #include <fmt/format.h>
 
-#include "base/contains.h"
 #include "base/time/time_text.h"
+#include "components/otelcol/shared/receiving/port_retries.h"
 #include "components/otelcol/shared/serving/page_server.h"
 #include "components/otelcol/shared/serving/program_status.h"
 
@@ -59,8 +59,10 @@ class HealthCheck final : public AwaitingComponentWith<Arguments> {
     const bool is_below = arguments.path.ends_with('/') && request.path.starts_with(arguments.path);
     if (request.path != arguments.path && !is_below) co_return page_not_found();
     const ProgramStatus status = co_await ask_program_status(&options().services);
-    const bool is_alive =
-        status.is_ready && !contains(status.components, "exited", &ProgramStatus::Part::health);
+    const auto is_dead = [](const ProgramStatus::Part& part) {
+      return part.health == "exited" || part.message.starts_with(PortRetries::waiting);
+    };
+    const bool is_alive = status.is_ready && std::ranges::none_of(status.components, is_dead);
     net::ServerResponse response{.status = is_alive ? 200 : 503};
     if (const auto& bodies = arguments.response_body) {
       response.body = is_alive ? bodies->healthy : bodies->unhealthy;

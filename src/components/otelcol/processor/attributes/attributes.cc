@@ -23,6 +23,7 @@ using otlp::AnyValue;
 struct ActionArguments {
   std::string key;
   Value value;
+  Value default_value;
   std::string pattern;
   std::string from_attribute;
   std::string from_context;
@@ -34,6 +35,7 @@ struct ActionArguments {
     return fields(
         optional<&T::key>("key", "Name of the attribute."),
         optional<&T::value>("value", "Value to set."),
+        optional<&T::default_value>("default_value", "Value to set if the source has none.").ours(),
         optional<&T::pattern>("pattern",
                               "Regular expression: for `delete` and `hash`, it matches names of "
                               "attributes; for `extract`, its named groups become attributes."),
@@ -49,6 +51,7 @@ struct ActionArguments {
 };
 
 struct Arguments {
+  bool of_resource = false;
   std::optional<MatchArguments> include;
   std::optional<MatchArguments> exclude;
   std::vector<ActionArguments> actions;
@@ -57,13 +60,19 @@ struct Arguments {
 
   static constexpr auto schema() {
     using T = Arguments;
-    return fields(block<&T::include>("include", "Selects the items to change; all by default."),
+    return fields(optional<&T::of_resource>(
+                      "of_resource",
+                      "Whether to change the attributes of resources instead of those of items.")
+                      .ours(),
+                  block<&T::include>("include", "Selects the items to change; all by default."),
                   block<&T::exclude>("exclude", "Selects items that stay unchanged."),
                   blocks<&T::actions>("action", "Changes to the attributes, in order."),
                   required_block<&T::output>("output", "Components that receive the telemetry."),
                   block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }
   Result<> validate() const {
+    if (of_resource && (include || exclude))
+      return fail("include and exclude select items, so they can't be used with of_resource");
     std::string errors;
     for (size_t i = 0; i < actions.size(); ++i) {
       const std::string name = to_lower(actions[i].action);
@@ -143,9 +152,11 @@ std::optional<std::string> context_value(const otlp::ClientContext* client, std:
   return fmt::format("{}", fmt::join(*values, ";"));
 }
 
+enum class UnnamedGroups : unsigned char { refused, skipped };
+
 class Action {
  public:
-  static Result<Action> create(const ActionArguments& arguments) {
+  static Result<Action> create(const ActionArguments& arguments, UnnamedGroups unnamed) {
     Action action(arguments);
     action.arguments_.action = to_lower(arguments.action);
     TRY(action.check());
@@ -157,7 +168,7 @@ class Action {
       }
       action.pattern_ = *std::move(pattern);
     }
-    if (action.arguments_.action == "extract") TRY(action.check_groups());
+    if (action.arguments_.action == "extract") TRY(action.check_groups(unnamed));
     return action;
   }
 
@@ -174,7 +185,10 @@ class Action {
       if (known == nullptr) return;
       if (const auto value = converted(*known, arguments_.converted_type, scratch)) *known = *value;
     } else if (known != nullptr ? arguments_.action != "insert" : arguments_.action != "update") {
-      if (const auto value = source(attributes, client, scratch)) {
+      auto value = source(attributes, client, scratch);
+      if (!value && !arguments_.default_value.is_null())
+        value = any_value_of(arguments_.default_value, scratch);
+      if (value) {
         attributes.set(scratch, scratch.keep(std::string_view(arguments_.key)), *value);
       }
     }
@@ -211,7 +225,7 @@ class Action {
     const int sources = (has.value.is_null() ? 0 : 1) + (has.from_attribute.empty() ? 0 : 1) +
                         (has.from_context.empty() ? 0 : 1);
     if (name == "insert" || name == "update" || name == "upsert") {
-      if (sources == 0) {
+      if (sources == 0 && has.default_value.is_null()) {
         return error(
             ". Either field \"value\", \"from_attribute\", \"from_context\", or \"default_value\" "
             "must "
@@ -250,10 +264,11 @@ class Action {
         " due to invalid value \"{}\" in field \"converted_type\" for action \"convert\"", type));
   }
 
-  Result<> check_groups() const {
+  Result<> check_groups(UnnamedGroups unnamed) const {
     const auto& names = pattern_->group_names();
     if (names.size() < 2) return error(". Field \"pattern\" contains no named matcher groups");
-    if (std::find(names.begin() + 1, names.end(), "") != names.end()) {
+    if (unnamed == UnnamedGroups::refused &&
+        std::find(names.begin() + 1, names.end(), "") != names.end()) {
       return error(". Field \"pattern\" contains at least one unnamed matcher group");
     }
     return {};
@@ -283,6 +298,7 @@ class Action {
     std::vector<std::string_view> groups(names.size());
     if (!pattern_->search(text, groups)) return;
     for (size_t i = 1; i < names.size(); ++i) {
+      if (names[i].empty()) continue;
       attributes.set(scratch, scratch.keep(std::string_view(names[i])), AnyValue::text(groups[i]));
     }
   }
@@ -293,7 +309,8 @@ class Action {
       const AnyValue* from = attributes.find(arguments_.from_attribute);
       return from ? std::optional(from->deep_copy(scratch)) : std::nullopt;
     }
-    if (arguments_.from_context.empty()) return any_value_of(arguments_.value, scratch);
+    if (!arguments_.value.is_null()) return any_value_of(arguments_.value, scratch);
+    if (arguments_.from_context.empty()) return std::nullopt;
     const auto text = context_value(client, arguments_.from_context);
     return text ? std::optional(AnyValue::text(scratch.keep(std::string_view(*text))))
                 : std::nullopt;
@@ -304,6 +321,7 @@ class Action {
 };
 
 struct Program {
+  bool of_resource = false;
   ItemChoice choice;
   std::vector<Action> actions;
   otlp::UsedFields used_of_spans;
@@ -337,7 +355,8 @@ class AttributesProcessor final : public Processor<Arguments> {
     // Without an output, nothing is done, and no error matters.
     if (signals.empty()) return {};
     for (const ActionArguments& each : arguments.actions) {
-      auto action = Action::create(each);
+      auto action = Action::create(
+          each, arguments.of_resource ? UnnamedGroups::skipped : UnnamedGroups::refused);
       if (!action) {
         return std::unexpected(std::move(action).error().with_context(fmt::format(
             "error with key \"{}\" ({}-th action)", each.key, program->actions.size())));
@@ -345,6 +364,7 @@ class AttributesProcessor final : public Processor<Arguments> {
       program->actions.push_back(*std::move(action));
     }
     TRY(program->choice, ItemChoice::create(arguments.include, arguments.exclude, signals));
+    program->of_resource = arguments.of_resource;
     program->find_used_fields();
     program_.set(std::move(program));
     return {};
@@ -354,6 +374,15 @@ class AttributesProcessor final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Program> program = program_.get();
     EditedBatch edited(batch, options().clock);
+    if (program->of_resource) {
+      const auto change = [&](ottl::Context& context) -> Result<ottl::Verdict> {
+        for (const Action& action : program->actions)
+          action.apply(context.resource->edit().attributes, context.client, context.scratch);
+        return ottl::Verdict::keep;
+      };
+      TRY(edited.visit(ottl::Level::resource, change, ottl::Hollow::keep, nullptr));
+      return pass(edited.result());
+    }
     const ottl::Level level = batch.signal == otlp::Signal::traces    ? ottl::Level::span
                               : batch.signal == otlp::Signal::metrics ? ottl::Level::datapoint
                                                                       : ottl::Level::log;

@@ -16,11 +16,14 @@ using ottl::Level;
 using ottl::Verdict;
 
 struct TraceConditions {
+  std::vector<std::string> resource;
   std::vector<std::string> span;
   std::vector<std::string> spanevent;
 
   static constexpr auto schema() {
     return fields(
+        optional<&TraceConditions::resource>("resource", "Conditions for resources to drop.")
+            .ours(),
         optional<&TraceConditions::span>("span", "Conditions for spans to drop."),
         optional<&TraceConditions::spanevent>("spanevent", "Conditions for span events to drop."));
   }
@@ -31,11 +34,14 @@ struct TraceConditions {
 };
 
 struct MetricConditions {
+  std::vector<std::string> resource;
   std::vector<std::string> metric;
   std::vector<std::string> datapoint;
 
   static constexpr auto schema() {
     return fields(
+        optional<&MetricConditions::resource>("resource", "Conditions for resources to drop.")
+            .ours(),
         optional<&MetricConditions::metric>("metric", "Conditions for metrics to drop."),
         optional<&MetricConditions::datapoint>(
             "datapoint",
@@ -48,10 +54,12 @@ struct MetricConditions {
 };
 
 struct LogConditions {
+  std::vector<std::string> resource;
   std::vector<std::string> log_record;
 
   static constexpr auto schema() {
     return fields(
+        optional<&LogConditions::resource>("resource", "Conditions for resources to drop.").ours(),
         optional<&LogConditions::log_record>("log_record", "Conditions for log records to drop."));
   }
   std::vector<FieldError> check_strictly() const { return find_errors(Level::log, log_record); }
@@ -63,13 +71,16 @@ struct LogConditions {
 struct ConditionGroup {
   std::string context;
   std::vector<std::string> conditions;
+  std::optional<ErrorMode> error_mode;
 
   static constexpr auto schema() {
     using T = ConditionGroup;
-    return fields(optional<&T::context>(
-                      "context", "Context of the conditions; by default, it is part of the paths."),
-                  required<&T::conditions>(
-                      "conditions", "Conditions for items to drop, one of which must match."));
+    return fields(
+        optional<&T::context>("context",
+                              "Context of the conditions; by default, it is part of the paths."),
+        required<&T::conditions>("conditions",
+                                 "Conditions for items to drop, one of which must match."),
+        optional<&T::error_mode>("error_mode", "Overrides the component's setting.").ours());
   }
   // Nothing if it is to be inferred.
   Result<std::optional<Level>> level() const {
@@ -141,37 +152,44 @@ struct Arguments {
     TRY(check_styles());
     auto compiled = std::make_shared<StatementProgram>();
     const auto add = [&](Signal signal, std::optional<Level> context,
-                         const std::vector<std::string>& conditions) {
+                         const std::vector<std::string>& conditions,
+                         std::optional<ErrorMode> mode = {}) {
       if (conditions.empty()) return;
       compiled->add({.signal = signal,
                      .context = context,
                      .statements = {},
                      .conditions = conditions,
                      .dialect = ottl::Dialect::conditions},
-                    error_mode);
+                    mode.value_or(error_mode));
     };
     const auto add_groups = [&](Signal signal,
                                 const std::vector<ConditionGroup>& groups) -> Result<> {
       for (const ConditionGroup& group : groups) {
         TRY(const std::optional<Level> context, group.level());
         if (context) {
-          add(signal, context, group.conditions);
+          add(signal, context, group.conditions, group.error_mode);
           continue;
         }
         // Each condition has its own context: one of a resource drops the whole resource.
-        for (const std::string& condition : group.conditions) add(signal, context, {condition});
+        for (const std::string& condition : group.conditions)
+          add(signal, context, {condition}, group.error_mode);
       }
       return {};
     };
     if (traces) {
+      add(Signal::traces, Level::resource, traces->resource);
       add(Signal::traces, Level::span, traces->span);
       add(Signal::traces, Level::spanevent, traces->spanevent);
     }
     if (metrics) {
+      add(Signal::metrics, Level::resource, metrics->resource);
       add(Signal::metrics, Level::metric, metrics->metric);
       add(Signal::metrics, Level::datapoint, metrics->datapoint);
     }
-    if (logs) add(Signal::logs, Level::log, logs->log_record);
+    if (logs) {
+      add(Signal::logs, Level::resource, logs->resource);
+      add(Signal::logs, Level::log, logs->log_record);
+    }
     TRY(add_groups(Signal::traces, trace_conditions));
     TRY(add_groups(Signal::metrics, metric_conditions));
     TRY(add_groups(Signal::logs, log_conditions));

@@ -234,6 +234,7 @@ struct Arguments {
   StrictDetector<vultr_attributes> vultr;
   StrictDetector<tencent_cvm_attributes> tencent_cvm;
   StrictDetector<alibaba_ecs_attributes> alibaba_ecs;
+  Duration refresh_interval = 0s;
   Duration timeout = 5s;
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
@@ -277,6 +278,9 @@ struct Arguments {
         block<&T::tencent_cvm>("tencent_cvm", "Settings for Tencent Cloud."),
         block<&T::alibaba_ecs>("alibaba_ecs", "Settings for Alibaba Cloud."),
         optional<&T::timeout>("timeout", "Timeout for the detectors."),
+        optional<&T::refresh_interval>("refresh_interval",
+                                       "How often to detect again; 0 means never.")
+            .ours(),
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }

@@ -91,6 +91,8 @@ Task<Result<Facts>> detect_gcp(Search search);
 Result<Facts> parse_attributes(std::string_view text);
 // The value of a line "key<separator>value", without quotes.
 std::string value_in(std::string_view text, std::string_view key, char separator);
+// Returns the first name of the line of a hosts file that has the host, or an empty text.
+std::string canonical_name_in(std::string_view hosts, std::string_view host);
 // Adds what a list of expressions picks from a machine's tags, by their names with this prefix.
 Result<> add_labels(Findings& findings, std::string_view prefix,
                     const std::vector<std::string>& expressions,

@@ -59,12 +59,16 @@ Interfaces read_interfaces() {
 }
 
 Task<std::string> host_name(const std::vector<std::string>& sources, AnyExecutor blocking) {
-  for (const std::string& source : sources) {
-    if (source != "os") co_return co_await net::lookup_own_name(blocking);
-    utsname machine{};
-    if (::uname(&machine) == 0 && machine.nodename[0] != '\0') co_return machine.nodename;
-  }
-  co_return "";
+  utsname machine{};
+  if (sources.empty() || ::uname(&machine) != 0) co_return "";
+  if (sources.front() == "os") co_return machine.nodename;
+  std::string name;
+  // The source "lookup" asks for the name of the machine's address instead.
+  if (sources.front() != "lookup")
+    name = canonical_name_in(read_file("/etc/hosts").value_or(""), machine.nodename);
+  if (name.empty()) name = co_await net::lookup_own_name(blocking);
+  if (name.ends_with('.')) name.pop_back();
+  co_return name;
 }
 
 // Returns "Debian GNU/Linux 12 (bookworm)", from the content of /etc/os-release.
@@ -77,6 +81,18 @@ std::string system_and_version(std::string_view release) {
 }
 
 }  // namespace
+
+std::string canonical_name_in(std::string_view hosts, std::string_view host) {
+  for (const std::string_view line : split(hosts, '\n')) {
+    std::string entry(trim(line.substr(0, line.find('#'))));
+    std::ranges::replace(entry, '\t', ' ');
+    auto words = split(entry, ' ');
+    std::erase(words, "");
+    if (words.size() > 1 && std::find(words.begin() + 1, words.end(), host) != words.end())
+      return std::string(words[1]);
+  }
+  return "";
+}
 
 std::string value_in(std::string_view text, std::string_view key, char separator) {
   for (const std::string_view line : split(text, '\n')) {

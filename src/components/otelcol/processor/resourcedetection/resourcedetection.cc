@@ -43,7 +43,8 @@ class ResourceDetection final : public Processor<Arguments> {
       options().host.set_health(problem.empty() ? HealthState::healthy : HealthState::unhealthy,
                                 problem.empty() ? "started component" : problem);
       finish(arguments, std::move(detected));
-      co_await changed_.wait(stop);
+      const Duration interval = arguments->refresh_interval;
+      co_await changed_.wait(stop, interval > 0s ? interval : Duration::max());
     }
   }
 
@@ -58,6 +59,8 @@ class ResourceDetection final : public Processor<Arguments> {
               std::shared_ptr<const Detected> detected) {
     std::unique_lock lock(mutex_);
     if (arguments != arguments_) return;  // The arguments have changed, so detection starts again.
+    // A refresh that fails keeps what was known.
+    if (detected_ != nullptr && (!detected->problem.empty() || detected->facts.empty())) return;
     detected_ = std::move(detected);
     HeldBatches held = held_.take();
     lock.unlock();

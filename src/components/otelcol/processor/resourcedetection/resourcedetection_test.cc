@@ -54,5 +54,12 @@ TEST_CASE("attributes of the environment are all right or none") {
   CHECK(!parse_attributes("a=b,c"));
 }
 
+TEST_CASE("the name of a host is the first one of its line in the hosts file") {
+  using resourcedetection::canonical_name_in;
+  CHECK(canonical_name_in("10.1.2.3\tweb1.example.net  web1\n", "web1") == "web1.example.net");
+  CHECK(canonical_name_in("127.0.0.1 localhost # web1\n127.0.0.1 web1\n", "web1") == "web1");
+  CHECK(canonical_name_in("127.0.0.1 localhost web10\n", "web1").empty());
+}
+
 }  // namespace otelcol
 }  // namespace alloy

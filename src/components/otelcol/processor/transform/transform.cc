@@ -15,6 +15,7 @@ struct StatementGroup {
   std::vector<std::string> conditions;
   std::vector<std::string> statements;
   std::optional<ErrorMode> error_mode;
+  bool infer_context = false;
 
   static constexpr auto schema() {
     using T = StatementGroup;
@@ -25,9 +26,22 @@ struct StatementGroup {
             "conditions",
             "Conditions, one of which must match; by default, the statements always run."),
         required<&T::statements>("statements", "Statements to run, in order."),
-        optional<&T::error_mode>("error_mode", "Overrides the component's setting."));
+        optional<&T::error_mode>("error_mode", "Overrides the component's setting."),
+        optional<&T::infer_context>("infer_context",
+                                    "Whether the paths decide on the context. `context` then only "
+                                    "applies if they name none.")
+            .ours());
+  }
+  ottl::Source source(Signal signal) const {
+    ottl::Source given{
+        .signal = signal, .context = context, .statements = statements, .conditions = conditions};
+    if (!infer_context) return given;
+    ottl::Source inferred = given;
+    inferred.context.reset();
+    return ottl::Group::compile(inferred) || !ottl::Group::compile(given) ? inferred : given;
   }
   std::vector<FieldError> check_strictly() const {
+    if (infer_context) return {};  // Only the whole component knows the signal.
     return find_errors({.signal = signal_with(context), .context = context}, statements,
                        conditions);
   }
@@ -86,11 +100,7 @@ struct Arguments {
     };
     const auto add_groups = [&](Signal signal, const std::vector<StatementGroup>& groups) {
       for (const StatementGroup& group : groups) {
-        add({.signal = signal,
-             .context = group.context,
-             .statements = group.statements,
-             .conditions = group.conditions},
-            group.error_mode.value_or(error_mode));
+        add(group.source(signal), group.error_mode.value_or(error_mode));
       }
     };
     add_groups(Signal::traces, trace_statements);

@@ -238,6 +238,8 @@ Result<> scrape_disks(const Host& host, const DiskArguments& arguments,
     const auto columns = words(line);
     if (columns.size() < 14 || !arguments.chooses(columns[2])) return;
     const auto number = [&](size_t column) { return to_double_or_zero(columns[column]); };
+    // Like the Collector, this leaves out devices that were never used.
+    if (std::count(columns.begin() + 3, columns.begin() + 14, "0") == 11) return;
     const MetricsBuilder::Pair device("device", columns[2]);
     for (const auto& [direction, first] : {std::pair{"read", 3U}, std::pair{"write", 7U}}) {
       const SwitchedMetricsBuilder::Attributes attributes = {device, {"direction", direction}};

@@ -105,7 +105,7 @@ TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports swap space and 
 TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports the chosen disks") {
   write("proc/diskstats",
         "8 0 sda 1 2 3 4000 5 6 7 8000 9 10000 11000 0 0\n8 16 sdb 10 0 0 0 0 0 0 0 0 0 0\n"
-        "7 0 loop0 1 1 1 1 1 1 1 1 1 1 1\n");
+        "8 32 sdc 0 0 0 0 0 0 0 0 0 0 0\n7 0 loop0 1 1 1 1 1 1 1 1 1 1 1\n");
   const otelcol::TestPoints points = measure(R"(disk {
       metrics = {"system.disk.operations" = {attributes = ["direction"]}}
       exclude {
@@ -118,6 +118,7 @@ TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports the chosen disk
   CHECK(points.at("system.disk.merged{device=sda,direction=read}") == "2");
   CHECK(points.at("system.disk.operation_time{device=sda,direction=write}") == "8.0");
   CHECK(points.at("system.disk.pending_operations{device=sda}") == "9");
+  CHECK(points.at("system.disk.io_time{device=sdc}").empty());
   CHECK(points.at("system.disk.io_time{device=sda}") == "10.0");
   CHECK(points.at("system.disk.weighted_io_time{device=sda}") == "11.0");
 }
@@ -189,14 +190,16 @@ TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports each process") 
   write("etc/passwd", "root:x:0:0::/:\nann:x:1000:1000::/:\n");
   write("proc/meminfo", "MemTotal: 400 kB\n");
   write("proc/7/stat", stat(250));
-  write("proc/7/status", "Uid:\t1000\t0\t0\t0\nVmRSS:\t100 kB\n");
+  write("proc/7/status",
+        "Uid:\t1000\t0\t0\t0\nVmRSS:\t100 kB\nSigQ:\t3/99\nShdPnd:\t0000000000000000\n");
   write("proc/7/cmdline", "/opt/backup-everything\0-v\0"sv);
-  write("proc/7/io", "read_bytes: 1\nwrite_bytes: 2\n");
+  write("proc/7/io", "rchar: 1\nwchar: 2\nread_bytes: 0\nwrite_bytes: 0\n");
   std::filesystem::create_symlink("/usr/bin/busybox", root.path + "/proc/7/exe");
   write("proc/8/stat", "8 (other) S 1\n");
   otelcol::TestPoints points = measure(R"(process {
       metrics = {"process.memory.utilization" = {}, "process.cpu.utilization" = {},
-                 "process.threads" = {}, "process.paging.faults" = {}, "process.handles" = {}}
+                 "process.threads" = {}, "process.paging.faults" = {}, "process.handles" = {},
+                 "process.signals_pending" = {}}
       include { names = ["backup-everything"] }
     })");
   CHECK(
@@ -209,6 +212,7 @@ TEST_CASE_FIXTURE(Fixture, "otelcol.receiver.hostmetrics reports each process") 
   CHECK(points.at("process.memory.usage") == "102400");
   CHECK(points.at("process.memory.virtual") == "8192");
   CHECK(points.at("process.memory.utilization") == "25.0");
+  CHECK(points.at("process.signals_pending") == "0");
   CHECK(points.at("process.threads") == "4");
   CHECK(points.at("process.paging.faults{type=major}") == "12");
   CHECK(points.at("process.disk.io{direction=write}") == "2");

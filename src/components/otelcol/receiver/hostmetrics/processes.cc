@@ -1,4 +1,5 @@
 // The two scrapers that go through the folders of processes in /proc.
+#include <charconv>
 #include <filesystem>
 
 #include "base/text.h"
@@ -105,7 +106,8 @@ class ProcessReader {
     builder.add("process.threads", stat_.at(20));
     builder.add("process.paging.faults", stat_.at(10), {{"type", "minor"}});
     builder.add("process.paging.faults", stat_.at(12), {{"type", "major"}});
-    builder.add("process.signals_pending", status_.at("SigQ"));
+    if (builder.wants("process.signals_pending"))
+      builder.add("process.signals_pending", pending_signals());
     builder.add("process.context_switches", status_.at("voluntary_ctxt_switches"),
                 {{"type", "voluntary"}});
     builder.add("process.context_switches", status_.at("nonvoluntary_ctxt_switches"),
@@ -115,14 +117,24 @@ class ProcessReader {
       if (open > 0) builder.add("process.open_file_descriptors", static_cast<double>(open));
     }
     if (const auto io = NamedNumbers::read(folder_ + "io")) {
-      builder.add("process.disk.io", io->at("read_bytes"), {{"direction", "read"}});
-      builder.add("process.disk.io", io->at("write_bytes"), {{"direction", "write"}});
+      builder.add("process.disk.io", io->at("rchar"), {{"direction", "read"}});
+      builder.add("process.disk.io", io->at("wchar"), {{"direction", "write"}});
       builder.add("process.disk.operations", io->at("syscr"), {{"direction", "read"}});
       builder.add("process.disk.operations", io->at("syscw"), {{"direction", "write"}});
     }
   }
 
  private:
+  // The Collector reports the mask of the signals, and not their number.
+  double pending_signals() const {
+    constexpr std::string_view name = "\nShdPnd:\t";
+    const std::string status = kernel::read_text(folder_ + "status").value_or("");
+    uint64_t mask = 0;
+    if (const size_t at = status.find(name); at != std::string::npos)
+      std::from_chars(status.data() + at + name.size(), status.data() + status.size(), mask, 16);
+    return static_cast<double>(mask);
+  }
+
   const ProcessStat& stat_;
   const std::string folder_;
   const NamedNumbers status_;

@@ -12,13 +12,17 @@ BulkResult bulk_result_of(const JsonNode& item) {
   const int64_t status = item["status"].integer();
   if (status >= 200 && status < 300) return {.status = status};
   const std::string_view type = item["error"]["type"].text();
-  // An index is blocked while its disk is full, and an operator may reopen a closed one.
+  const std::string_view reason = item["error"]["reason"].text();
+  const std::string_view cause = item["error"]["caused_by"]["reason"].text();
+  // An index is blocked while its disk is full. An operator may reopen a closed one, or make room
+  // for further shards.
   const bool is_temporary = status < 400 || status == 408 || status == 429 || status >= 500 ||
-                            type == "cluster_block_exception" || type == "index_closed_exception";
+                            type == "cluster_block_exception" || type == "index_closed_exception" ||
+                            (type == "validation_exception" && reason.contains("shards open"));
   return {.fate = is_temporary ? BulkResult::Fate::try_again : BulkResult::Fate::refused,
           .status = status,
-          .problem = fmt::format("status {}, {}: {}", status, abridged(type),
-                                 abridged(item["error"]["reason"].text()))};
+          .problem = fmt::format("status {}, {}: {}{}{}", status, abridged(type), abridged(reason),
+                                 cause.empty() ? "" : ": ", abridged(cause))};
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 
 #include "component/rehearsal.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
+#include "components/otelcol/shared/receiving/port_retries.h"
 #include "components/otelcol/shared/receiving/receiver_servers.h"
 
 namespace alloy::otelcol {
@@ -32,6 +33,10 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
     CO_TRY(check(arguments));
     forwarder_->set_output(arguments.output);
     arguments.output = {};  // It must not be kept alive from here.
+    if (is_retrying_) {
+      unheard_ = std::move(arguments);
+      co_return Result<>();
+    }
     problem_.clear();
     unheard_.reset();
     auto listening = co_await listen(arguments);
@@ -51,10 +56,11 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
       if (!listening) problem_ = listening.error().message();
     }
     if (!problem_.empty()) {
-      this->logger().error("failed to start receiver", {{"err", std::exchange(problem_, {})}});
+      const std::string problem = std::exchange(problem_, {});
+      this->logger().error("failed to start receiver", {{"err", problem}});
       // Clients of the ports that are open would wait for an answer for ever.
       co_await stop_listeners();
-      co_return;
+      if (!co_await listen_later(problem, stop)) co_return;
     }
     unheard_.reset();
     is_running_ = true;
@@ -75,6 +81,25 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   }
 
  private:
+  // Returns whether the ports are open in the end.
+  Task<bool> listen_later(std::string problem, StopToken stop) {
+    const auto* retries = this->options().services.template find<PortRetries>();
+    if (retries == nullptr) co_return false;
+    this->report_unhealthy(std::string(PortRetries::waiting) + problem);
+    is_retrying_ = true;
+    while (unheard_) {
+      if (co_await this->clock().sleep(retries->interval, stop) == Wake::stopped) break;
+      // An update may bring other arguments during the attempt.
+      Arguments tried = *std::exchange(unheard_, std::nullopt);
+      const auto listening = co_await listen(tried);
+      if (!listening && !unheard_) unheard_ = std::move(tried);
+      if (unheard_) co_await stop_listeners();
+    }
+    is_retrying_ = false;
+    if (!unheard_) this->report_healthy("listening");
+    co_return !unheard_;
+  }
+
   // Finds errors that `alloy validate` accepts, as in Grafana Alloy.
   virtual Result<> check(const Arguments&) { return {}; }
   // Opens, changes or closes the ports as the arguments say. They are without an output.
@@ -86,6 +111,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   ReceiverServers servers_;
   std::string problem_;
   std::optional<Arguments> unheard_;  // Arguments whose ports couldn't all be opened.
+  bool is_retrying_ = false;
   bool is_running_ = false;
 };
 
