@@ -9,6 +9,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/older_settings.h"
+#include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
 #include "convert/outline.h"
@@ -44,7 +45,7 @@ constexpr Lost lost[] = {
 
 constexpr Outline service_outlines[] = {
     {"service", "service.Config", "extensions pipelines telemetry"},
-    {"service/telemetry", "telemetry.Config", "logs metrics traces", "resource"},
+    {"service/telemetry", "telemetry.Config", "logs metrics traces resource"},
     {"service/telemetry/logs", "telemetry.LogsConfig",
      "level encoding development disable_caller disable_stacktrace sampling output_paths "
      "error_output_paths initial_fields processors",
@@ -61,6 +62,13 @@ constexpr Outline pipeline_outlines[] = {
 const YamlNode* CollectorConverter::settings_of(Section section, std::string_view id) const {
   const YamlNode* of_section = options_.root.find(fmt::format("{}s", name_of(section)));
   return of_section == nullptr ? nullptr : of_section->find(id);
+}
+
+const Kind* CollectorConverter::kind_of(Section section, std::string_view type) const {
+  const Kind* kind = find_kind(section, type);
+  const bool is_portable =
+      kind != nullptr && kind->portable != nullptr && options_.wiring == Wiring::by_name;
+  return is_portable ? kind->portable : kind;
 }
 
 bool CollectorConverter::is_connector(std::string_view id) const {
@@ -110,7 +118,7 @@ void CollectorConverter::find_label_owners() {
   const auto add = [&](Section section, std::string_view group, const std::string& id) {
     const bool may_be_connector = section == Section::receiver || section == Section::exporter;
     if (may_be_connector && is_connector(id)) section = Section::connector;
-    const Kind& kind = *find_kind(section, type_of(id));
+    const Kind& kind = *kind_of(section, type_of(id));
     label_owners_[{kind.component, plain_label_of(kind, group, id)}].emplace(
         is_shared(kind) ? "" : group, id);
   };
@@ -123,7 +131,7 @@ void CollectorConverter::find_label_owners() {
 }
 
 std::string CollectorConverter::handler_of(std::string_view extension) const {
-  const Kind* kind = find_kind(Section::extension, type_of(extension));
+  const Kind* kind = kind_of(Section::extension, type_of(extension));
   if (kind == nullptr || is_left_out(*kind) ||
       std::ranges::find(extensions_, extension) == extensions_.end())
     return "";
@@ -135,7 +143,7 @@ std::string CollectorConverter::reference_to(std::string_view id, bool is_proces
   const Section section = is_processor       ? Section::processor
                           : is_connector(id) ? Section::connector
                                              : Section::exporter;
-  const Kind& kind = *find_kind(section, type_of(id));
+  const Kind& kind = *kind_of(section, type_of(id));
   return fmt::format("{}.{}.input", kind.component, label_of(kind, group.name, id));
 }
 
@@ -244,7 +252,7 @@ void CollectorConverter::check_unused() {
 }
 
 void CollectorConverter::convert_instance(const Instance& instance) {
-  const Kind& kind = *find_kind(instance.section, type_of(instance.id));
+  const Kind& kind = *kind_of(instance.section, type_of(instance.id));
   const bool is_first = converted_.emplace(instance.section, instance.id).second;
   if (!is_first && (is_shared(kind) || instance.section == Section::receiver)) return;
   const size_t before = components_->size();
@@ -328,7 +336,7 @@ void CollectorConverter::warn_of_missing_output(std::string_view connector,
       Severity::warning,
       fmt::format("connector/{}: {}.{} has no output, since the pipelines before and after the "
                   "connector have different names; add it by hand",
-                  connector, find_kind(Section::connector, type_of(connector))->component,
+                  connector, kind_of(Section::connector, type_of(connector))->component,
                   label_of(group.name, name_of(connector))),
       settings_of(Section::connector, connector)->line);
 }
@@ -346,8 +354,8 @@ void CollectorConverter::convert_group(const PipelineGroup& group) {
     for (const YamlMember& connector : all->members) connectors.insert(connector.key);
   for (const std::string& id : connectors) {
     // Grafana Alloy's text has a copy of each connector in each group, whether it is fed or not.
-    const bool is_copied = options_.purpose == Purpose::text &&
-                           !is_shared(*find_kind(Section::connector, type_of(id)));
+    const bool is_copied =
+        options_.purpose == Purpose::text && !is_shared(*kind_of(Section::connector, type_of(id)));
     const bool is_fed = contains(exporters, id);
     if (is_copied || is_fed) convert_instance({Section::connector, id, &group});
     if (is_copied && is_fed) warn_of_missing_output(id, group);
@@ -366,6 +374,10 @@ Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnos
   if (options_.wiring == Wiring::as_collector) find_label_owners();
   for (const std::string& id : extensions_) convert_instance({Section::extension, id, nullptr});
   for (const PipelineGroup& group : groups_) convert_group(group);
+  YamlNode ids{.kind = YamlNode::Kind::map};
+  for (const auto& [ours, origin] : origins_)
+    ids.members.push_back({ours, 0, text_node(origin.second)});
+  identify_own_telemetry(options_.root, reader_.text_map(ids), reader_, components);
   // The Collector refuses unknown keys, as a conversion to text does.
   const Purpose purpose = options_.wiring == Wiring::by_name ? options_.purpose : Purpose::text;
   check_outlines(options_.root, service_outlines, purpose, reader_, diagnostics);

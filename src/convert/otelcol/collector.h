@@ -50,6 +50,7 @@ class CollectorConverter {
   void convert_instance(const Instance& instance);
   void write_instance(const Instance& instance, const Kind& kind);
   YamlNode reshaped(const Kind& kind, std::string_view what, YamlNode settings);
+  const Kind* kind_of(Section section, std::string_view type) const;
   bool is_shared(const Kind& kind) const;
   bool is_left_out(const Kind& kind) const;
   void connect(std::string_view connector, std::span<const YamlNode> pipelines, Draft& output);

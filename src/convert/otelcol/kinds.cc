@@ -18,7 +18,25 @@ std::string plain(std::string_view type) {
   return name;
 }
 
-void reshape_basic(Settings settings) { settings.lift("client_auth"); }
+// Only the block can name files.
+void reshape_basic(Settings settings) {
+  const YamlNode* client = settings.find("client_auth");
+  if (client != nullptr && client->find("username_file") == nullptr &&
+      client->find("password_file") == nullptr)
+    settings.lift("client_auth");
+}
+
+// Clients send the first token.
+void reshape_bearer(Settings settings) {
+  YamlNode* tokens = settings.find("tokens");
+  if (tokens == nullptr || tokens->items.empty() || settings.has("token") ||
+      settings.has("filename"))
+    return;
+  YamlNode first = std::move(tokens->items.front());
+  tokens->items.erase(tokens->items.begin());
+  settings.rename("tokens", "other_tokens");
+  settings.set("token", std::move(first));
+}
 
 void reshape_headers(Settings settings) { settings.rename("headers", "header"); }
 
@@ -89,7 +107,10 @@ constexpr Kind extensions[] = {
      .component = "otelcol.extension.k8s_leader_elector",
      .is_our_own = true},
     {Section::extension, "basicauth", "otelcol.auth.basic", "", reshape_basic},
-    {Section::extension, "bearertokenauth", "otelcol.auth.bearer"},
+    {.section = Section::extension,
+     .type = "bearertokenauth",
+     .component = "otelcol.auth.bearer",
+     .reshape_further = reshape_bearer},
     {Section::extension, "headerssetter", "otelcol.auth.headers", "", reshape_headers},
     {Section::extension, "oauth2client", "otelcol.auth.oauth2", "", reshape_oauth2},
     {Section::extension, "sigv4auth", "otelcol.auth.sigv4"},
@@ -97,6 +118,8 @@ constexpr Kind extensions[] = {
     {Section::extension, "jaegerremotesampling", "otelcol.extension.jaeger_remote_sampling", "",
      reshape_remote_sampling},
 };
+
+}  // namespace
 
 std::span<const Kind> kinds_of(Section section) {
   switch (section) {
@@ -113,8 +136,6 @@ std::span<const Kind> kinds_of(Section section) {
   }
   return connector_kinds;
 }
-
-}  // namespace
 
 const std::span<const Kind> extension_kinds = extensions;
 
@@ -136,13 +157,24 @@ std::string_view name_of(Section section) {
 
 std::string key_of(Section section) { return fmt::format("{}s", name_of(section)); }
 
+std::string_view spelled_type(const Kind& kind) {
+  if (kind.section == Section::exporter && kind.type == "otlp") return "otlp_grpc";
+  for (const std::string_view name :
+       {"file_log", "file_storage", "fluent_forward", "headers_setter", "host_metrics",
+        "http_check", "k8s_attributes", "k8s_objects", "kafka_metrics", "kubelet_stats",
+        "load_balancing", "otlp_http", "resource_detection", "service_graph", "signal_to_metrics",
+        "span_metrics", "splunk_hec", "tcp_log"})
+    if (plain(name) == kind.type) return name;
+  // For the others, the name of our component has the underscores that the table leaves out.
+  const std::string_view ours = kind.component.substr(kind.component.rfind('.') + 1);
+  return plain(ours) == kind.type ? ours : kind.type;
+}
+
 std::string suggest_types(Section section, std::string_view type) {
   std::vector<std::string_view> names;
   for (const Kind& kind : kinds_of(section)) {
     if (kind.type.starts_with('@')) continue;
-    // The name of our component mostly has the underscores that the table leaves out.
-    const std::string_view ours = kind.component.substr(kind.component.rfind('.') + 1);
-    names.push_back(plain(ours) == kind.type ? ours : kind.type);
+    names.push_back(spelled_type(kind));
   }
   std::ranges::sort(names);
   const std::string_view nearest = closest_name(type, names);

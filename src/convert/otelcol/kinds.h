@@ -39,10 +39,15 @@ struct Kind {
   void (*reshape_further)(Settings settings) = nullptr;
   std::string_view takes = "mlt";  // The signals of its input, if it is an exporter or connector.
   std::string_view why_left_out = "this program's own server has /-/healthy, /debug/pprof and a UI";
+  // This kind takes its place in a text that Grafana Alloy has to run.
+  const Kind* portable = nullptr;
 };
 
 // Returns null if there is none. Newer names are the older ones with underscores.
 const Kind* find_kind(Section section, std::string_view type);
+std::span<const Kind> kinds_of(Section section);
+// Returns the type as the Collector spells it.
+std::string_view spelled_type(const Kind& kind);
 // Returns advice for an unknown type: the nearest one, or all of the section if none is near.
 std::string suggest_types(Section section, std::string_view type);
 

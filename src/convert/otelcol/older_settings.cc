@@ -19,6 +19,9 @@ struct OlderSettings {
   std::string_view place = {};
 };
 
+constexpr std::string_view server_timeouts =
+    "read_timeout read_header_timeout write_timeout idle_timeout";
+
 constexpr OlderSettings older_settings[] = {
     {Section::receiver, "otlp jaeger", "protocols.grpc.tls_settings", "protocols.grpc.tls"},
     {Section::receiver, "otlp", "protocols.http.tls_settings", "protocols.http.tls"},
@@ -38,6 +41,13 @@ constexpr OlderSettings older_settings[] = {
      "num_workers flush batcher discover include_source_on_error mapping.dedup mapping.dedot "
      "retry.max_requests retry.max_retries retry.retry_on_status logs_dynamic_index "
      "traces_dynamic_index metrics_index metrics_dynamic_index"},
+    // These are current, but only tune what works differently here.
+    {Section::processor, "k8sattributes", "kube_api_qps kube_api_burst"},
+    {Section::extension, "filestorage", "max_size"},
+    {Section::extension, "healthcheck", "cors"},
+    {Section::extension, "healthcheck zpages", server_timeouts},
+    {Section::exporter, "prometheus", server_timeouts},
+    {Section::exporter, "prometheusremotewrite loki", "tls.reload_interval"},
 };
 
 // Returns the map in which the last key of the path stands, or null.

@@ -6,6 +6,7 @@
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
+#include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/telemetry.h"
 #include "convert/source_file.h"
 
@@ -31,7 +32,10 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
            fmt::format("cannot resolve the configuration: {}", marked.error().message()));
     return result;
   }
-  if (wiring == Wiring::as_collector) normalise_service(*root, result.diagnostics);
+  if (wiring == Wiring::as_collector) {
+    apply_feature_gates(*root, {}, result.diagnostics);
+    normalise_service(*root, result.diagnostics);
+  }
   if (result.diagnostics.has(Severity::critical)) return result;
   constexpr std::string_view decoding =
       "cannot unmarshal the configuration: decoding failed due to the following error(s):\n";
@@ -49,6 +53,7 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
       result.diagnostics.add(Severity::critical, error.message, error.line);
     if (result.diagnostics.has(Severity::critical)) return result;
     leave_out_wrong_exporters(*root, result.diagnostics);
+    fit_to_service(*root, result.diagnostics);
     add_own_pipelines(*root, result.diagnostics);
   }
   std::vector<Component> components;

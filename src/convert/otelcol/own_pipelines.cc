@@ -12,32 +12,12 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-constexpr std::string_view own_resource = "resource/@own";
-
 // Headers and attributes are a list of names and values, or a map in older files.
 std::vector<YamlMember> pairs_of(const YamlNode& node) {
   std::vector<YamlMember> pairs = node.members;
   for (const YamlNode& item : node.items)
     pairs.push_back({std::string(item.text_of("name")), item.line, member_or_null(item, "value")});
   return pairs;
-}
-
-// Returns the settings of a `resource` processor. A null value removes an attribute.
-YamlNode own_resource_settings(const YamlNode& resource) {
-  const YamlNode* const listed = resource.find("attributes");
-  std::vector<YamlMember> pairs = pairs_of(listed != nullptr ? *listed : resource);
-  if (!contains(pairs, "service.name", &YamlMember::key))
-    pairs.push_back({"service.name", resource.line, text_node("otelcol")});
-  YamlNode actions{.kind = YamlNode::Kind::list};
-  for (YamlMember& pair : pairs) {
-    Settings action(actions.items.emplace_back(YamlNode{.line = pair.line}));
-    action.set("key", text_node(pair.key));
-    action.set("action", text_node(pair.value.is_null() ? "delete" : "upsert"));
-    if (!pair.value.is_null()) action.set("value", std::move(pair.value));
-  }
-  YamlNode settings{.line = resource.line};
-  Settings(settings).set("attributes", std::move(actions));
-  return settings;
 }
 
 void report_others(const YamlNode& map, std::initializer_list<std::string_view> known,
@@ -107,7 +87,6 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   add(root.at("receivers"), receiver, sender);
   YamlNode pipeline{.line = entry.line};
   Settings(pipeline).set("receivers", list_node({receiver}, entry.line));
-  Settings(pipeline).set("processors", list_node({own_resource}, entry.line));
   Settings(pipeline).set("exporters", list_node({exporter}, entry.line));
   add(root.at("service").at("pipelines"), fmt::format("{}/{}", signal.name, name),
       std::move(pipeline));
@@ -127,7 +106,6 @@ void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics) {
   if (!telemetry.is_map()) return;
   constexpr OwnSignal signals[] = {
       {"metrics", "readers"}, {"logs", "processors"}, {"traces", "processors"}};
-  size_t count = 0;
   for (const OwnSignal& signal : signals) {
     Settings(telemetry).if_given(signal.name, [&](Settings part) {
       YamlNode* const list = part.find(signal.list);
@@ -137,34 +115,35 @@ void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics) {
         if (!add_own_pipeline(Settings(root), signal, list->items[i], i + 1, diagnostics))
           others.push_back(list->items[i]);
       }
-      count += list->items.size() - others.size();
       list->items = std::move(others);
     });
   }
-  if (count == 0) return;
-  Settings(root)
-      .at("processors")
-      .set(own_resource, own_resource_settings(member_or_null(telemetry, "resource")));
-  Settings(telemetry).remove("resource");
   *Settings(root).at("service").find("telemetry") = std::move(telemetry);
 }
 
 void build_own_metrics(const Substitution& s) {
-  Component self{"prometheus.exporter.self", {}};
-  self.arguments.label = s.component.arguments.label;
   const std::string_view interval = s.settings.text_of("interval");
-  const std::string period = fmt::format("{}ms", interval.empty() ? "60000" : interval);
   YamlNode settings{.line = s.settings.line};
-  Settings(settings).set("scrape_interval", text_node(period));
-  Settings(settings).set("scrape_timeout", text_node(period));
-  Settings(settings).set("honor_metadata", text_node("true"));
-  Component scrape{"prometheus.scrape", {}};
-  scrape.arguments.label = s.component.arguments.label;
-  read_into(s, settings, scrape);
-  scrape.arguments.set("targets", Expression{self.id() + ".targets"});
-  scrape.arguments.set("forward_to", Expression{fmt::format("[{}.receiver]", s.component.id())});
-  s.others.push_back(std::move(self));
-  s.others.push_back(std::move(scrape));
+  if (!interval.empty())
+    Settings(settings).set("interval", text_node(fmt::format("{}ms", interval)));
+  s.read(settings);
+}
+
+void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader& reader,
+                            std::vector<Component>& components) {
+  const YamlNode& given =
+      member_or_null(member_or_null(*root.find("service"), "telemetry"), "resource");
+  const YamlNode* const listed = given.find("attributes");
+  YamlNode resource;
+  for (const YamlMember& pair : pairs_of(listed != nullptr ? *listed : given))
+    Settings(resource).set(pair.key, text_node(pair.value.text));
+  for (Component& component : components) {
+    const bool is_page = component.name == "otelcol.extension.own_metrics";
+    if (!is_page && component.name != "otelcol.receiver.own_telemetry") continue;
+    Draft& identity = is_page ? component.arguments.block("collector_names") : component.arguments;
+    identity.set("ids", ids);
+    if (resource.is_map()) identity.set("resource", reader.text_map(resource));
+  }
 }
 
 void build_own_logs(const Substitution& s) {

@@ -15,4 +15,9 @@ void build_own_metrics(const Substitution& substitution);
 void build_own_logs(const Substitution& substitution);
 void build_own_traces(const Substitution& substitution);
 
+// Gives the resource, and the Collector's ids by ours, to the components that report on the
+// program.
+void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader& reader,
+                            std::vector<Component>& components);
+
 }  // namespace alloy::convert::otelcol

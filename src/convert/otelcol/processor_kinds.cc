@@ -151,6 +151,31 @@ void reshape_detection(Settings settings) {
   });
 }
 
+void infer_contexts(Settings settings) {
+  for (const char* name : {"trace_statements", "metric_statements", "log_statements"}) {
+    settings.each(name, [](Settings group) {
+      if (!group.node().text_of("context").empty()) return;
+      group.remove("context");
+      group.set_default("infer_context", "true");
+    });
+  }
+}
+
+void forget_stale_series(Settings settings) { settings.set_default("max_staleness", "1h"); }
+
+// Ours always decides on whole traces.
+void accept_usual_strategy(Settings settings) {
+  if (settings.node().text_of("sampling_strategy") == "trace-complete")
+    settings.remove("sampling_strategy");
+}
+
+constexpr Kind resource_by_statements = {.section = Section::processor,
+                                         .type = "resource",
+                                         .component = "otelcol.processor.transform",
+                                         .signals = "mlt",
+                                         .is_substitute = true,
+                                         .build = build_resource_statements};
+
 constexpr Kind processors[] = {
     {.section = Section::processor,
      .type = "resourcedetection",
@@ -160,10 +185,11 @@ constexpr Kind processors[] = {
      .is_substitute = true},
     {.section = Section::processor,
      .type = "resource",
-     .component = "otelcol.processor.transform",
+     .component = "otelcol.processor.attributes",
      .signals = "mlt",
      .is_substitute = true,
-     .build = build_resource_processor},
+     .build = build_resource_processor,
+     .portable = &resource_by_statements},
     {.section = Section::processor,
      .type = "genainormalizer",
      .component = "otelcol.processor.gen_ai_normalizer",
@@ -172,7 +198,11 @@ constexpr Kind processors[] = {
      .is_our_own = true},
     {Section::processor, "attributes", "otelcol.processor.attributes", "mlt", reshape_matching},
     {Section::processor, "batch", "otelcol.processor.batch", "mlt", reshape_batch},
-    {Section::processor, "cumulativetodelta", "otelcol.processor.cumulativetodelta", "m"},
+    {.section = Section::processor,
+     .type = "cumulativetodelta",
+     .component = "otelcol.processor.cumulativetodelta",
+     .signals = "m",
+     .reshape_further = forget_stale_series},
     {Section::processor, "deltatocumulative", "otelcol.processor.deltatocumulative", "m"},
     {.section = Section::processor,
      .type = "filter",
@@ -190,9 +220,19 @@ constexpr Kind processors[] = {
     {Section::processor, "probabilisticsampler", "otelcol.processor.probabilistic_sampler", "lt"},
     {Section::processor, "redaction", "otelcol.processor.redaction", "mlt"},
     {Section::processor, "span", "otelcol.processor.span", "t", reshape_matching},
-    {Section::processor, "tailsampling", "otelcol.processor.tail_sampling", "t", reshape_sampling},
+    {.section = Section::processor,
+     .type = "tailsampling",
+     .component = "otelcol.processor.tail_sampling",
+     .signals = "t",
+     .reshape = reshape_sampling,
+     .reshape_further = accept_usual_strategy},
     {Section::processor, "@discovery", "otelcol.processor.discovery", "mlt"},
-    {Section::processor, "transform", "otelcol.processor.transform", "mlt", reshape_transform},
+    {.section = Section::processor,
+     .type = "transform",
+     .component = "otelcol.processor.transform",
+     .signals = "mlt",
+     .reshape = reshape_transform,
+     .reshape_further = infer_contexts},
 };
 
 struct CountDefault {

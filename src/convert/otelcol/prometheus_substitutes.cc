@@ -14,25 +14,38 @@ namespace alloy::convert::otelcol {
 namespace {
 
 constexpr Outline receiver_outlines[] = {
-    {"", "prometheusreceiver.Config", "config target_allocator report_extra_scrape_metrics",
-     "trim_metric_suffixes use_start_time_metric start_time_metric_regex api_server"},
+    {"", "prometheusreceiver.Config",
+     "config target_allocator report_extra_scrape_metrics trim_metric_suffixes",
+     "scrape_on_shutdown use_start_time_metric start_time_metric_regex api_server"},
     {"config", "config.plain", "global scrape_configs scrape_config_files", "runtime otlp"},
-    {"config/global", "config.plain", "*", "external_labels evaluation_interval"},
+    {"config/global", "config.plain", "*", "evaluation_interval"},
 };
 
 constexpr Outline writer_outlines[] = {
     {"", "prometheusremotewriteexporter.Config",
-     "endpoint headers timeout tls proxy_url auth external_labels namespace add_metric_suffixes "
+     "wal endpoint headers timeout tls proxy_url auth external_labels namespace "
+     "add_metric_suffixes "
      "resource_to_telemetry_conversion target_info disable_scope_info retry_on_failure "
-     "protobuf_message translation_strategy",
-     "remote_write_queue wal max_batch_size_bytes max_batch_request_parallelism send_metadata "
+     "protobuf_message translation_strategy send_metadata convert_explicit_histograms_to_nhcb "
+     "@keep_underscores",
+     "remote_write_queue max_batch_size_bytes max_batch_request_parallelism "
      "export_created_metric compression read_buffer_size write_buffer_size max_idle_conns "
      "max_idle_conns_per_host max_conns_per_host idle_conn_timeout disable_keep_alives "
      "http2_read_idle_timeout http2_ping_timeout force_attempt_http2"},
-    {"resource_to_telemetry_conversion", "resourcetotelemetry.Settings", "enabled",
-     "exclude_service_attributes clear_after_copy"},
+    {"resource_to_telemetry_conversion", "resourcetotelemetry.Settings",
+     "enabled exclude_service_attributes", "clear_after_copy"},
     {"target_info", "prometheusremotewriteexporter.TargetInfo", "enabled"},
+    {"wal", "prometheusremotewriteexporter.WALConfig", "*",
+     "directory buffer_size truncate_frequency lag_record_frequency segment_cache_size"},
     retry_outline,
+};
+
+// Only the blocks `collector_rules` do what these say, and Grafana Alloy lacks them.
+constexpr Outline portable_outlines[] = {
+    {"", "Config", "*", "trim_metric_suffixes"},
+    {"config/global", "config.plain", "*", "external_labels"},
+    {"resource_to_telemetry_conversion", "resourcetotelemetry.Settings", "*",
+     "exclude_service_attributes"},
 };
 
 constexpr Outline endpoint_outlines[] = {
@@ -49,7 +62,12 @@ YamlNode remote_write_settings(const Substitution& s) {
   copy_setting(retry, "max_interval", endpoint.at("queue_config"), "max_backoff");
   endpoint.set("send_native_histograms", text_node("true"));
   YamlNode whole;
-  copy_setting(s.settings, "external_labels", Settings(whole), "external_labels");
+  if (s.wiring == Wiring::by_name) {
+    copy_setting(s.settings, "external_labels", Settings(whole), "external_labels");
+  } else {
+    // The Collector doesn't wait for a request to fill.
+    endpoint.at("queue_config").set("batch_send_deadline", text_node("100ms"));
+  }
   Settings(whole).set("endpoint", {.kind = YamlNode::Kind::list, .items = {std::move(node)}});
   return whole;
 }
@@ -60,6 +78,11 @@ void apply_translation_strategy(const Substitution& s, Settings exporter) {
     exporter.set("add_metric_suffixes", text_node("false"));
   } else if (strategy.text == "UnderscoreEscapingWithSuffixes") {
     exporter.set("add_metric_suffixes", text_node("true"));
+  } else if (s.wiring == Wiring::as_collector &&
+             (strategy.text == "NoUTF8EscapingWithSuffixes" || strategy.text == "NoTranslation")) {
+    exporter.set("add_metric_suffixes",
+                 text_node(strategy.text == "NoTranslation" ? "false" : "true"));
+    exporter.at("collector_rules").set("keep_characters", text_node("true"));
   } else if (!strategy.text.empty()) {
     s.refuse("translation_strategy config", strategy.line);
   }
@@ -73,10 +96,52 @@ YamlNode exporter_settings(const Substitution& s) {
                "resource_to_telemetry_conversion");
   copy_setting(member_or_null(s.settings, "target_info"), "enabled", exporter,
                "include_target_info");
-  if (s.settings.is_true("disable_scope_info"))
-    exporter.set("include_scope_labels", text_node("false"));
+  copy_setting(s.settings, "convert_explicit_histograms_to_nhcb", exporter,
+               "convert_classic_histograms_to_nhcb");
+  if (s.settings.text_of("protobuf_message") == "io.prometheus.write.v2.Request") {
+    exporter.set("honor_metadata", text_node("true"));
+  } else if (s.settings.is_true("send_metadata")) {
+    s.diagnostics.add_ignored("send_metadata with protocol 1.0",
+                              s.settings.find("send_metadata")->line);
+  }
+  if (s.wiring == Wiring::as_collector) {
+    const Settings rules = exporter.at("collector_rules");
+    for (const char* name : {"namespace", "external_labels", "disable_scope_info"})
+      copy_setting(s.settings, name, rules, name);
+    copy_setting(s.settings, "@keep_underscores", rules, "keep_underscores");
+    copy_setting(member_or_null(s.settings, "resource_to_telemetry_conversion"),
+                 "exclude_service_attributes", rules, "exclude_service_attributes");
+  }
   apply_translation_strategy(s, exporter);
   return node;
+}
+
+// The converter for Prometheus' own files leaves these out, as that of Grafana Alloy does.
+// Returns the job without them.
+YamlNode complete_scrape(const Substitution& s, YamlNode job, const YamlNode& global,
+                         Component& scrape) {
+  YamlNode node{.line = job.line};
+  Settings settings(node);
+  for (const char* name :
+       {"metric_name_validation_scheme", "metric_name_escaping_scheme", "scrape_native_histograms",
+        "extra_scrape_metrics", "track_timestamps_staleness", "native_histogram_bucket_limit"}) {
+    copy_setting(job.find(name) != nullptr ? job : global, name, settings, name);
+    Settings(job).remove(name);
+  }
+  settings.rename("extra_scrape_metrics", "extra_metrics");
+  settings.set_default("metric_name_validation_scheme", "utf8");
+  read_into(s, node, scrape);
+  Settings(job).remove("keep_dropped_targets");  // It only limits a list in Prometheus' pages.
+  return job;
+}
+
+void add_receiver_rules(const Substitution& s, const YamlNode& global) {
+  if (s.wiring == Wiring::by_name) return s.check(portable_outlines);
+  YamlNode node{.line = s.settings.line};
+  const Settings rules = Settings(node).at("collector_rules");
+  copy_setting(global, "external_labels", rules, "external_labels");
+  copy_setting(s.settings, "trim_metric_suffixes", rules, "trim_metric_suffixes");
+  s.read(node);
 }
 
 }  // namespace
@@ -90,6 +155,7 @@ void build_prometheus_receiver(const Substitution& s) {
     s.refuse("target_allocator config", given->line);
   if (const YamlNode* given = config.find("scrape_config_files"))
     s.refuse("scrape_config_files config", given->line);
+  add_receiver_rules(s, global);
   prometheus::Blocks blocks;
   std::set<std::string_view> jobs;
   std::set<std::string> labels;
@@ -113,7 +179,9 @@ void build_prometheus_receiver(const Substitution& s) {
                                 .catalogue = s.catalogue,
                                 .purpose = Purpose::run},
                                s.reader, blocks);
-    prometheus::check_scrape(job, Purpose::run, s.diagnostics);
+    if (blocks.scrapes.empty()) continue;
+    auto& [scrape, summary] = blocks.scrapes.back();
+    prometheus::check_scrape(complete_scrape(s, job, global, scrape), Purpose::run, s.diagnostics);
   }
   for (auto& [scrape, summary] : blocks.scrapes) {
     // Without metadata, counters and histograms would become gauges.
@@ -151,12 +219,14 @@ void build_prometheus_exporter(const Substitution& s) {
 
 void build_remote_write_exporter(const Substitution& s) {
   s.check(writer_outlines);
+  if (s.wiring == Wiring::by_name) s.check(portable_outlines);
   Component writer{"prometheus.remote_write", {}};
   writer.arguments.label = s.component.arguments.label;
   read_into(s, remote_write_settings(s), writer);
   std::string receiver = writer.id();
   s.others.push_back(std::move(writer));
-  if (const std::string_view prefix = s.settings.text_of("namespace"); !prefix.empty()) {
+  if (const std::string_view prefix = s.settings.text_of("namespace");
+      !prefix.empty() && s.wiring == Wiring::by_name) {
     Component relabel{"prometheus.relabel", {}};
     relabel.arguments.label = s.component.arguments.label;
     relabel.arguments.set("forward_to", Expression{fmt::format("[{}.receiver]", receiver)});

@@ -1,4 +1,5 @@
-// Converts the Collector's `resource` processor to statements of otelcol.processor.transform.
+// Converts the Collector's `resource` processor to actions of otelcol.processor.attributes, or for
+// Grafana Alloy to statements of otelcol.processor.transform.
 #include <fmt/ranges.h>
 
 #include "base/ascii.h"
@@ -36,7 +37,7 @@ class ResourceAction {
     } else if (name == "insert" || name == "update" || name == "upsert") {
       TRY(add_setting(name));
     } else if (name == "hash") {
-      add("set({0}, SHA256({0})) where {0} != nil", attribute("key"));
+      add("set({0}, SHA256(String({0}))) where {0} != nil", attribute("key"));
     } else if (name == "extract") {
       add("merge_maps(resource.attributes, ExtractPatterns({0}, {1}), \"upsert\") where "
           "IsString({0})",
@@ -124,9 +125,50 @@ class ResourceAction {
   std::vector<std::string> statements_;
 };
 
+// The Collector refuses an action with too many or too few settings, but such files have run here.
+// Returns whether the action does anything.
+bool trim_action(const Substitution& s, YamlNode& action) {
+  std::erase_if(action.members, [](const YamlMember& each) { return each.value.is_null(); });
+  const std::string name = ascii::lower(action.text_of("action"));
+  const bool sets = name == "insert" || name == "update" || name == "upsert";
+  bool has_source = false;
+  const auto keep_if = [&](std::string_view key, bool is_used) {
+    if (is_used || action.find(key) == nullptr) return;
+    s.diagnostics.add_ignored(fmt::format("{}: {} of this action", s.what, key), action.line);
+    Settings(action).remove(key);
+  };
+  for (const char* source : {"value", "from_attribute", "from_context"}) {
+    keep_if(source, sets && !has_source);
+    has_source = has_source || action.find(source) != nullptr;
+  }
+  keep_if("pattern", !sets && name != "convert");
+  keep_if("converted_type", name == "convert");
+  if (sets) return has_source || action.find("default_value") != nullptr;
+  return name != "delete" || !action.text_of("key").empty() || action.find("pattern") != nullptr;
+}
+
 }  // namespace
 
 void build_resource_processor(const Substitution& s) {
+  YamlNode node = s.settings;
+  Settings settings(node);
+  YamlNode actions{.kind = YamlNode::Kind::list};
+  for (YamlNode action : s.reader.items(settings.find("attributes"), "attraction.ActionKeyValue")) {
+    if (trim_action(s, action)) {
+      actions.items.push_back(std::move(action));
+    } else {
+      s.diagnostics.add(Severity::warning,
+                        s.what + ": this action lacks its value or key, and is left out",
+                        action.line);
+    }
+  }
+  settings.remove("attributes");
+  settings.set("action", std::move(actions));
+  settings.set("of_resource", text_node("true"));
+  s.read(node);
+}
+
+void build_resource_statements(const Substitution& s) {
   s.check(resource_outlines);
   std::string list = "[\n";
   for (const YamlNode& action :

@@ -10,6 +10,7 @@
 #include "convert/otelcol/sources.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
+#include "text/number_text.h"
 #include "values/stdlib/yaml_scalar.h"
 
 namespace alloy::convert::otelcol {
@@ -234,7 +235,17 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
   }
   if (node.is_scalar() && has_variable(node.text) && !is_text(type))
     return into.set(field.name, Expression{variable_expression(node.text, type.value_type)});
-  into.set(field.name, reader_.value(node, *field.type));
+  const bool is_plain = wiring_ == Wiring::as_collector && node.is_scalar() && node.tag.empty();
+  // To the Collector, a bare number is one of nanoseconds.
+  if (is_plain && type.kind == MemberKind::duration && parse_integer(node.text))
+    return into.set(field.name, Value::string(node.text + "ns"));
+  Value value = reader_.value(node, *field.type);
+  // Written as a value, 1.0 would become an integer.
+  if (is_plain && type.kind == MemberKind::any && value.is_number() &&
+      value.as_number().kind() == NumberKind::floating &&
+      parse_integer(value.as_number().to_string()))
+    return into.set(field.name, Expression{value.as_number().to_string() + ".0"});
+  into.set(field.name, std::move(value));
 }
 
 // Only a literal is a choice, so what a reference has left empty must not become one.

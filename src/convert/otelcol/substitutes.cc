@@ -1,10 +1,42 @@
 #include "convert/otelcol/substitutes.h"
 
+#include <algorithm>
+
+#include "base/ascii.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/settings_reader.h"
 
 namespace alloy::convert::otelcol {
 namespace {
+
+// A writer doesn't know the sender of its data, so it can only have headers that are constant.
+void add_constant_headers(const Substitution& s, const YamlNode& setter, Settings headers) {
+  for (const YamlNode& rule : member_or_null(setter, "headers").items) {
+    const std::string_view key = rule.text_of("key");
+    const std::string_view action = rule.text_of("action");
+    const auto is_same = [&](const YamlMember& each) {
+      return ascii::lower(each.key) == ascii::lower(key);
+    };
+    if (action == (std::ranges::any_of(headers.node().members, is_same) ? "insert" : "update"))
+      continue;
+    std::erase_if(headers.node().members, is_same);
+    if (action == "delete") continue;
+    if (rule.find("value") == nullptr)
+      s.reader.mistake(rule.line, s.what + " can only send headers that have a value");
+    copy_setting(rule, "value", headers, key);
+  }
+}
+
+void reshape_writer_tls(Settings tls) {
+  tls.remove("insecure");  // The scheme of the URL decides about TLS.
+  if (YamlNode* lowest = tls.find("min_version");
+      lowest != nullptr && lowest->text.starts_with("1."))
+    lowest->text.replace(0, 2, "TLS1");
+  // These two stay, to be refused, where they would make a difference.
+  if (tls.node().text_of("max_version") == "1.3") tls.remove("max_version");
+  constexpr std::string_view pool = "include_system_ca_certs_pool";
+  if (!tls.node().is_true(pool) || !(tls.has("ca_file") || tls.has("ca_pem"))) tls.remove(pool);
+}
 
 // A writer takes no handler, so it gets the extension's settings.
 void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoint) {
@@ -19,6 +51,11 @@ void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoin
     const bool has_file = extension->find("filename") != nullptr;
     copy_setting(*extension, has_file ? "filename" : "token", endpoint.at("authorization"),
                  has_file ? "credentials_file" : "credentials");
+    const auto& tokens = member_or_null(*extension, "tokens").items;
+    if (!has_file && !tokens.empty())
+      endpoint.at("authorization").set("credentials", tokens.front());
+  } else if (type == "headerssetter") {
+    add_constant_headers(s, *extension, endpoint.at("headers"));
   } else if (type == "oauth2client") {
     endpoint.set("oauth2", *extension);
     endpoint.at("oauth2").rename("tls", "tls_config");
@@ -74,8 +111,7 @@ YamlNode writer_endpoint(const Substitution& s) {
   copy_setting(s.settings, "tls", endpoint, "tls_config");
   for (const std::string_view name : {"headers", "proxy_url"})
     copy_setting(s.settings, name, endpoint, name);
-  // The scheme of the URL decides about TLS.
-  endpoint.if_given("tls_config", [](Settings tls) { tls.remove("insecure"); });
+  endpoint.if_given("tls_config", reshape_writer_tls);
   const YamlNode& retry = member_or_null(s.settings, "retry_on_failure");
   if (retry.says("enabled", false))
     s.diagnostics.add_ignored("retry_on_failure.enabled", retry.line);

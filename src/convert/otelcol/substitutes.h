@@ -69,6 +69,8 @@ void show_grpc_metadata_to_routes(const YamlNode& root, Settings receiver);
 // Makes a `priority_level` block for each list of pipelines.
 void build_failover_connector(const Substitution& substitution);
 // Makes a statement of OTTL for each action.
+void build_resource_statements(const Substitution& substitution);
+// Makes an `action` block for each action.
 void build_resource_processor(const Substitution& substitution);
 
 }  // namespace alloy::convert::otelcol

@@ -84,18 +84,24 @@ const YamlNode* find_path(const YamlNode& root, std::initializer_list<std::strin
   return node;
 }
 
-// Returns the addresses at which the Collector serves its own metrics.
-std::vector<std::string> metrics_addresses(const YamlNode& metrics, Diagnostics& diagnostics) {
+Draft metrics_page(std::string address) {
+  Draft page;
+  page.set("endpoint", Value::string(std::move(address)));
+  return page;
+}
+
+// Returns the arguments of each server for the Collector's own metrics.
+std::vector<Draft> metrics_pages(const YamlNode& metrics, Diagnostics& diagnostics) {
   check_word(metrics, "level", {"none", "basic", "normal", "detailed"}, diagnostics);
   if (ascii::lower(metrics.text_of("level")) == "none") return {};
   const YamlNode* readers = metrics.find("readers");
   if (readers == nullptr) {
     const std::string_view older = metrics.text_of("address");
-    return {std::string(older.empty() ? "localhost:8888" : older)};
+    return {metrics_page(std::string(older.empty() ? "localhost:8888" : older))};
   }
   if (!readers->is_list() && !readers->is_null())
     diagnostics.add(Severity::warning, "readers is no list, and is left out", readers->line);
-  std::vector<std::string> addresses;
+  std::vector<Draft> pages;
   for (const YamlNode& reader : readers->items) {
     const YamlNode* served = find_path(reader, {"pull", "exporter", "prometheus"});
     if (served == nullptr) {
@@ -103,27 +109,36 @@ std::vector<std::string> metrics_addresses(const YamlNode& metrics, Diagnostics&
                               reader.line);
       continue;
     }
+    Draft names;
     for (const YamlMember& member : served->members) {
       if (member.key == "host" || member.key == "port") continue;
+      const auto flag = member.value.boolean();
+      if (member.key == "without_scope_info" && flag == true) continue;
+      if (flag && (member.key == "without_type_suffix" || member.key == "without_units")) {
+        // Whoever chooses among the Collector's names doesn't rely on those of this program.
+        names.set("exclusive", Value::boolean(true));
+        names.set(member.key, Value::boolean(*flag));
+        continue;
+      }
       diagnostics.add_ignored(fmt::format("{} in service.telemetry", member.key), member.line);
     }
     if (served->text_of("port").empty())
       diagnostics.add(Severity::warning, "the reader has no port", reader.line);
     const std::string_view host = served->text_of("host");
     const bool needs_brackets = host.contains(':') && !host.starts_with('[');
-    addresses.push_back(fmt::format("{}:{}", needs_brackets ? fmt::format("[{}]", host) : host,
-                                    served->text_of("port")));
+    pages.push_back(metrics_page(fmt::format(
+        "{}:{}", needs_brackets ? fmt::format("[{}]", host) : host, served->text_of("port"))));
+    pages.back().add("collector_names", std::move(names));
   }
-  return addresses;
+  return pages;
 }
 
 void serve_metrics(const YamlNode& metrics, std::vector<Component>& components,
                    Diagnostics& diagnostics) {
   size_t count = 0;
-  for (std::string& address : metrics_addresses(metrics, diagnostics)) {
-    Component server{"otelcol.extension.own_metrics", {}};
+  for (Draft& page : metrics_pages(metrics, diagnostics)) {
+    Component server{"otelcol.extension.own_metrics", std::move(page)};
     server.arguments.label = numbered_label("default", count++);
-    server.arguments.set("endpoint", Value::string(std::move(address)));
     components.push_back(std::move(server));
   }
 }
@@ -136,6 +151,9 @@ void convert_telemetry(const YamlNode& root, Wiring wiring, std::vector<Componen
   const YamlNode telemetry = section == nullptr ? YamlNode() : *section;
   if (const YamlNode* logs = telemetry.find("logs"))
     convert_logs(*logs, wiring, components, diagnostics);
+  if (const YamlNode* resource = telemetry.find("resource");
+      resource != nullptr && wiring == Wiring::by_name)
+    diagnostics.add_ignored("service.telemetry.resource", resource->line);
   const YamlNode* metrics = telemetry.find("metrics");
   if (wiring == Wiring::as_collector) {
     serve_metrics(metrics == nullptr ? YamlNode() : *metrics, components, diagnostics);

@@ -10,6 +10,7 @@
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
+#include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/telemetry.h"
 
 namespace alloy::convert::otelcol {
@@ -94,6 +95,7 @@ void Translation::check_structure() {
 void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
   Diagnostics& diagnostics = sources_.diagnostics;
   leave_out_wrong_exporters(sources_.root, diagnostics);
+  fit_to_service(sources_.root, diagnostics);
   if (own == OwnTelemetry::pushed) add_own_pipelines(sources_.root, diagnostics);
   std::vector<Component> components;
   convert_telemetry(sources_.root, Wiring::as_collector, components, diagnostics);

@@ -1,0 +1,145 @@
+#include "convert/otelcol/surroundings.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "base/contains.h"
+#include "base/text.h"
+#include "convert/otelcol/environment.h"
+#include "convert/otelcol/kinds.h"
+#include "convert/otelcol/substitutes.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+constexpr FeatureGate instance_gate = {
+    "connector.spanmetrics.includeCollectorInstanceID", true,
+    "The points of span_metrics have the attribute collector.instance.id."};
+constexpr FeatureGate suffix_gate = {"exporter.prometheusexporter.DisableAddMetricSuffixes", true,
+                                     "The exporter prometheus ignores add_metric_suffixes."};
+constexpr FeatureGate underscore_gate = {
+    "pkg.translator.prometheus.PermissiveLabelSanitization", false,
+    "Labels of prometheusremotewrite keep repeated and leading underscores."};
+constexpr FeatureGate gates[] = {instance_gate, suffix_gate, underscore_gate};
+
+std::vector<YamlMember*> all_of_type(YamlNode& root, Section section, std::string_view type) {
+  std::vector<YamlMember*> found;
+  if (YamlNode* components = Settings(root).find(key_of(section))) {
+    for (YamlMember& each : components->members)
+      if (find_kind(section, type_of(each.key)) == find_kind(section, type)) found.push_back(&each);
+  }
+  return found;
+}
+
+std::set<std::string_view> signals_at(const YamlNode& root, Section place, std::string_view id) {
+  std::set<std::string_view> signals;
+  for (const YamlMember& pipeline : root.find("service")->find("pipelines")->members)
+    if (contains(member_or_null(pipeline.value, key_of(place)).items, id, &YamlNode::text))
+      signals.insert(type_of(pipeline.key));
+  return signals;
+}
+
+// Our exporter wants a URL for every signal, so those that never reach it get that of another one.
+void complete_endpoints(const YamlNode& root, YamlMember& exporter) {
+  const auto used = signals_at(root, Section::exporter, exporter.key);
+  if (used.empty() || !exporter.value.text_of("endpoint").empty()) return;
+  const std::string url(exporter.value.text_of(fmt::format("{}_endpoint", *used.begin())));
+  for (const std::string_view signal : signal_names)
+    if (!used.contains(signal))
+      Settings(exporter.value).set_default(fmt::format("{}_endpoint", signal), url);
+}
+
+// The Collector's log prints a text as it is, while logfmt would make one line of it.
+void print_real_lines(const YamlNode& root, YamlNode& debug) {
+  const YamlNode& logs = member_or_null(member_or_null(*root.find("service"), "telemetry"), "logs");
+  const std::string level = ascii::lower(logs.text_of("level"));
+  const std::string verbosity = ascii::lower(debug.text_of("verbosity"));
+  const bool is_logged = level.empty() || level == "info" || level == "debug";
+  const bool has_lines =
+      verbosity == "normal" || verbosity == "detailed" || debug.text_of("loglevel") == "debug";
+  if (!is_logged || !has_lines || logs.text_of("encoding") == "json" ||
+      debug.says("use_internal_logger", false))
+    return;
+  Settings(debug).set("use_internal_logger", text_node("false"));
+  Settings(debug).set("output_paths", list_node({"stderr"}, debug.line));
+}
+
+bool lacks_port(std::string_view endpoint) {
+  if (endpoint.empty() || has_variable(endpoint) || endpoint.starts_with("unix")) return false;
+  const size_t colon = endpoint.rfind(':');
+  return colon == std::string_view::npos || endpoint.ends_with(']') ||
+         colon + 1 == endpoint.size() || endpoint[colon + 1] == '/';
+}
+
+// The Collector refuses these, but files that have them have run here.
+void warn_of_useless(YamlNode& root, Diagnostics& diagnostics) {
+  const auto check = [&](Section section, std::string_view type, std::string_view problem,
+                         const auto& has_it) {
+    for (const YamlMember* each : all_of_type(root, section, type))
+      if (has_it(*each))
+        diagnostics.add(Severity::warning,
+                        fmt::format("{}/{} {}", name_of(section), each->key, problem), each->line);
+  };
+  const auto lacks = [](std::string_view key) {
+    return [key](const YamlMember& each) {
+      const YamlNode& given = member_or_null(each.value, key);
+      return given.members.empty() && given.items.empty();
+    };
+  };
+  check(Section::receiver, "otlp", "has no protocols, so nothing listens", lacks("protocols"));
+  check(Section::processor, "resource", "has no attributes", lacks("attributes"));
+  check(Section::processor, "attributes", "has no actions", lacks("actions"));
+  check(Section::exporter, "otlp", "has an endpoint without a port",
+        [](const YamlMember& each) { return lacks_port(each.value.text_of("endpoint")); });
+  for (const char* type : {"forward", "routing", "failover"}) {
+    check(Section::connector, type,
+          "is between pipelines of different signals, and can't turn one into another",
+          [&](const YamlMember& each) {
+            return signals_at(root, Section::exporter, each.key) !=
+                   signals_at(root, Section::receiver, each.key);
+          });
+  }
+}
+
+}  // namespace
+
+std::span<const FeatureGate> feature_gates() { return gates; }
+
+void apply_feature_gates(YamlNode& root, std::span<const std::string> flags,
+                         Diagnostics& diagnostics) {
+  std::map<std::string_view, bool> is_on;
+  for (const FeatureGate& gate : gates) is_on[gate.id] = gate.is_on;
+  for (const std::string& flag : flags) {
+    if (const auto gate = is_on.find(trim(flag, "+-")); gate != is_on.end()) {
+      gate->second = !flag.starts_with('-');
+    } else {
+      diagnostics.add(Severity::warning, fmt::format("the feature gate {} has no effect", flag));
+    }
+  }
+  for (YamlMember* each : all_of_type(root, Section::connector, "spanmetrics"))
+    if (is_on[instance_gate.id])
+      Settings(each->value).set_default("include_collector_instance_id", "true");
+  for (YamlMember* each : all_of_type(root, Section::exporter, "prometheusremotewrite"))
+    if (is_on[underscore_gate.id]) Settings(each->value).set_default("@keep_underscores", "true");
+  for (YamlMember* each : all_of_type(root, Section::exporter, "prometheus")) {
+    if (!is_on[suffix_gate.id] || !each->value.says("add_metric_suffixes", false)) continue;
+    diagnostics.add(Severity::warning,
+                    "add_metric_suffixes has no effect, as in the Collector; write "
+                    "translation_strategy: UnderscoreEscapingWithoutSuffixes",
+                    each->value.find("add_metric_suffixes")->line);
+    Settings(each->value).remove("add_metric_suffixes");
+  }
+}
+
+void fit_to_service(YamlNode& root, Diagnostics& diagnostics) {
+  warn_of_useless(root, diagnostics);
+  for (YamlMember* each : all_of_type(root, Section::exporter, "otlphttp"))
+    complete_endpoints(root, *each);
+  for (const char* type : {"debug", "logging"})
+    for (YamlMember* each : all_of_type(root, Section::exporter, type))
+      print_real_lines(root, each->value);
+}
+
+}  // namespace alloy::convert::otelcol
