@@ -11,9 +11,12 @@
 #include "base/contains.h"
 #include "base/file.h"
 #include "component/registry.h"
+#include "convert/otelcol/structure.h"
+#include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/translation.h"
 #include "net/http/client/http_client.h"
 #include "runtime/validation/validate.h"
+#include "text/saved_text.h"
 
 namespace alloy::app {
 namespace {
@@ -73,6 +76,8 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
     found.merge(find_errors_by_loading(config.source, rules));
   std::vector<std::string> errors;
   for (const syntax::Diagnostic& each : found) {
+    // The wiring is ours, so the user can do nothing about it.
+    if (each.message.starts_with("nothing uses what ")) continue;
     auto& texts = each.severity == syntax::Severity::error ? errors : config.warnings;
     std::string text = config.describe(each);
     if (!contains(texts, text)) texts.push_back(std::move(text));
@@ -81,19 +86,82 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
   return fail(fmt::format("{}", fmt::join(errors, "\n")), ErrorKind::invalid);
 }
 
+// All queues have one place, so only the first `wal` can be followed.
+std::string take_wal_directory(YamlNode& root) {
+  using namespace convert::otelcol;
+  YamlNode* const exporters = convert::Settings(root).find("exporters");
+  if (exporters == nullptr) return "";
+  for (YamlMember& each : exporters->members) {
+    const Kind* kind = find_kind(Section::exporter, type_of(each.key));
+    const YamlNode* wal = each.value.find("wal");
+    if (kind == nullptr || kind->type != "prometheusremotewrite" || wal == nullptr ||
+        !is_in_service(root, Section::exporter, each.key))
+      continue;
+    std::string directory(wal->text_of("directory"));
+    convert::Settings(each.value).at("wal").remove("directory");
+    return directory;
+  }
+  return "";
+}
+
+std::string with_escaped_references(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) escaped.append(c == '$' ? 2 : 1, c);
+  return escaped;
+}
+
+// Keys have no references, so merging has left their escapes.
+void unescape_keys(YamlNode& node) {
+  for (YamlNode& item : node.items) unescape_keys(item);
+  for (YamlMember& member : node.members) {
+    std::string& key = member.key;
+    for (size_t at = key.find("$$"); at != std::string::npos; at = key.find("$$", at + 1))
+      key.erase(at, 1);
+    unescape_keys(member.value);
+  }
+}
+
 }  // namespace
+
+Result<YamlNode> read_collector_tree(const CollectorSources& sources) {
+  if (sources.locations.empty())
+    return fail("at least one config flag must be provided", ErrorKind::invalid);
+  CollectorSources escaped = sources;
+  for (std::string& location : escaped.locations)
+    if (location.starts_with("yaml:")) location = with_escaped_references(location);
+  for (std::string& setting : escaped.settings) setting = with_escaped_references(setting);
+  const auto escaping = [](const auto& read) {
+    return [read](const std::string& name) {
+      auto text = read(name);
+      if (text) *text = with_escaped_references(decode_saved_text(*text).text);
+      return text;
+    };
+  };
+  const auto real = real_providers();
+  TRY(auto merged,
+      convert::otelcol::merge_sources(
+          escaped.locations, escaped.settings,
+          {escaping(real.read_variable), escaping(real.read_file), escaping(real.download)}));
+  unescape_keys(merged.root);
+  return std::move(merged.root);
+}
 
 Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
                                               CollectorCheck check) {
   if (sources.locations.empty())
     return fail("at least one config flag must be provided", ErrorKind::invalid);
-  TRY(const auto merged,
+  TRY(auto merged,
       convert::otelcol::merge_sources(sources.locations, sources.settings, real_providers()));
-  auto whole = translate_and_check(merged, check, OwnTelemetry::pushed);
-  if (whole) return whole;
-  // A Collector that can't report about itself as it is told should still do its work.
-  TRY(CollectorConfig config, translate_and_check(merged, check, OwnTelemetry::left_out));
-  config.warnings.push_back("the program's own telemetry isn't pushed: " + whole.error().message());
+  convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
+  const std::string wal_directory = take_wal_directory(merged.root);
+  auto config = translate_and_check(merged, check, OwnTelemetry::pushed);
+  if (!config) {
+    // A Collector that can't report about itself as it is told should still do its work.
+    const std::string problem = config.error().message();
+    TRY(config, translate_and_check(merged, check, OwnTelemetry::left_out));
+    config->warnings.push_back("the program's own telemetry isn't pushed: " + problem);
+  }
+  config->wal_directory = wal_directory;
   return config;
 }
 

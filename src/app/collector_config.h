@@ -15,12 +15,14 @@ namespace alloy::app {
 struct CollectorSources {
   std::vector<std::string> locations;  // The values of --config.
   std::vector<std::string> settings;   // The values of --set.
+  std::vector<std::string> feature_gates;
 };
 
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
   std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
+  std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
   // Returns an error in the source as one at its place in the YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };
@@ -32,5 +34,8 @@ enum class CollectorCheck : unsigned char { text, trial_load };
 // Blocks. The error has a line for each error, with its place in the YAML.
 Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
                                               CollectorCheck check);
+
+// Blocks. Returns the merged sources, in which references are as they were written.
+Result<YamlNode> read_collector_tree(const CollectorSources& sources);
 
 }  // namespace alloy::app

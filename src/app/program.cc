@@ -8,6 +8,7 @@
 
 #include "app/build_details.h"
 #include "app/cluster_options.h"
+#include "app/collector/unchosen_storage.h"
 #include "app/config_watcher.h"
 #include "app/deploy_mode.h"
 #include "app/foreign_config.h"
@@ -105,6 +106,7 @@ class Program {
     services_.add<ScrapedTargets>(scraped_targets_);
     services_.add<CostMeter>(cost_meter_);
     services_.add<Tracer>(tracer_);
+    options_.add_services(services_);
     add_series_metrics(series_, metrics_.registry());
     remote_controller_ = Controller::create(remote_controller_options());
     remotecfg_ = std::make_unique<remotecfg::Service>(
@@ -371,7 +373,8 @@ Task<> Program::live(Program* self) {
     log_group.spawn(self->tracer_.run(log_stop.get_token()));
     if (co_await self->load_first()) co_await self->work(&remote_group);
   }
-  self->grace_period_.last_until(real_clock().steady() + outgoing::GracePeriod::of_this_process());
+  const Duration grace = co_await time_for_stop(&self->options_, &self->metrics_, &real_clock());
+  self->grace_period_.last_until(real_clock().steady() + grace);
   // The others take over our share before we let go of it.
   cluster_stop.request_stop();
   co_await cluster_group.join();

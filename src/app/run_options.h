@@ -12,6 +12,10 @@
 #include "base/stability.h"
 #include "runtime/config_source.h"
 
+namespace alloy {
+class Services;
+}
+
 namespace alloy::runtime {
 struct LoadFailure;
 }
@@ -77,6 +81,9 @@ struct RunOptions {
   bool disable_reporting = false;  // Nothing is ever reported; accepted for compatibility.
   std::string storage_path = "data-alloy/";
   bool storage_is_synced = false;
+  // `alloy otel` brings a service of its own.
+  std::function<void(Services&)> add_services = [](Services&) {};
+  bool empties_queues = false;  // Nobody has chosen the storage, so a stop delivers what it can.
   Duration shutdown_deadline = 10min;
   bool direct_fanout = false;  // There is no label store to go around.
   std::string windows_priority = "normal";

@@ -92,13 +92,13 @@ class Reading(FilesStory):
                                     "  extensions: [file_storage]\nextensions: {file_storage: {directory: .}}\n"), (0, ""))
 
     def test_nothing_is_passed_over_in_silence(self):
-        reader = "  telemetry: {metrics: {readers: [pull: {exporter: {prometheus: {port: 1, without_units: true}}}]}}"
+        reader = "  telemetry: {metrics: {readers: [pull: {exporter: {prometheus: {port: 1, without_scope_info: false}}}]}}"
         for status, text, expected in [
                 (0, SMALL + "---\nexporters: {}\n", "c.yaml:18: only the first document is read"),
                 (0, SMALL + "    profiles: {receivers: [otlp], exporters: [nop]}\n",
                  'c.yaml:17: the pipeline "profiles" is left out'),
                 (0, SMALL + "  extensions: opamp\nextensions: {opamp: }\n", "extension/opamp is left out"),
-                (0, SMALL + reader, "c.yaml:17: without_units in service.telemetry"),
+                (0, SMALL + reader, "c.yaml:17: without_scope_info in service.telemetry"),
                 (0, with_exporter("otlp: {endpoint: 'a:1', headers: {b: $HOST}}"), "c.yaml:10: $HOST stays as it is"),
                 (1, with_exporter("elasticsearch: {endpoint: 'http://a', mapping: {mode: ecs}}"), "ecs is not supported"),
                 (1, with_exporter("opensearch: {http: {endpoint: 'http://a'}, mapping: {mode: ecs}}"), "c.yaml:10: "),
@@ -363,7 +363,7 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
                      "logs": {"processors": [{"batch": {"exporter": {"otlp": {**otlp, "endpoint": url + "/own"}}}}]},
                      "traces": {"processors": [{"batch": {"exporter": {"otlp": otlp}}}]}}
         self.run_collector(SMALL + f"  telemetry: {json.dumps(telemetry)}\n")
-        for path, text in (("/v1/metrics", b"alloy_build_info"), ("/own", b"level=info")):
+        for path, text in (("/v1/metrics", b"alloy_build_info"), ("/own", b"Alloy is running")):
             headers, body = eventually(lambda: [each[1:] for each in requests if each[0] == path and text in each[2]])[0]
             self.assertIn(b"red-team", body)
             self.assertEqual((headers["list"], headers["number"]), ("[a, b]", "0123"))

@@ -9,7 +9,6 @@ namespace alloy::app {
 Command root_command(std::string program) {
   if (program == "otelcol") {
     Command collector = otel_command(program);
-    collector.version = version_text(program);
     add_built_in_commands(collector);
     return collector;
   }

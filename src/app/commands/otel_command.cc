@@ -1,11 +1,17 @@
 // `alloy otel` takes the command line and the configuration of an OpenTelemetry Collector.
+#include <unistd.h>
+
 #include <fmt/format.h>
 
+#include "app/collector/listings.h"
+#include "app/collector/unchosen_storage.h"
 #include "app/collector_config.h"
 #include "app/commands/commands.h"
 #include "app/program.h"
 #include "app/reference_mask.h"
 #include "app/run_options.h"
+#include "app/version.h"
+#include "components/otelcol/shared/receiving/port_retries.h"
 #include "runtime/controller.h"
 
 namespace alloy::app {
@@ -13,7 +19,9 @@ namespace {
 
 struct OtelOptions {
   CollectorSources sources;
-  std::vector<std::string> feature_gates;
+  bool is_strict = false;
+  PrintOptions print;
+  std::string storage_path;
   // A Collector has no UI, and ours has no password, so it only opens on request.
   std::string ui_address;
   RunOptions run{.source = {.stability = Stability::experimental, .community_components = true}};
@@ -30,27 +38,24 @@ CustomValue repeated_value(std::vector<std::string>& values) {
 }
 
 FlagSet collector_flags(OtelOptions& o) {
-  return {
-      {"config", repeated_value(o.sources.locations),
-       "A path, file:PATH, env:NAME, yaml:TEXT or an HTTP URL; several are merged in order"},
-      {"set", repeated_value(o.sources.settings),
-       "Sets a value after all of --config, as in processors.batch.timeout=2s"},
-      {"feature-gates", &o.feature_gates, "The Collector's feature gates, which have no effect"},
-      {"disable-reporting", &o.run.disable_reporting, "Do not report the use of components"}};
+  return {{"config", repeated_value(o.sources.locations),
+           "A path, file:PATH, env:NAME, yaml:TEXT or an HTTP URL; several are merged in order"},
+          {"set", repeated_value(o.sources.settings),
+           "Sets a value after all of --config, as in processors.batch.timeout=2s"},
+          {"feature-gates", &o.sources.feature_gates,
+           "Feature gates to switch on, or off with a minus sign in front"},
+          {"disable-reporting", &o.run.disable_reporting, "Do not report the use of components"}};
 }
 
 Result<CollectorConfig> read_first_config(const OtelOptions& options) {
-  TRY(CollectorConfig config, read_collector_config(options.sources, CollectorCheck::trial_load));
-  for (const std::string& gate : options.feature_gates)
-    config.warnings.push_back(fmt::format("the feature gate {} has no effect", gate));
-  return config;
+  return read_collector_config(options.sources, CollectorCheck::trial_load);
 }
 
 Result<int> validate_collector(const OtelOptions& options, const Invocation& call) {
   TRY(const CollectorConfig config, read_first_config(options));
   for (const std::string& warning : config.warnings)
     call.console.err(fmt::format("(Warning) {}\n", warning));
-  return 0;
+  return options.is_strict && !config.warnings.empty() ? 1 : 0;
 }
 
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
@@ -58,6 +63,26 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   RunOptions run = options.run;
   run.listen_address = options.ui_address;
   run.listens = !options.ui_address.empty();
+  otelcol::PortRetries retries;
+  run.add_services = [&](Services& services) { services.add<otelcol::PortRetries>(retries); };
+  run.empties_queues = options.storage_path.empty();
+  if (!first->wal_directory.empty()) {
+    // An earlier run may have left data in the usual folder.
+    if (options.storage_path.empty() && ::access(run.storage_path.c_str(), F_OK) != 0) {
+      run.storage_path = first->wal_directory + "/" + run.storage_path;
+    } else {
+      first->warnings.emplace_back(
+          "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
+    }
+  }
+  std::optional<UnchosenStorage> storage;
+  if (options.storage_path.empty() && storage.emplace(run.storage_path).is_temporary()) {
+    first->warnings.push_back(
+        fmt::format("{} is in use or not writable, so queues and positions are in {} and end with "
+                    "this process; --storage.path names a lasting place",
+                    run.storage_path, storage->path()));
+  }
+  run.storage_path = storage ? storage->path() : options.storage_path;
   ReferenceMask references;
   run.source.references = &references;
   std::function<std::string(const syntax::Diagnostic&)> describe;
@@ -85,11 +110,56 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
 
 Command otel_validate_command() {
   auto options = std::make_shared<OtelOptions>();
+  FlagSet flags = collector_flags(*options);
+  flags.add({"strict", &options->is_strict, "Fail on warnings too"});
   return {.use = "validate [flags]",
           .summary = "Check a Collector's configuration without running it",
-          .flags = collector_flags(*options),
+          .flags = std::move(flags),
           .arguments = {.max = 0},
           .run = [options](const Invocation& call) { return validate_collector(*options, call); }};
+}
+
+Result<int> print_listing(const Invocation& call, const Result<std::string>& text) {
+  if (!text) return std::unexpected(text.error());
+  call.console.out(*text);
+  return 0;
+}
+
+Command otel_print_command() {
+  auto options = std::make_shared<OtelOptions>();
+  FlagSet flags = collector_flags(*options);
+  flags.add({"format", &options->print.format, "yaml or json"});
+  flags.add(
+      {"mode", &options->print.mode, "redacted, or unredacted to show secrets in the sources"});
+  flags.add({"validate", &options->print.validates, "Fail if the configuration has a mistake"});
+  return {.use = "print-config [flags]",
+          .aliases = {"print-initial-config"},
+          .summary = "Print the merged sources, with references as they are written",
+          .flags = std::move(flags),
+          .arguments = {.max = 0},
+          .run = [options](const Invocation& call) {
+            return print_listing(call, print_collector_config(options->sources, options->print));
+          }};
+}
+
+Command otel_components_command() {
+  return {.use = "components",
+          .summary = "List the Collector's types that this program has",
+          .arguments = {.max = 0},
+          .run = [](const Invocation& call) {
+            return print_listing(call, list_collector_components(call.root.name()));
+          }};
+}
+
+Command otel_gates_command() {
+  return {.use = "featuregate [feature-id]",
+          .summary = "List the feature gates that have an effect",
+          .arguments = {.max = 1},
+          .run = [](const Invocation& call) {
+            return print_listing(call, call.arguments.empty()
+                                           ? list_feature_gates()
+                                           : describe_feature_gate(call.arguments.front()));
+          }};
 }
 
 }  // namespace
@@ -98,7 +168,8 @@ Command otel_command(const std::string& name) {
   auto options = std::make_shared<OtelOptions>();
   FlagSet flags = collector_flags(*options);
   flags.add(
-      {"storage.path", &options->run.storage_path, "Directory where components keep their data"});
+      {"storage.path", &options->storage_path,
+       "Directory where components keep their data; by default data-alloy/ or a temporary one"});
   flags.add({"server.http.listen-addr", &options->ui_address,
              "Address of the web UI, which is closed without it; port 0 is any free one"});
   return {.use = name + " [flags]",
@@ -109,7 +180,9 @@ Command otel_command(const std::string& name) {
           .flags = std::move(flags),
           .arguments = {.max = 0},
           .run = [options](const Invocation& call) { return run_collector(*options, call); },
-          .subcommands = {otel_validate_command()}};
+          .subcommands = {otel_components_command(), otel_gates_command(), otel_print_command(),
+                          otel_validate_command()},
+          .version = version_text(name)};
 }
 
 }  // namespace alloy::app

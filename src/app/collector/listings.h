@@ -1,0 +1,26 @@
+// The texts that the subcommands of `alloy otel` print.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "app/collector_config.h"
+
+namespace alloy::app {
+
+std::string list_collector_components(std::string_view command);
+
+std::string list_feature_gates();
+Result<std::string> describe_feature_gate(std::string_view id);
+
+struct PrintOptions {
+  std::string format = "yaml";
+  std::string mode = "redacted";
+  bool validates = true;
+};
+
+// Blocks. In every mode, references stay as they were written.
+Result<std::string> print_collector_config(const CollectorSources& sources,
+                                           const PrintOptions& options);
+
+}  // namespace alloy::app

@@ -1,0 +1,38 @@
+// A Collector needs no disk. So without --storage.path, `alloy otel` takes any folder that works,
+// and doesn't count on finding it again.
+#pragma once
+
+#include <string>
+
+#include "app/run_options.h"
+#include "base/clock.h"
+#include "base/task.h"
+#include "services/self_metrics.h"
+
+namespace alloy::app {
+
+class UnchosenStorage {
+ public:
+  // Blocks. It takes the usual folder if that is writable and free, and otherwise a temporary one.
+  explicit UnchosenStorage(const std::string& usual);
+  // Removes a temporary folder.
+  ~UnchosenStorage();
+  UnchosenStorage(const UnchosenStorage&) = delete;
+  UnchosenStorage& operator=(const UnchosenStorage&) = delete;
+
+  const std::string& path() const { return path_; }
+  bool is_temporary() const { return is_temporary_; }
+
+ private:
+  bool claim();
+
+  std::string path_;
+  bool is_temporary_ = false;
+  int claim_ = -1;  // A lock on the folder itself covers the time until the program takes its own.
+};
+
+// Returns how long a stop may wait for the queues: in a pod its grace period, and elsewhere not at
+// all, unless nobody has chosen the storage and a backend is seen to take data.
+Task<Duration> time_for_stop(const RunOptions* options, const SelfMetrics* metrics, Clock* clock);
+
+}  // namespace alloy::app

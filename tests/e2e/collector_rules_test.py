@@ -1,0 +1,331 @@
+"""Expects the values of the Collector 0.158 where a component of Alloy stands in for one of its types."""
+import hashlib
+import http.server
+import json
+import pathlib
+import re
+import socket
+import subprocess
+import threading
+import time
+import unittest
+import urllib.error
+
+from collector_files_test import OTLP, FilesStory, Recorder, with_exporter
+from collector_test import NO_METRICS, SMALL, attributes
+from contract import wire  # noqa: F401
+from conformlib import sinks  # The package contract has put it on the path.
+from peers import ALLOY, BUSY, Process, eventually, free_port
+
+ONE_LOG = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "sold"}}]}]}]}
+
+
+def values(holder):
+    return {pair["key"]: next(iter(pair.get("value", {}).values()), None) for pair in holder.get("attributes", [])}
+
+
+def pipeline(signal, exporter, receiver=OTLP, processors=(), extensions=()):
+    def ids(*components):
+        return ", ".join(each.split(":")[0] for each in components)
+    return f"""
+receivers: {{{receiver}}}
+processors: {{{", ".join(processors)}}}
+exporters: {{{exporter}}}
+extensions: {{{", ".join(extensions)}}}
+service:
+  extensions: [{ids("health_check", *extensions)}]
+  pipelines: {{{signal}: {{receivers: [{ids(receiver)}], processors: [{ids(*processors)}], exporters: [{ids(exporter)}]}}}}
+"""
+
+
+class RulesStory(FilesStory):
+    def otel(self, *arguments, **variables):
+        return subprocess.run([ALLOY, "otel", *arguments], cwd=self.folder, env=variables, capture_output=True,
+                              text=True, timeout=60 * BUSY, check=False)
+
+    def serve(self, handler):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        server.requests = []
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def to_file(self):
+        return f"file: {{path: {self.folder}/new/out, create_directory: true}}"
+
+    def batches(self):
+        return [json.loads(line) for line in (pathlib.Path(self.folder) / "new/out").read_text().splitlines()]
+
+
+class Data(RulesStory):
+    def test_resources_have_the_actions_of_attributes_and_tenants_their_default(self):
+        url, requests = self.record()
+        self.run_collector(pipeline(
+            "logs", f"otlp_http: {{logs_endpoint: '{url}', encoding: json, auth: {{authenticator: headers_setter}}}}",
+            OTLP.replace('"}', '", include_metadata: true, auth: {authenticator: bearertokenauth}}'),
+            ["""resource: {attributes: [{pattern: ^user, action: hash}, {key: share, value: 1.0, action: insert},
+                {key: tenant, from_context: tenant, default_value: shared, action: upsert}]}"""],
+            ["bearertokenauth: {tokens: [one, '', two]}",
+             f"""headers_setter: {{headers: [{{key: X-Scope-OrgID, from_context: tenant, default_value: shared}},
+                 {{key: X-Key, value_file: {self.write("key", "k ")}}}]}}"""]), NO_METRICS)
+        logs = {"resourceLogs": [{**ONE_LOG["resourceLogs"][0], "resource": {
+            "attributes": [{"key": "user.id", "value": {"intValue": "4711"}}]}}]}
+        for wrong in ("Bearer ", "Bearer three"):
+            self.assertRaises(urllib.error.HTTPError, self.post, "logs", logs, {"Authorization": wrong})
+        for tenant, headers in (("shared", {"Authorization": "Bearer one"}),
+                                ("a", {"Authorization": "Bearer two", "tenant": "a"})):
+            self.post("logs", logs, headers)
+            _, sent, body = eventually(requests.pop)
+            self.assertEqual((sent["X-Scope-OrgID"], sent["X-Key"]), (tenant, "k"))
+            self.assertEqual(values(json.loads(body)["resourceLogs"][0]["resource"]), {
+                "user.id": hashlib.sha256((4711).to_bytes(8, "little")).hexdigest(), "share": 1.0, "tenant": tenant})
+
+    def test_remote_write_keeps_series_apart(self):
+        url, requests = self.record()
+        own = free_port()
+        self.run_collector(pipeline("metrics", f"""prometheusremotewrite/main: {{endpoint: '{url}',
+            external_labels: {{k8s.cluster: c}}, tls: {{min_version: "1.2"}}, auth: {{authenticator: headers_setter}}}}""",
+                                    extensions=["headers_setter: {headers: [{key: X-Scope-OrgID, value: a}]}"]),
+                           f"--set=service.telemetry.metrics.address=127.0.0.1:{own}")
+        now = int(time.time())
+
+        def point(age, **more):
+            return {"timeUnixNano": str((now - age) * 10**9), "asDouble": age, **more}
+
+        def send(resource, metric, count, scopes=({},)):
+            def records():
+                return [each for request in requests for each in sinks.decode_remote_write(request[2], "", None, {})[0]]
+            requests.clear()
+            self.post("metrics", {"resourceMetrics": [{"resource": {"attributes": attributes(**resource)},
+                                                       "scopeMetrics": [{"scope": each, "metrics": [metric]}
+                                                                        for each in scopes]}]})
+            eventually(lambda: len(records()) >= count)
+            return records()
+        odd = attributes(**{"a_b": "2", "a.b": "1", "k..d": "3", "__y": "4", "": "5", "job": "backup"})
+        sent = send({"service.name": "s"}, {"name": "a:b", "gauge": {"dataPoints": [point(1, attributes=odd)]}}, 2,
+                    [{"name": "a", "version": "1"}, {"name": "b", "attributes": attributes(x="y")}])
+        same = {"__name__": "a:b", "a_b": "1;2", "k_d": "3", "key_y": "4", "job": "s", "k8s_cluster": "c"}
+        self.assertCountEqual([each["labels"] for each in sent], [
+            {**same, "otel_scope_name": "a", "otel_scope_version": "1"},
+            {**same, "otel_scope_name": "b", "otel_scope_x": "y"}])
+        self.assertEqual(requests[0][1]["X-Scope-OrgID"], "a")
+        for ages in ([10, 30, 20], [25]):
+            sent = send({"zone": "z"}, {"name": "g", "gauge": {"dataPoints": [point(age) for age in ages]}}, len(ages))
+            self.assertEqual([each["value"] for each in sent], sorted(ages, reverse=True))
+        sent = send({"service.name": "s", "zone": "z"}, {"name": "h", "histogram": {
+            "aggregationTemporality": 2, "dataPoints": [{
+                "timeUnixNano": str(now * 10**9), "count": 1, "explicitBounds": [2], "bucketCounts": [1, 0],
+                "exemplars": [point(2, filteredAttributes=attributes(user="u"))]}]}}, 5)
+        self.assertIn({"labels": {"__name__": "target_info", "job": "s", "zone": "z", "k8s_cluster": "c"},
+                       "value": 1, "timestamp": now * 1000}, sent)
+        self.assertEqual([(each["labels"]["le"], each["exemplar"]["labels"]) for each in sent if "exemplar" in each],
+                         [("2", {"user": "u"})])
+        eventually(lambda: re.search(r'otelcol_exporter_sent_metric_points{.*exporter="prometheusremotewrite/main"} 10\n',
+                                     self.get(own, "/metrics")[1]))
+        self.assertNotIn("nothing uses", self.collector.log())
+
+    def test_scrapes_have_external_labels_start_times_and_any_names(self):
+        class Target(Recorder):
+            def do_GET(self):
+                self.server.requests.append(self.headers["Accept"])
+                self.send_response(200)
+                self.send_header("Content-Type", "application/openmetrics-text; version=1.0.0")
+                self.end_headers()
+                self.wfile.write(b'# TYPE foo counter\nfoo_total 17\nfoo_created 1700000000\n'
+                                 b'{"my.dotted","a.b"="c"} 1\n# EOF\n')
+        target = self.serve(Target)
+        self.run_collector(pipeline("metrics", self.to_file(), f"""prometheus: {{trim_metric_suffixes: true, config: {{
+            global: {{external_labels: {{cluster: c1}}, scrape_interval: 1s, scrape_native_histograms: true}},
+            scrape_configs: [{{job_name: j, keep_dropped_targets: 5,
+                               static_configs: [targets: ["127.0.0.1:{target.server_port}"]]}}]}}}}"""), NO_METRICS)
+        [resource] = eventually(lambda: [each for each in self.batches() if "foo" in str(each)])[0]["resourceMetrics"]
+        self.assertEqual(set(values(resource["resource"])),
+                         {"service.name", "service.instance.id", "server.port", "url.scheme"})
+        [scope] = resource["scopeMetrics"]
+        self.assertTrue(scope["scope"]["name"].endswith("collector-contrib/receiver/prometheusreceiver"))
+        metrics = {each["name"]: each for each in scope["metrics"] if not each["name"].startswith("scrape_")}
+        self.assertEqual(set(metrics), {"foo", "my.dotted", "up"})
+        [point] = metrics["foo"]["sum"]["dataPoints"]
+        self.assertEqual((point["asDouble"], point["startTimeUnixNano"]), (17, "1700000000000000000"))
+        self.assertEqual(values(metrics["my.dotted"]["gauge"]["dataPoints"][0]), {"a.b": "c", "cluster": "c1"})
+        self.assertRegex(target.requests[0], "^application/vnd.google.protobuf.*allow-utf-8")
+
+    def test_groups_infer_their_context_and_debug_prints_lines(self):
+        self.run_collector(pipeline("logs", "debug: {verbosity: detailed}", processors=[
+            """filter: {logs: {resource: ['attributes["drop"] == "yes"']}}""",
+            """filter/2: {error_mode: propagate,
+                log_conditions: [{error_mode: silent, conditions: ['ParseJSON(log.body) == 1']}]}""",
+            """transform: {error_mode: propagate, log_statements: [{statements: ['set(attributes["zone"], "z")']},
+                {statements: ['set(log.attributes["x"], Time("2020", "%Y"))', 'set(log.body, "new")']}]}"""]), NO_METRICS)
+        [kept] = ONE_LOG["resourceLogs"]
+        self.post("logs", {"resourceLogs": [{**kept, "resource": {"attributes": attributes(drop="yes")}}, kept]})
+        for lines in ("\nResource attributes:\n     -> zone: Str(z)\n", "\nBody: Str(new)\n", "-> x: Empty()\n"):
+            self.assertEqual(self.collector.log().count(lines), 1, self.collector.log())
+
+    def test_sums_can_be_counters_and_detectors_look_again(self):
+        class Consul(Recorder):
+            def do_GET(self):
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(json.dumps({"Config": {"NodeName": self.server.name, "Datacenter": "d", "NodeID": "1"}}).encode())
+        consul = self.serve(Consul)
+        consul.name = "first"
+        self.run_collector(f"""
+receivers: {{{OTLP}}}
+processors:
+  resource_detection: {{detectors: [consul], refresh_interval: 50ms, consul: {{address: "127.0.0.1:{consul.server_port}"}}}}
+connectors: {{signal_to_metrics: {{logs: [{{name: n, sum: {{value: "1", monotonic: true}}}}]}}}}
+exporters: {{{self.to_file()}}}
+service:
+  pipelines:
+    logs: {{receivers: [otlp], processors: [resource_detection], exporters: [signal_to_metrics]}}
+    metrics: {{receivers: [signal_to_metrics], exporters: [file]}}
+""", NO_METRICS)
+        for consul.name in ("first", "second"):
+            eventually(lambda: self.post("logs", ONE_LOG) or consul.name in str(self.batches()))
+        self.assertTrue(self.batches()[0]["resourceMetrics"][0]["scopeMetrics"][0]["metrics"][0]["sum"]["isMonotonic"])
+
+    def test_gates_choose_the_defaults(self):
+        for gates, name, has_id in (("", "calls_total", True), (
+                "-connector.spanmetrics.includeCollectorInstanceID,-exporter.prometheusexporter.DisableAddMetricSuffixes",
+                "calls", False)):
+            served = free_port()
+            self.run_collector(f"""
+receivers: {{{OTLP}}}
+connectors: {{span_metrics/{name}: {{metrics_flush_interval: 50ms}}}}
+exporters: {{prometheus: {{endpoint: "127.0.0.1:{served}", add_metric_suffixes: false}}}}
+service:
+  pipelines:
+    traces: {{receivers: [otlp], exporters: [span_metrics/{name}]}}
+    metrics: {{receivers: [span_metrics/{name}], exporters: [prometheus]}}
+""", NO_METRICS, f"--feature-gates={gates}")
+            self.post("traces", {"resourceSpans": [{"resource": {"attributes": attributes(**{"service.name": "s"})},
+                                                    "scopeSpans": [{"spans": [{"name": "get"}]}]}]})
+            line = eventually(lambda: re.search(name + "{.*", self.get(served, "/metrics")[1]))[0]
+            self.assertEqual("collector_instance_id" in line, has_id)
+            self.collector.stop()
+
+
+class Surroundings(RulesStory):
+    def start(self, name, text):
+        """Starts a Collector in the test's folder, without --storage.path."""
+        self.port = free_port()
+        path = self.write(name + ".yaml", text.replace("health_check", ""))
+        process = self.enter(Process(["env", "-C", self.folder, f"PORT={self.port}", f"TMPDIR={self.folder}",
+                                      pathlib.Path(ALLOY).absolute(), "otel", f"--config={path}", NO_METRICS],
+                                     self.folder, name))
+        eventually(lambda: "Alloy is running" in process.log())
+        return process
+
+    def test_it_runs_where_the_usual_folder_is_unusable_or_taken(self):
+        text = pipeline("metrics", f"prometheusremotewrite: {{endpoint: 'http://127.0.0.1:{free_port()}'}}")
+        obstacle = self.write("data-alloy", "")
+        processes = [self.start("blocked", text)]
+        obstacle.unlink()
+        self.assertEqual(self.start("wal", text.replace("write: {", "write: {wal: {directory: kept}, ")).stop(), 0)
+        self.assertTrue((pathlib.Path(self.folder) / "kept/data-alloy").is_dir())
+        processes += [self.start("first", text), self.start("second", text)]
+        self.assertEqual(["alloy-otel-" in each.log() for each in processes], [True, False, True])
+        self.assertEqual([each.stop() for each in processes], [0, 0, 0])
+        self.assertEqual(list(pathlib.Path(self.folder).glob("alloy-otel-*")), [])
+
+    def test_a_stop_empties_a_queue_whose_place_nobody_chose(self):
+        is_full = threading.Event()
+
+        class Slow(Recorder):
+            def do_POST(self):
+                is_full.wait(30 * BUSY)
+                time.sleep(0.1)
+                super().do_POST()
+        backend = self.serve(Slow)
+        process = self.start("c", pipeline("logs", f"""otlp_http: {{endpoint: 'http://127.0.0.1:{backend.server_port}',
+                                                       sending_queue: {{num_consumers: 1}}}}"""))
+        for _ in range(40):
+            self.post("logs", ONE_LOG)
+        is_full.set()
+        eventually(lambda: backend.requests)
+        self.assertEqual(process.stop(), 0)
+        self.assertEqual(sum(body.count(b"sold") for _, _, body in backend.requests), 40)
+
+    def test_a_receiver_listens_once_its_port_is_free(self):
+        port, health = free_port(), free_port()
+        with socket.create_server(("127.0.0.1", port)):
+            self.start("c", SMALL.replace(":0", f":{port}") + "  extensions: [healthcheck]\n"
+                       f"extensions: {{healthcheck: {{endpoint: '127.0.0.1:{health}'}}}}")
+            eventually(lambda: self.get(health, "/")[0] == 503)
+        eventually(lambda: self.get(health, "/")[0] == 200)
+        self.port = port
+        self.post("logs", ONE_LOG)
+
+    def test_own_telemetry_has_the_collectors_names(self):
+        url, requests = self.record()
+        plain, suffixed = free_port(), free_port()
+        push = {"exporter": {"otlp": {"protocol": "http/protobuf", "endpoint": url}}}
+        readers = [{"pull": {"exporter": {"prometheus": {"host": "127.0.0.1", "port": port, "without_units": port == plain,
+                                                         "without_type_suffix": port == plain}}}}
+                   for port in (plain, suffixed)]
+        self.run_collector(pipeline("logs", "debug/main: ", processors=["resource: {attributes: [{key: a, action: delete}]}"])
+                           + "  telemetry: " + json.dumps({
+                               "resource": {"team": "red"}, "logs": {"processors": [{"batch": push}]},
+                               "metrics": {"readers": [*readers, {"periodic": {"interval": 300, **push}}]}}))
+        self.post("logs", ONE_LOG)
+        page = self.get(plain, "/metrics")[1]
+        for part in ('\notelcol_exporter_sent_log_records{exporter="debug/main"} 1\n', 'processor="resource"',
+                     '\notelcol_receiver_accepted_log_records{receiver="otlp",transport="http"} 1\n',
+                     "\notelcol_process_uptime ", "\notelcol_process_memory_rss ", "\notelcol_process_cpu_seconds "):
+            self.assertIn(part, page)
+        self.assertNotIn("alloy_", page)
+        self.assertIn("\notelcol_process_uptime_seconds_total ", self.get(suffixed, "/metrics")[1])
+        instance = re.search(r'target_info{service_instance_id="([-\w]{36})".*team="red"', page)[1]
+        for path, part in (("/v1/metrics", b"\n\x16otelcol_process_uptime"), ("/v1/logs", b"\x10\x09\x1a\x04info")):
+            body = eventually(lambda: [each[2] for each in requests if each[0] == path and part in each[2]])[0]
+            self.assertIn(instance.encode(), body)
+            self.assertNotIn(b"level=", body)
+
+
+class Commands(RulesStory):
+    def test_what_can_never_work_is_a_warning_that_fails_a_strict_check(self):
+        for text, expected in [
+                (pipeline("logs", "nop: ", "otlp: "), "receiver/otlp has no protocols"),
+                (with_exporter("otlp_grpc: {endpoint: host}"), "without a port"),
+                (SMALL.replace("batch", "resource").replace("timeout: 1s", ""), "has no attributes"),
+                (SMALL.replace("[nop]", "[forward]") + "    traces: {receivers: [forward], exporters: [nop]}\n"
+                 "connectors: {forward: }", "between pipelines of different signals")]:
+            status, said = self.check(text.replace("health_check", ""))
+            self.assertIn(expected, said)
+            self.assertEqual((status, self.validate("--config=c.yaml", "--strict")[0]), (0, 1))
+
+    def test_common_settings_are_taken(self):
+        for text in (SMALL + "  telemetry: {resource: {a: b, service.version: null}}",
+                     SMALL + "  extensions: [basicauth]\n"
+                     "extensions: {basicauth: {client_auth: {username_file: c.yaml, password_file: c.yaml}}}"):
+            self.assertEqual(self.check(text), (0, ""))
+        self.assertEqual(self.check(with_exporter("otlp_http: {traces_endpoint: 'http://a'}"))[0], 1)
+        self.assertIn('timeout = "5ms"', self.converted(SMALL.replace("1s", "5000000")))
+        self.assertIn('max_staleness = "1h', self.converted(
+            SMALL.replace("batch", "cumulativetodelta").replace("timeout: 1s", "").replace("logs", "metrics")))
+
+    def test_it_lists_its_types_gates_and_version(self):
+        self.assertRegex(self.otel("components").stdout, r"(?s)\nexporters:.*- name: otlp_http\n.*\nconnectors:")
+        for gate in self.otel("featuregate").stdout.splitlines()[1:]:
+            self.assertIn(f"Enabled: {gate.split()[1]}", self.otel("featuregate", gate.split()[0]).stdout)
+        self.assertEqual(self.otel("featuregate", "none").returncode, 1)
+        self.assertIn("version v", self.otel("--version").stdout)
+
+    def test_printed_configurations_keep_references_and_hide_secrets(self):
+        self.write("c.yaml", with_exporter("otlp: {endpoint: 'a:${env:P}', headers: {a$: '${env:K}', b: hunter2}}"))
+
+        def printed(*flags):
+            return self.otel("print-config", "--config=c.yaml", "--set=processors.batch.send_batch_size=${P}", *flags,
+                             P="77", K="private").stdout
+        for mode, secret in (("redacted", "[REDACTED]"), ("unredacted", "hunter2")):
+            config = json.loads(printed("--format=json", f"--mode={mode}"))
+            self.assertEqual(config["exporters"]["otlp"], {"endpoint": "a:${env:P}", "headers": {"a$": "${env:K}", "b": secret}})
+        self.assertIn("    send_batch_size: ${P}\n", printed())
+        self.assertEqual(printed("--set=a=1"), "")
+        self.assertIn("\na: 1\n", printed("--set=a=1", "--validate=false"))
+
+
+if __name__ == "__main__":
+    unittest.main()
