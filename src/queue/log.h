@@ -66,8 +66,6 @@ struct LogStats {
 class Reader;
 // The name of the file that says where the log ends.
 inline constexpr std::string_view end_file_name = "log.end";
-// See Reader::take_in_hand().
-inline constexpr std::string_view in_hand_suffix = ".in-hand";
 
 // Keeps a record safe while the log has it only in memory. If it is destroyed before done(), the
 // log has ended and lost the record.

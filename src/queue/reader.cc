@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 namespace alloy::queue {
 namespace {
 
@@ -130,23 +128,9 @@ Result<std::optional<Record>> Reader::read_again(uint64_t sequence, uint64_t off
   return Record{found->header, *std::move(payload), offset};
 }
 
-std::string Reader::in_hand_path(uint64_t sequence) const {
-  return log_->path_of(fmt::format("{:016x}-{:x}{}", checksum(key_), sequence, in_hand_suffix));
-}
-
-// The file has a byte for each process that has taken the record in hand.
-std::optional<uint64_t> Reader::take_in_hand(uint64_t sequence) {
-  if (const MutexLock lock(log_->mutex_); sequence >= log_->first_own_sequence_)
-    return std::nullopt;
-  const auto file = log_->options_.files->open(in_hand_path(sequence), OpenMode::create);
-  if (!file) return std::nullopt;
-  const uint64_t deaths = (*file)->size().value_or(0);
-  (void)(*file)->truncate(deaths + 1);
-  return deaths;
-}
-
-void Reader::release_from_hand(uint64_t sequence) {
-  (void)log_->options_.files->remove(in_hand_path(sequence));
+bool Reader::is_of_earlier_process(uint64_t sequence) const {
+  const MutexLock lock(log_->mutex_);
+  return sequence < log_->first_own_sequence_;
 }
 
 std::optional<Reader::Place> Reader::find_place() {
@@ -200,10 +184,13 @@ Result<std::optional<Record>> Reader::read_at(const Place& place) {
     return nothing;
   }
   damaged_ |= found->payload_offset - record_header_bytes != offset_;
-  offset_ = found->end();
   const RecordHeader& header = found->header;
+  std::optional<std::string> payload;
+  if (header.sequence >= place.wanted) {
+    TRY(payload, read_payload(*file_, *found, take_buffer()));
+  }
+  offset_ = found->end();  // After a failed read, the next one begins at the same record.
   if (header.sequence < place.wanted) return nothing;
-  TRY(auto payload, read_payload(*file_, *found, take_buffer()));
   if (!payload) {
     damaged_ = true;
     return nothing;

@@ -27,11 +27,7 @@ class Reader {
   // its position, 0 if that isn't known. Empty if it is lost, which the log has counted then.
   Result<std::optional<Record>> again(const RecordHeader& header, uint64_t offset);
 
-  // A record of an earlier process may be what ended it. So a file says that the record is in hand
-  // until release_from_hand() is called. Returns how many processes have died with it in hand, or
-  // nothing for a record of this process.
-  std::optional<uint64_t> take_in_hand(uint64_t sequence);
-  void release_from_hand(uint64_t sequence);
+  bool is_of_earlier_process(uint64_t sequence) const;
 
   // This record is done with; the order does not matter. The cursor follows the oldest that is out.
   void acknowledge(uint64_t sequence);
@@ -71,7 +67,6 @@ class Reader {
   Result<> open_segment(const Place& place);
   Result<std::optional<Record>> read_at(const Place& place);
   Result<std::optional<Record>> read_again(uint64_t sequence, uint64_t offset);
-  std::string in_hand_path(uint64_t sequence) const;
   bool hand_out(const RecordHeader& header);
   // Passes over everything before `behind`.
   void skip_to(const Log::Boundary& behind, DropReason reason);

@@ -15,6 +15,17 @@ constexpr Duration owner_may_come = 50s;
 // A renamed component takes over its backlog when it begins to run, which is soon after the load.
 constexpr Duration settling_time_max = 5s;
 
+// A note outlasts its request, because a source may still have a copy of that.
+void expire_crash_notes(const std::string& folder) {
+  const auto oldest = std::chrono::file_clock::now() - 24h;
+  std::error_code problem;
+  for (std::filesystem::directory_iterator note(folder, problem), end; !problem && note != end;
+       note.increment(problem)) {
+    if (note->last_write_time(problem) < oldest) std::filesystem::remove(*note, problem);
+  }
+  std::filesystem::remove(folder, problem);
+}
+
 }  // namespace
 
 UnownedFolders::UnownedFolders(Options options)
@@ -69,6 +80,7 @@ void UnownedFolders::look() {
   }
   unowned_ = std::move(found);
   *waiting_items_ = waiting_items;
+  if (!remote_may_come) expire_crash_notes(options_.stored.crash_folder());
   is_first_look_ = false;
 }
 

@@ -8,6 +8,10 @@
 #include "components/shared/outgoing/retries.h"
 #include "queue/reader.h"
 
+namespace alloy {
+class CrashNote;
+}
+
 namespace alloy::outgoing {
 
 // One of the logs that a sender reads. Guarded by the sender's mutex.
@@ -37,7 +41,8 @@ class Request {
   std::vector<queue::Record> later_parts;  // The next one is the last.
   bool is_changed = false;                 // It was halved, or the transport has rewritten it.
   bool is_loaded = true;
-  queue::Counts unqueued_counts = {};  // Those of the whole, if it is in no log.
+  queue::Counts unqueued_counts = {};     // Those of the whole, if it is in no log.
+  std::shared_ptr<const CrashNote> note;  // Null if it isn't watched.
   std::string tenant;
   bool is_ordered = false;
   std::vector<uint64_t> order_keys;  // See SendObserver::order_keys().

@@ -63,6 +63,7 @@ void Sender::set_key(std::string key) {
 void Sender::send_unqueued(queue::Record record) {
   auto request = std::make_shared<Request>();
   request->record = std::move(record);
+  watch(*request);
   const MutexLock lock(mutex_);
   ++unqueued_stats_.records_pending;
   request->unqueued_counts = request->record.header.info.total();
@@ -229,7 +230,12 @@ Result<bool> Sender::read_next() {
 
 Result<bool> Sender::read_from(const QueuePointer& source) {
   const std::shared_ptr<queue::Reader> reader = source->reader;  // Only this task sets it.
-  TRY(auto record, reader->next());
+  std::optional<queue::Record> record;
+  try {
+    TRY(record, reader->next());
+  } catch (const std::bad_alloc&) {
+    return fail("there is no memory for the next request");
+  }
   if (!record) return false;
   record->log = source->log.get();
   const auto way = transport();
@@ -242,6 +248,7 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   request->source = source;
   request->reader = reader;
   request->record = *std::move(record);
+  watch(*request);
   request->tenant = way->listener().tenant(request->record);
   request->is_ordered = way->keeps_order && request->record.header.info.lanes > 0;
   MutexLock lock(mutex_);
@@ -262,10 +269,8 @@ bool Sender::place_next() {
   const bool may_overlap =
       request->is_ordered && concurrency_.limit() > 1 && !schedule_.is_down(request->tenant);
   lock.unlock();
-  // Looking into a record costs CPU time, which only a backlog is worth. If it can't be read, its
-  // lane decides, and its attempt will find out why.
-  if (may_overlap && records_pending() > everyday_records_max && load(*request).value_or(false))
-    request->order_keys = transport()->listener().order_keys(request->record, scratch_);
+  // Looking into a record costs CPU time, which only a backlog is worth.
+  if (may_overlap && records_pending() > everyday_records_max) find_order_keys(*request);
   const MutexLock again(mutex_);
   schedule_.place(*request);
   return true;

@@ -38,6 +38,8 @@ class Sender final {
     std::function<void(const queue::Record&, const Answer&, const Transport&,
                        const std::string& key)>
         set_aside = nullptr;
+    std::string crash_folder = {};  // See CrashNote. Without one, no record is watched.
+    std::string component_id = {};
   };
   static constexpr Duration drain_time_default = 5s;
 
@@ -97,8 +99,11 @@ class Sender final {
 
   // These are in sender_attempts.cc.
   enum class Outcome : unsigned char { settled, retried, stopped };
+  void watch(Request& request);
+  void find_order_keys(Request& request);
   Task<> deliver(RequestPointer request, Room room, StopToken stop);
   Task<Outcome> send_parts(RequestPointer request, StopToken stop);
+  Task<std::optional<Answer>> try_part(Request* request, const Transport* way, StopToken stop);
   Task<Answer> attempt(Request* request, const Transport* transport, StopToken stop);
   static Result<bool> load(Request& request);
   bool halve(Request& request, const Answer& answer, const Transport& transport);
@@ -112,6 +117,7 @@ class Sender final {
   TaskGroup tasks_;
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();  // There may be work.
   Event request_ended_;
+  std::atomic<uint64_t> own_requests_ = 0;  // Those that no earlier process has stored.
   // Only the task that reads uses these two.
   std::string scratch_;
   std::optional<SteadyTime> next_look_;

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/asio/post.hpp>
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/this_coro.hpp>
-#include <fmt/format.h>
 
+#include "base/linux/crash_note.h"
 #include "components/shared/outgoing/sender.h"
 
 namespace alloy::outgoing {
@@ -18,8 +18,24 @@ constexpr size_t too_large_bytes_min = 1 << 10;
 // the request would have passed in the end.
 constexpr int limits_before_halving = 3;
 constexpr size_t burst_bytes_min = 64 << 10;
-// A record that was in hand at so many deaths of the program isn't touched again.
-constexpr uint64_t deaths_max = 2;
+// A record that has ended the program so often isn't touched again.
+constexpr uint64_t crashes_max = 2;
+// Whatever has ended the last process comes again soon after the start, also if a queue further up
+// or a file has it. Later requests aren't watched, and cost nothing.
+constexpr uint64_t watched_requests_max = 128;
+// The work on a record runs away if it takes more than this and a multiple of its size.
+constexpr uint64_t growth_bytes_min = 32 << 20;
+constexpr uint64_t growth_per_byte = 8;
+// In this time, the source of a record hears that it is stored.
+constexpr Duration handover_time = 20ms;
+
+bool has_crashed_too_often(const Request& request) {
+  return request.note && request.note->crashes() >= crashes_max;
+}
+
+Answer harmful(std::string why) {
+  return {.verdict = Answer::Verdict::refused, .error = std::move(why), .is_harmful = true};
+}
 
 bool take_next_part(Request& request) {
   if (request.later_parts.empty()) return false;
@@ -33,8 +49,49 @@ bool take_next_part(Request& request) {
 
 }  // namespace
 
+// The note is named after the content, because a record that was only borrowed has no place yet.
+void Sender::watch(Request& request) {
+  const queue::Record& record = request.record;
+  const bool is_old =
+      request.reader && request.reader->is_of_earlier_process(record.header.sequence);
+  if (options_.crash_folder.empty() || (!is_old && ++own_requests_ > watched_requests_max)) return;
+  MutexLock lock(mutex_);
+  const std::string key = key_;
+  lock.unlock();
+  const std::string_view parts[] = {options_.component_id, key, record.payload, record.shared};
+  uint64_t growth = growth_bytes_min + (growth_per_byte * record.header.info.unpacked_bytes);
+  if (options_.memory != nullptr && options_.memory->limit() > 0)
+    growth = std::min(growth, options_.memory->limit() / 4);
+  request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
+}
+
+// If this fails, the request's lane decides, and its attempt will find out why.
+void Sender::find_order_keys(Request& request) {
+  if (has_crashed_too_often(request) || !load(request).value_or(false)) return;
+  const auto find = [&] {
+    request.order_keys = transport()->listener().order_keys(request.record, scratch_);
+  };
+  try {
+    request.note ? request.note->watch(find) : find();
+  } catch (const std::exception&) {
+    request.order_keys.clear();
+  }
+}
+
 Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
-  const Outcome outcome = co_await send_parts(request, std::move(stop));
+  Task<Outcome> sending = send_parts(request, stop);
+  if (request->note) {
+    // A processor may make other bytes at each start, so after a crash they are stored first.
+    if (request->source && request->record.memory &&
+        !queue::real_file_system().is_missing(options_.crash_folder)) {
+      request->source->log->write_borrowed();
+      co_await sleep_for(handover_time, stop);
+    }
+    const AnyExecutor strand = co_await boost::asio::this_coro::executor;
+    sending = boost::asio::co_spawn(CrashNote::watching(request->note, strand), std::move(sending),
+                                    boost::asio::use_awaitable);
+  }
+  const Outcome outcome = co_await std::move(sending);
   if (outcome == Outcome::stopped && !request->source) abandon_unqueued(*request);
   if (outcome == Outcome::settled) settle(*request);
   if (room.reserved > 0) options_.memory->release(room.reserved);
@@ -64,53 +121,58 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, StopToken stop)
     if (std::exchange(request->last_transport, way).lock() != way) request->progress.reset();
     const Result<bool> is_there = load(*request);
     if (is_there && !*is_there) co_return Outcome::settled;
-    const queue::RecordInfo before = request->record.header.info;
-    if (is_there && way->listener().drop_outdated(request->record)) {
-      if (take_next_part(*request)) continue;
-      co_return Outcome::settled;
-    }
-    Answer answer;
+    std::optional<Answer> answer;
     if (is_there) {
-      answer = co_await attempt(request.get(), way.get(), stop);
+      answer = co_await try_part(request.get(), way.get(), stop);
     } else {
-      answer.error = "cannot read the queue: " + is_there.error().message();
+      answer = Answer{.error = "cannot read the queue: " + is_there.error().message()};
     }
-    request->is_changed |= request->record.header.info != before;
-    if (answer.verdict == stopped) break;
-    if (answer.verdict == again_at_once) continue;
-    // After a rate limit, even the first half has to wait.
-    if (halve(*request, answer, *way) && answer.is_too_large) continue;
-    if (answer.verdict == try_again && retry(request, answer, *way)) co_return Outcome::retried;
-    conclude_part(*request, std::move(answer), *way);
+    if (answer) {
+      if (answer->verdict == stopped) break;
+      if (answer->verdict == again_at_once) continue;
+      if (answer->verdict == try_again && retry(request, *answer, *way)) co_return Outcome::retried;
+      conclude_part(*request, *std::move(answer), *way);
+    }
     if (!take_next_part(*request)) co_return Outcome::settled;
   }
   co_return Outcome::stopped;
 }
 
+// Returns nothing if all of the part has become too old.
+Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* way,
+                                             StopToken stop) {
+  using enum Answer::Verdict;
+  if (has_crashed_too_often(*request))
+    co_return harmful("the program has ended twice while it worked on this request");
+  try {
+    const queue::RecordInfo before = request->record.header.info;
+    if (way->listener().drop_outdated(request->record)) co_return std::nullopt;
+    Answer answer = co_await attempt(request, way, stop);
+    request->is_changed |= request->record.header.info != before;
+    // After a rate limit, even the first half has to wait.
+    if (halve(*request, answer, *way) && answer.is_too_large) answer.verdict = again_at_once;
+    co_return answer;
+  } catch (const std::exception& thrown) {
+    // The transport may have lost track of what it has sent, so no second attempt can be trusted.
+    co_return harmful(std::string("the work on this request has failed: ") + thrown.what());
+  }
+}
+
 // Reads the payload again. Returns false if the log has dropped the record meanwhile.
 Result<bool> Sender::load(Request& request) {
   if (request.is_loaded) return true;
-  TRY(auto found, request.reader->again(request.record.header, request.record.offset));
-  if (!found) return false;
-  found->log = request.record.log;
-  request.record = *std::move(found);
-  return request.is_loaded = true;
+  try {
+    TRY(auto found, request.reader->again(request.record.header, request.record.offset));
+    if (!found) return false;
+    found->log = request.record.log;
+    request.record = *std::move(found);
+    return request.is_loaded = true;
+  } catch (const std::bad_alloc&) {
+    return fail("there is no memory for this request");
+  }
 }
 
 Task<Answer> Sender::attempt(Request* request, const Transport* transport, StopToken stop) {
-  const uint64_t sequence = request->record.header.sequence;
-  const bool is_first = request->source && request->attempts == 0;
-  if (const auto deaths = is_first ? request->reader->take_in_hand(sequence) : std::nullopt) {
-    // This runs when the transport first waits. A kill while it waits isn't the record's fault.
-    boost::asio::post(
-        co_await boost::asio::this_coro::executor,
-        [reader = request->reader, sequence] { reader->release_from_hand(sequence); });
-    if (*deaths >= deaths_max) {
-      co_return Answer{.verdict = Answer::Verdict::refused,
-                       .error = "the program has ended twice while it worked on this request",
-                       .has_ended_program = true};
-    }
-  }
   Transport::Attempt next{.record = &request->record,
                           .number = request->attempts++,
                           .clock = &options_.clock,
@@ -127,12 +189,7 @@ Task<Answer> Sender::attempt(Request* request, const Transport* transport, StopT
     const MutexLock lock(mutex_);
     return concurrency_.begin(options_.clock.steady(), under_way_, bytes);
   }();
-  Answer answer;
-  try {
-    answer = co_await transport->send(std::move(next), std::move(stop));
-  } catch (const std::bad_alloc&) {
-    answer = {.error = "there is no memory for this request", .may_be_about_request = true};
-  }
+  Answer answer = co_await transport->send(std::move(next), std::move(stop));
   const uint64_t pending = records_pending();
   const MutexLock lock(mutex_);
   const size_t limit = concurrency_.limit();
@@ -204,10 +261,15 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
   const std::string key = is_delivered ? std::string() : key_;
   lock.unlock();
+  if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
   if (is_delivered) return transport.listener().on_sent(request.record);
   answer.progress = request.progress;
-  if (request.source && request.is_loaded && options_.set_aside)
-    options_.set_aside(request.record, answer, transport, key);
+  try {
+    if (request.source && request.is_loaded && options_.set_aside)
+      options_.set_aside(request.record, answer, transport, key);
+  } catch (const std::bad_alloc&) {
+    options_.logger.warn("there is no memory to keep a refused request");
+  }
   transport.listener().on_refused(request.record, answer);
 }
 

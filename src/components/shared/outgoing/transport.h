@@ -34,7 +34,8 @@ struct Answer {
   // These two say more about a failure that may pass.
   bool is_about_tenant = false;       // Records of other tenants may well be taken.
   bool may_be_about_request = false;  // Later records of the same tenant may be taken, too.
-  bool has_ended_program = false;     // The record wasn't sent; see Reader::take_in_hand().
+  // The record is refused for what it does to this program, so nobody may look into it.
+  bool is_harmful = false;
 };
 
 // Judges an HTTP status that is no success. Statuses that are about the endpoint, its credentials

@@ -168,6 +168,8 @@ void RequestTransport::on_refused(const queue::Record& record, const outgoing::A
   const Progress& progress =
       answer.progress ? *static_cast<const Progress*>(answer.progress.get()) : none;
   Refusal refusal = progress.refusal;
+  if (answer.is_harmful)
+    refusal = {.code = StatusCode::invalid_argument, .message = answer.error, .is_permanent = true};
   refusal.is_too_large = false;  // Halving it once more further up wouldn't help.
   if (options_.results.refused(record, refusal)) return;
   // Backends that get a request in parts may have some of them.

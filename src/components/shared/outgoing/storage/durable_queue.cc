@@ -39,8 +39,7 @@ RefusedRequest refused_request_of(const queue::Record& record, const Answer& ans
           .status = answer.status,
           .answer = answer.error.substr(0, refused_text_bytes_max),
           .items_name = std::string(transport.items_name),
-          // A record that has ended the program isn't looked into again.
-          .example = answer.has_ended_program
+          .example = answer.is_harmful
                          ? ""
                          : transport.listener().example(record).substr(0, refused_text_bytes_max),
           .info = record.header.info,
@@ -188,6 +187,8 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
     store->finish(log, reader);
   };
   if (context_.stored == nullptr) return std::make_shared<Sender>(std::move(options), key);
+  options.crash_folder = context_.stored->crash_folder();
+  options.component_id = context_.component_id;
   options.set_aside = [context = context_, inner = place_.inner](
                           const queue::Record& record, const Answer& answer,
                           const Transport& transport, const std::string& reader) {

@@ -60,6 +60,8 @@ class StoredData {
   uint64_t destinations_version() const { return destinations_version_; }
 
   bool sends_by_command() const { return options_.sends_by_command; }
+  // Senders note there which requests have ended the program.
+  std::string crash_folder() const { return options_.path + "/crashes"; }
   RefusedRequests& refused() { return refused_; }
 
  private:

@@ -1,0 +1,189 @@
+#include "base/linux/crash_note.h"
+
+#include <array>
+#include <charconv>
+#include <csignal>
+#include <fcntl.h>
+#include <mutex>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <boost/asio/execution.hpp>
+#include <fmt/format.h>
+
+namespace alloy {
+namespace {
+
+constexpr int tick_signal = SIGVTALRM;
+// These two are CPU time of the thread, so a busy or frozen machine doesn't count.
+constexpr Duration tick_interval = 2ms;
+constexpr Duration step_time_max = 10s;
+constexpr size_t signal_stack_bytes = 64 << 10;
+
+// A signal handler may call this.
+uint64_t resident_bytes_now() {
+  std::array<char, 128> text = {};
+  const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  if (file < 0) return 0;
+  const ssize_t size = ::read(file, text.data(), text.size() - 1);
+  ::close(file);
+  uint64_t pages = 0;
+  const size_t second = std::string_view(text.data()).find(' ') + 1;
+  if (size > 0) std::from_chars(text.data() + second, text.data() + size, pages);
+  return pages * static_cast<uint64_t>(::getpagesize());
+}
+
+// Gives a thread its timer, and a stack on which a handler can run when the usual one is full.
+class WatchedThread {
+ public:
+  WatchedThread() {
+    sigevent event = {};
+    event.sigev_notify = SIGEV_THREAD_ID;
+    event.sigev_signo = tick_signal;
+    event._sigev_un._tid = static_cast<pid_t>(::syscall(SYS_gettid));
+    // The wrappers of these calls need another library with an old glibc.
+    ::syscall(SYS_timer_create, CLOCK_THREAD_CPUTIME_ID, &event, &timer_);
+    if (::sigaltstack(nullptr, &former_) != 0 || (former_.ss_flags & SS_DISABLE) == 0) return;
+    stack_ = std::make_unique_for_overwrite<char[]>(signal_stack_bytes);
+    const stack_t own{.ss_sp = stack_.get(), .ss_flags = 0, .ss_size = signal_stack_bytes};
+    ::sigaltstack(&own, nullptr);
+  }
+  ~WatchedThread() {
+    ::syscall(SYS_timer_delete, timer_);
+    if (stack_) ::sigaltstack(&former_, nullptr);
+  }
+  WatchedThread(const WatchedThread&) = delete;
+  WatchedThread& operator=(const WatchedThread&) = delete;
+
+  static void tick_every(Duration interval) {
+    thread_local const WatchedThread thread;
+    const itimerspec times = {{0, interval.count()}, {0, interval.count()}};
+    ::syscall(SYS_timer_settime, thread.timer_, 0, &times, nullptr);
+  }
+
+ private:
+  int timer_ = -1;
+  stack_t former_ = {};
+  std::unique_ptr<char[]> stack_;
+};
+
+struct WatchingExecutor {
+  std::weak_ptr<const CrashNote> note;  // A connection may keep the executor for later work.
+  AnyExecutor inner;
+
+  bool operator==(const WatchingExecutor& other) const noexcept { return inner == other.inner; }
+  boost::asio::execution_context& query(boost::asio::execution::context_t context) const noexcept {
+    return boost::asio::query(inner, context);
+  }
+  WatchingExecutor require(boost::asio::execution::blocking_t::never_t never) const {
+    return {note, boost::asio::require(inner, never)};
+  }
+  template <class Function>
+  void execute(Function function) const {
+    inner.execute([weak = note, step = std::move(function)]() mutable {
+      const auto known = weak.lock();
+      known ? known->watch(std::ref(step)) : step();
+    });
+  }
+};
+
+}  // namespace
+
+// Signal handlers take no context, so they find theirs in static members.
+class CrashNote::Step {
+ public:
+  explicit Step(const CrashNote& note) : note_(note) {
+    static std::once_flag once;
+    std::call_once(once, install_handlers);
+    current = this;
+    WatchedThread::tick_every(tick_interval);
+  }
+  ~Step() {
+    WatchedThread::tick_every(0s);
+    current = nullptr;
+    if (is_noted_) note_.store(note_.crashes_);
+  }
+  Step(const Step&) = delete;
+  Step& operator=(const Step&) = delete;
+
+  static inline thread_local std::atomic<Step*> current = nullptr;
+
+ private:
+  static void install_handlers() {
+    struct sigaction action = {};
+    action.sa_flags = SA_SIGINFO | SA_RESTART | SA_ONSTACK;
+    sigfillset(&action.sa_mask);
+    for (const int number : {tick_signal, SIGSEGV, SIGBUS, SIGABRT, SIGILL, SIGFPE, SIGTRAP}) {
+      action.sa_sigaction = number == tick_signal ? on_tick : on_crash;
+      ::sigaction(number, &action, &former_actions[number]);
+    }
+  }
+  static void on_crash(int number, siginfo_t* info, void*) {
+    const bool is_sent = info->si_code <= 0;
+    if (Step* const step = current; step != nullptr && (!is_sent || info->si_pid == ::getpid()))
+      step->blame();
+    ::sigaction(number, &former_actions[number], nullptr);
+    // A faulty instruction runs again by itself.
+    if (is_sent || number == SIGTRAP) (void)std::raise(number);
+  }
+  static void on_tick(int, siginfo_t* info, void*) {
+    Step* const step = current;
+    if (step == nullptr) return;
+    const int saved = errno;
+    const uint64_t resident = resident_bytes_now();
+    if (step->first_resident_ == 0) step->first_resident_ = resident;
+    step->time_ += tick_interval * (1 + info->si_overrun);
+    if (resident > step->first_resident_ + step->note_.growth_bytes_max_ ||
+        step->time_ > step_time_max)
+      step->blame();
+    errno = saved;
+  }
+  void blame() {
+    if (!is_noted_.exchange(true)) note_.store(note_.crashes_ + 1);
+  }
+
+  static inline std::array<struct sigaction, NSIG> former_actions = {};
+  const CrashNote& note_;
+  uint64_t first_resident_ = 0;
+  Duration time_ = 0s;
+  std::atomic<bool> is_noted_ = false;
+};
+
+CrashNote::CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max)
+    : folder_(std::move(folder)),
+      path_(fmt::format("{}/{:016x}", folder_, id)),
+      growth_bytes_max_(growth_bytes_max) {
+  if (struct stat file = {}; ::stat(path_.c_str(), &file) == 0) crashes_ = file.st_size;
+}
+
+// A signal handler may call this.
+void CrashNote::store(uint64_t crashes) const {
+  if (crashes == 0) return void(::unlink(path_.c_str()));
+  ::mkdir(folder_.c_str(), S_IRWXU);
+  const int file = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  if (file < 0) return;
+  std::ignore = ::ftruncate(file, static_cast<off_t>(crashes));
+  ::close(file);
+}
+
+void CrashNote::clear() const {
+  if (crashes_ > 0) store(0);
+}
+
+void CrashNote::watch(std::move_only_function<void()> work) const {
+  if (Step::current != nullptr) return work();
+  // Growth is that of the whole process. Suspects take turns, so none is blamed twice for another.
+  static std::timed_mutex turn;
+  std::unique_lock lock(turn, std::defer_lock);
+  if (crashes_ > 0)
+    std::ignore = lock.try_lock_until(std::chrono::system_clock::now() + step_time_max);
+  Step step(*this);  // NOLINT(misc-const-correctness): Signal handlers change it.
+  work();
+}
+
+AnyExecutor CrashNote::watching(const std::shared_ptr<const CrashNote>& note, AnyExecutor strand) {
+  return WatchingExecutor{note, std::move(strand)};
+}
+
+}  // namespace alloy
