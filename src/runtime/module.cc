@@ -4,6 +4,7 @@
 
 #include "base/backoff.h"
 #include "base/text.h"
+#include "component/load_observer.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -109,6 +110,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   const StructurePointer next = *std::move(built);
   log_warnings(*next);
 
+  const ObservedLoad observed(environment_.options.services);
   bool may_pass = false;
   const bool is_outermost = options_.id == environment_.options.id;
   if (is_outermost) environment_.load_budget.begin_load();

@@ -1,0 +1,33 @@
+// Tells a service when components get their arguments together. In between, some have their new
+// ones and others don't, so no conclusion about the whole graph holds.
+#pragma once
+
+#include "component/services.h"
+
+namespace alloy {
+
+// From any thread. Loads of modules may overlap.
+class LoadObserver {
+ public:
+  virtual ~LoadObserver() = default;
+  virtual void begin_load() = 0;
+  // All components are updated, and the removed ones have stopped.
+  virtual void end_load() = 0;
+};
+
+class ObservedLoad {
+ public:
+  explicit ObservedLoad(const Services& services) : observer_(services.find<LoadObserver>()) {
+    if (observer_ != nullptr) observer_->begin_load();
+  }
+  ~ObservedLoad() {
+    if (observer_ != nullptr) observer_->end_load();
+  }
+  ObservedLoad(const ObservedLoad&) = delete;
+  ObservedLoad& operator=(const ObservedLoad&) = delete;
+
+ private:
+  LoadObserver* const observer_;
+};
+
+}  // namespace alloy
