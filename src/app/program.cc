@@ -88,6 +88,7 @@ class Program {
     services_.add<outgoing::GracePeriod>(grace_period_);
     services_.add<outgoing::StoredData>(stored_data_);
     services_.add<file_tail::FileTable>(file_table_);
+    services_.add<LoadObserver>(stored_data_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
     services_.add<ComponentHttp>(http_);

@@ -16,6 +16,7 @@ constexpr size_t spare_bytes_max = size_t{16} << 20;
 
 Result<std::optional<Record>> Reader::next() {
   while (true) {
+    if (is_removed()) return std::optional<Record>();
     if (auto record = take_from_memory()) return record;
     const auto place = find_place();
     if (!place) return std::optional<Record>();
@@ -85,7 +86,7 @@ Result<std::optional<Record>> Reader::again(const RecordHeader& header, uint64_t
   if (record) return record;
   const Log::Releaser releaser(*log_);
   const MutexLock lock(log_->mutex_);
-  if (state_->progress.finish(header.sequence)) {
+  if (!state_->removed && state_->progress.finish(header.sequence)) {
     const bool is_disk = header.sequence < log_->disk_hole_end_;
     log_->count_dropped(*state_, {1, header.info.total()},
                         is_disk ? DropReason::disk : DropReason::damaged);
@@ -126,6 +127,11 @@ Result<std::optional<Record>> Reader::read_again(uint64_t sequence, uint64_t off
   lock.lock();
   last_sequence_and_offset_ = {sequence, offset};
   return Record{found->header, *std::move(payload), offset};
+}
+
+bool Reader::is_removed() const {
+  const MutexLock lock(log_->mutex_);
+  return state_->removed;
 }
 
 bool Reader::is_of_earlier_process(uint64_t sequence) const {

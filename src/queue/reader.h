@@ -27,6 +27,8 @@ class Reader {
   // its position, 0 if that isn't known. Empty if it is lost, which the log has counted then.
   Result<std::optional<Record>> again(const RecordHeader& header, uint64_t offset);
 
+  // Tells whether the log has forgotten this reader. It gets no more records then.
+  bool is_removed() const;
   bool is_of_earlier_process(uint64_t sequence) const;
 
   // This record is done with; the order does not matter. The cursor follows the oldest that is out.

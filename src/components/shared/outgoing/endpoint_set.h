@@ -66,7 +66,7 @@ class EndpointSetOwner {
   virtual void observe(Endpoint& endpoint) = 0;
   // Every few seconds.
   virtual void housekeep() {}
-  // Counts what waited for an endpoint that is gone.
+  // Counts what waited for an endpoint that is gone. Unlike the others, it is called on any thread.
   virtual void count_abandoned(const queue::Counts& counts) = 0;
 };
 
@@ -90,7 +90,8 @@ class EndpointSet {
                 .finish = std::move(finish),
                 .flush =
                     Endpoint::takes_lines ? std::function<void()>([this] { seal_all(); }) : nullptr,
-                .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); }}) {
+                .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); },
+                .settle = [this](Settling step) { settle(step); }}) {
     input_.set_queue(queue_);
   }
   ~EndpointSet() { input_.close(); }
@@ -102,6 +103,7 @@ class EndpointSet {
   // These are the endpoints from now on.
   Result<> update(std::vector<Plan> plans) {
     TRY(Rehearsal::check_folder_of_original(component_, place_.inner));
+    const MutexLock lock(changing_);
     const bool is_first = store() == nullptr;
     TRY(queue_.open(place_));
     std::vector<DurableQueue::Output> outputs;
@@ -128,7 +130,10 @@ class EndpointSet {
   // sent, and leaves the rest for the next run.
   Task<> run(StopToken stop) {
     TaskGroup tasks(executor_);
-    queue_.begin_run();
+    {
+      const MutexLock lock(changing_);
+      queue_.begin_run();
+    }
     queue_.start_senders();
     run_outboxes(tasks);
     while (!stop.stop_requested()) {
@@ -139,6 +144,7 @@ class EndpointSet {
       run_outboxes(tasks);
     }
     seal_all();
+    settle(Settling::take_over_backlogs);
     co_await queue_.end_run(drain_time_);
     for (RunningOutbox& running : std::exchange(running_, {})) running.stop.request_stop();
     co_await tasks.join();
@@ -204,6 +210,11 @@ class EndpointSet {
     }
   }
 
+  void settle(Settling step) {
+    const MutexLock lock(changing_);
+    queue_.settle(step);
+  }
+
   void seal_all() {
     for (const auto& outbox : outboxes_.all()) outbox->seal();
   }
@@ -220,6 +231,7 @@ class EndpointSet {
   std::vector<RunningOutbox> running_;
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
+  Mutex changing_;      // Is held while the outputs of the queue change.
   DurableQueue queue_;  // It ends first, because it calls the others.
 };
 

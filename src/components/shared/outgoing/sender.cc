@@ -48,11 +48,16 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
   const MutexLock lock(mutex_);
   for (const auto& log : queues) {
     const auto known = std::ranges::find(queues_, log, &SentQueue::log);
-    next.push_back(known != queues_.end() ? *known : std::make_shared<SentQueue>(log));
+    const bool is_valid =
+        known != queues_.end() && !((*known)->reader && (*known)->reader->is_removed());
+    next.push_back(is_valid ? *known : std::make_shared<SentQueue>(log));
   }
   queues_.swap(next);
+  is_held_ = false;
   changed_->notify();
 }
+
+void Sender::hold() { is_held_ = true; }
 
 void Sender::set_key(std::string key) {
   const MutexLock lock(mutex_);
@@ -163,7 +168,7 @@ SteadyTime Sender::start_ready(const StopToken& stop) {
     Schedule::Next next = schedule_.next_unqueued(now);
     std::optional<Room> room = Room();
     if (!next.request) {
-      if (under_way_ >= concurrency_.limit()) return next.due;
+      if (is_held_ || under_way_ >= concurrency_.limit()) return next.due;
       const SteadyTime due = next.due;
       next = schedule_.next_queued(now);
       if (!next.request) return std::min(due, next.due);
@@ -209,6 +214,7 @@ Result<bool> Sender::read_next() {
   if (place_next()) return true;
   for (size_t i = 0;; ++i) {
     MutexLock lock(mutex_);
+    if (is_held_) return false;
     // Each log has a reader at all times, or nobody would count what it drops.
     for (const QueuePointer& each : queues_)
       if (!each->reader && each->log->has_reader(key_))
@@ -297,7 +303,7 @@ void Sender::count_drops() {
 void Sender::finish_if_sent(const QueuePointer& source) {
   count_drops();
   MutexLock lock(mutex_);
-  if (source->requests > 0 || queues_.empty() || source == queues_.back() ||
+  if (is_held_ || source->requests > 0 || queues_.empty() || source == queues_.back() ||
       std::erase(queues_, source) == 0)
     return;
   const std::string key = key_;

@@ -50,6 +50,8 @@ class Sender final {
   void set_destination(std::shared_ptr<const Transport> destination);
   // Sets the logs to send, the oldest first. Only the last one still gets new records.
   void set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues);
+  // Until the next set_queues(), no record of a log is sent, because it may be another's.
+  void hold();
   // The name of its readers has become this.
   void set_key(std::string key);
   // Sends a record that is in no log, at once. It is refused if the run ends first.
@@ -124,6 +126,7 @@ class Sender final {
   mutable Mutex mutex_;
   std::shared_ptr<const Transport> transport_ GUARDED_BY(mutex_);
   std::string key_ GUARDED_BY(mutex_);
+  std::atomic<bool> is_held_ = false;
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
   Schedule schedule_ GUARDED_BY(mutex_);
   Concurrency concurrency_ GUARDED_BY(mutex_);

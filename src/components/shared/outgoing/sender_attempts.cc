@@ -28,6 +28,7 @@ constexpr uint64_t growth_bytes_min = 32 << 20;
 constexpr uint64_t growth_per_byte = 8;
 // In this time, the source of a record hears that it is stored.
 constexpr Duration handover_time = 20ms;
+constexpr Duration held_poll = 20ms;
 
 bool has_crashed_too_often(const Request& request) {
   return request.note && request.note->crashes() >= crashes_max;
@@ -117,6 +118,12 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, StopToken stop)
   using enum Answer::Verdict;
   while (!stop.stop_requested()) {
     const std::shared_ptr<const Transport> way = transport();
+    // These two are asked after that, so that no record meets the transport of another destination.
+    if (request->source && is_held_) {
+      co_await sleep_for(held_poll, stop);
+      continue;
+    }
+    if (request->source && request->reader->is_removed()) co_return Outcome::settled;
     // New arguments count from the next attempt on, and may cut the request in another way.
     if (std::exchange(request->last_transport, way).lock() != way) request->progress.reset();
     const Result<bool> is_there = load(*request);

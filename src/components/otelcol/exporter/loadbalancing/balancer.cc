@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/exporting/grpc_sender.h"
 
 namespace alloy::otelcol::loadbalancing {
@@ -57,27 +58,44 @@ Refusal unavailable(StatusCode code, std::string message) {
 }  // namespace
 
 Balancer::Balancer(const Options& options, std::shared_ptr<outgoing::Outages> outages)
-    : options_(options), outages_(std::move(outages)), serving_(options.executor.any()) {}
+    : options_(options), outages_(std::move(outages)), serving_(options.executor.any()) {
+  // An earlier version set backlogs aside within this folder, where they seemed to be in use.
+  const std::string own = options.data_path + "/backends/";
+  queue::FileSystem& files = queue::real_file_system();
+  for (const std::string& name : files.list(own).value_or(std::vector<std::string>())) {
+    const size_t mark = name.rfind(outgoing::removed_output_mark);
+    if (mark == std::string::npos || name.size() != mark + outgoing::removed_output_mark.size() + 8)
+      continue;
+    const std::string outside = options.data_path + name.substr(mark) + "/backends/";
+    if (files.create_folder(outside))
+      (void)files.rename(own + name, outside + name.substr(0, mark));
+  }
+}
 
 std::shared_ptr<const Balancer::Routes> Balancer::routes() const {
   const std::lock_guard lock(mutex_);
   return routes_;
 }
 
-Result<> Balancer::configure(const Arguments& arguments) {
+Result<> Balancer::configure(const Arguments& arguments,
+                             outgoing::DestinationIdentity destination) {
   const OtlpArguments& otlp = arguments.protocol.otlp;
   // All backends share the client's settings, so checking them for one is enough.
   TRY(make_grpc_sender({.endpoint = "localhost:4317", .client = otlp.client}, options_));
   const std::lock_guard lock(mutex_);
   otlp_ = otlp;
+  destination_ = std::move(destination);
   client_keys_ = std::make_shared<const otlp::ClientKeys>(otlp::client_keys_of(otlp.client.auth));
   timeout_ = arguments.timeout;
   auto next = std::make_shared<Routes>(*routes_);
   next->key = *routing_key_by_name(arguments.routing_key);
   routes_ = next;
-  for (const BackendPointer& backend : next->backends) {
+  // The removed ones come first, so that they hand nothing over to another tenant.
+  for (const auto& [folder, backend] : folders_)
+    if (!contains(next->backends, backend)) backend->input->configure(settings_for_retired());
+  for (const BackendPointer& backend : next->backends)
     backend->input->configure(settings_for(backend->name));
-  }
+  configured_.notify();
   return {};
 }
 
@@ -92,14 +110,22 @@ SignalQueue::Settings Balancer::settings_for(const std::string& name) const {
                           {{"endpoint", name}, {"err", sender.error().message()}});
     sender = std::make_shared<FailingSender>(sender.error().message());
   }
-  outgoing::DestinationIdentity destination;
-  destination.add_url(with_port(name));
-  otlp_.client.identify(destination);
   return {.queue = otlp_.queue.value_or(SendingQueueArguments()),
           .retry = otlp_.retry.value_or(RetryArguments()),
           .sender = *std::move(sender),
           .endpoint = with_port(name),
-          .destination = std::move(destination)};
+          .destination = destination_};
+}
+
+SignalQueue::Settings Balancer::settings_for_retired() {
+  return {.queue = otlp_.queue.value_or(SendingQueueArguments()),
+          .retry = {.initial_interval = handover_pause,
+                    .max_interval = handover_pause,
+                    .max_elapsed_time = 0s},
+          // The backend belongs to this.
+          .sender = std::shared_ptr<RequestSender>(std::shared_ptr<void>(), this),
+          .endpoint = "the remaining backends",
+          .destination = destination_};
 }
 
 // A backend may come back while the queues that it had are still being emptied.
@@ -111,22 +137,22 @@ std::string Balancer::claim_folder(std::string_view name) {
 }
 
 Balancer::BackendPointer Balancer::add_backend(std::string name, std::string folder) {
-  Options options = options_;
-  options.id = fmt::format("{}_{}", options_.id, folder);
-  options.data_path = fmt::format("{}/backends/{}", options_.data_path, folder);
+  const std::string part = "backends/" + folder;
   // The folder tells the next run that this backend existed, wherever its queues are.
   std::error_code ignored;
-  std::filesystem::create_directories(options.data_path, ignored);
-  folders_.insert(folder);
-  const auto backend = std::make_shared<Backend>();
+  std::filesystem::create_directories(options_.data_path + "/" + part, ignored);
+  const auto backend = folders_[folder] = std::make_shared<Backend>();
   backend->name = std::move(name);
   backend->folder = std::move(folder);
-  backend->input = std::make_shared<ExporterInput>(options, "otlp_grpc", outages_);
+  backend->input = std::make_shared<ExporterInput>(options_, "otlp_grpc", outages_, part);
   backend->input->metrics().set_role(ExporterMetrics::Role::backend);
   for (const auto signal : {otlp::Signal::traces, otlp::Signal::metrics, otlp::Signal::logs}) {
     backend->input->metrics().set_server(signal, server_labels_of(with_port(backend->name)));
   }
-  backend->input->configure(settings_for(backend->name));
+  if (backend->name.empty())
+    backend->input->metrics().set_role(ExporterMetrics::Role::removed_backend);
+  backend->input->configure(backend->name.empty() ? settings_for_retired()
+                                                  : settings_for(backend->name));
   if (is_running_) {
     serving_.spawn(serve(backend));
   } else {
@@ -170,35 +196,39 @@ void Balancer::set_backends(std::vector<std::string> names, std::string_view res
 
 // From now on the others get what it has.
 void Balancer::retire(Backend& backend) {
-  SignalQueue::Settings settings;
+  backend.input->metrics().set_role(ExporterMetrics::Role::removed_backend);
   {
     const std::lock_guard lock(mutex_);
-    settings.queue = otlp_.queue.value_or(SendingQueueArguments());
-    otlp_.client.identify(settings.destination);
+    backend.input->configure(settings_for_retired());
   }
-  settings.retry = {
-      .initial_interval = handover_pause, .max_interval = handover_pause, .max_elapsed_time = 0s};
-  settings.endpoint = "the remaining backends";
-  // The backend belongs to this.
-  settings.sender = std::shared_ptr<RequestSender>(std::shared_ptr<void>(), this);
-  backend.input->metrics().set_role(ExporterMetrics::Role::removed_backend);
-  backend.input->configure(settings);
   const std::lock_guard lock(outcomes_mutex_);
   backend.is_retired = true;
   backend.retired.notify();
   options_.metrics.remove_all_with({"endpoint", backend.name});
 }
 
+// A queue takes over what its namesake in another balancer's folder has for this destination.
+std::vector<std::string> Balancer::find_leftovers() const {
+  queue::FileSystem& files = queue::real_file_system();
+  const auto backends_in = [&](const std::string& folder) {
+    return files.list(folder + "/backends").value_or(std::vector<std::string>());
+  };
+  std::vector<std::string> found = backends_in(options_.data_path);
+  auto* const stored = options_.services.find<outgoing::StoredData>();
+  if (stored == nullptr) return found;
+  for (const std::string& relative : stored->relatives_of(options_.data_path))
+    for (const std::string& name : backends_in(relative))
+      stored->if_unclaimed(fmt::format("{}/backends/{}/queue/traces", relative, name),
+                           [&] { found.push_back(name); });
+  return found;
+}
+
 void Balancer::take_up_leftovers() {
   std::vector<BackendPointer> left;
   {
     const std::lock_guard lock(mutex_);
-    std::error_code ignored;
-    std::filesystem::directory_iterator folders(options_.data_path + "/backends", ignored);
-    for (const auto& entry : folders) {
-      const std::string folder = entry.path().filename();
-      if (!folders_.contains(folder) && !folder.contains(outgoing::removed_output_mark))
-        left.push_back(add_backend("", folder));
+    for (const std::string& folder : find_leftovers()) {
+      if (!folders_.contains(folder)) left.push_back(add_backend("", folder));
     }
   }
   for (const BackendPointer& backend : left) retire(*backend);
@@ -232,9 +262,13 @@ Task<> Balancer::run(StopToken stop) {
     for (BackendPointer& backend : waiting_) serving_.spawn(serve(std::move(backend)));
     waiting_.clear();
   }
-  take_up_leftovers();
-  Event never;
-  co_await never.wait(std::move(stop));
+  const auto* const stored = options_.services.find<outgoing::StoredData>();
+  while (co_await configured_.wait(stop) != Wake::stopped) {
+    // Other balancers give up their backlogs at the end of a load.
+    while (stored != nullptr && stored->is_loading() && !stop.stop_requested())
+      co_await sleep_for(20ms, stop);
+    take_up_leftovers();
+  }
   over_.request_stop();
   co_await serving_.join();
 }

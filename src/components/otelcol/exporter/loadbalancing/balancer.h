@@ -4,9 +4,9 @@
 // that an earlier run of the program has left behind.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -21,8 +21,9 @@ class Balancer final : public RequestSender {
  public:
   Balancer(const Options& options, std::shared_ptr<outgoing::Outages> outages);
 
-  // Fails for settings that no client can have.
-  Result<> configure(const Arguments& arguments);
+  // Fails for settings that no client can have. Any backend may get what waits for another, so all
+  // queues have the same `destination`.
+  Result<> configure(const Arguments& arguments, outgoing::DestinationIdentity destination);
   // The backends from now on. `resolver` is what metrics call who found them. From any thread.
   void set_backends(std::vector<std::string> names, std::string_view resolver);
   // Takes what is on disk or sent as soon as the queues of all parts have it.
@@ -50,7 +51,9 @@ class Balancer final : public RequestSender {
   std::string claim_folder(std::string_view name);                    // With the lock.
   BackendPointer add_backend(std::string name, std::string folder);   // With the lock.
   SignalQueue::Settings settings_for(const std::string& name) const;  // With the lock.
+  SignalQueue::Settings settings_for_retired();                       // With the lock.
   void retire(Backend& backend);
+  std::vector<std::string> find_leftovers() const;  // With the lock.
   void take_up_leftovers();
   Task<> serve(BackendPointer backend);
   Task<> stop_when_handed_over(BackendPointer backend);
@@ -68,12 +71,14 @@ class Balancer final : public RequestSender {
   const std::shared_ptr<ClientCalls> calls_ = std::make_shared<ClientCalls>(options_.metrics);
   TaskGroup serving_;
   StopSource over_;
+  Event configured_;
   mutable std::mutex mutex_;  // Guards everything below.
   OtlpArguments otlp_;
+  outgoing::DestinationIdentity destination_;
   Duration timeout_ = 0s;
   std::shared_ptr<const Routes> routes_ = std::make_shared<const Routes>();
-  std::set<std::string> folders_;        // The folders of all backends, including removed ones.
-  std::vector<BackendPointer> waiting_;  // To be served once this runs.
+  std::map<std::string, BackendPointer> folders_;  // It also has the removed backends.
+  std::vector<BackendPointer> waiting_;            // To be served once this runs.
   bool is_running_ = false;
 };
 

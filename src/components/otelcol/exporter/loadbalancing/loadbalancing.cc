@@ -24,7 +24,9 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
   }
 
   Result<BoundedSender> make_sender(const Arguments& arguments) override {
-    TRY(balancer_->configure(arguments));
+    outgoing::DestinationIdentity destination;
+    identify(arguments, destination);
+    TRY(balancer_->configure(arguments, std::move(destination)));
     if (!resolver_ || resolver_arguments_ != arguments.resolver) {
       const auto found = [this](std::vector<std::string> names, std::string_view resolver) {
         balancer_->set_backends(std::move(names), resolver);

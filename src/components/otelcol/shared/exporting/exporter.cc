@@ -7,24 +7,32 @@
 #include "components/otelcol/shared/processing/data_error.h"
 
 namespace alloy::otelcol {
+namespace {
+
+std::string id_of_part(const std::string& id, const std::string& part) {
+  return part.empty() ? id : id + "_" + part.substr(part.rfind('/') + 1);
+}
+
+}  // namespace
 
 ExporterInput::ExporterInput(const Options& options, std::string_view type,
-                             std::shared_ptr<outgoing::Outages> outages)
-    : ExportedReceiver(options.global_id() + ".input"),
-      id_(options.global_id()),
+                             std::shared_ptr<outgoing::Outages> outages, const std::string& part)
+    : ExportedReceiver(id_of_part(options.global_id(), part) + ".input"),
+      id_(id_of_part(options.global_id(), part)),
       executor_(options.executor.any()),
       outages_(outages ? std::move(outages) : outgoing::Outages::of(options)),
-      channel_(options.services.find<LiveDebugging>(), options.global_id()),
-      metrics_(options.metrics, fmt::format("{}/{}", type, options.id)) {
+      channel_(options.services.find<LiveDebugging>(), id_of_part(options.global_id(), part)),
+      metrics_(options.metrics, fmt::format("{}/{}", type, id_of_part(options.id, part))) {
   for (size_t i = 0; i < queues_.size(); ++i) {
     const auto signal = static_cast<otlp::Signal>(i);
     queues_[i] = std::make_unique<SignalQueue>(SignalQueue::Options{
         .signal = signal,
-        .place = {options.data_path, fmt::format("queue/{}", otlp::name_of(signal))},
+        .place = {options.data_path,
+                  fmt::format("{}queue/{}", part.empty() ? "" : part + "/", otlp::name_of(signal))},
         .context = outgoing::QueueContext::of(options, executor_, outages_),
         .observer = metrics_,
         .claim_folder = [options,
-                         name = fmt::format("exporter_{}_{}_{}", type, options.id,
+                         name = fmt::format("exporter_{}_{}_{}", type, id_of_part(options.id, part),
                                             otlp::name_of(signal))](const StorageHandler& storage) {
           return storage.claim_folder(name, options);
         }});

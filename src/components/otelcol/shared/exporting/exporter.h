@@ -23,9 +23,10 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
                             public LeadsToDestinations {
  public:
   // `type` is what Grafana Alloy calls this kind of exporter in its metrics: "otlp_grpc". A
-  // component with several inputs gives them the same `outages`.
+  // component with several inputs gives them the same `outages`, and each a `part`, which is a
+  // folder within its own.
   ExporterInput(const Options& options, std::string_view type,
-                std::shared_ptr<outgoing::Outages> outages = nullptr);
+                std::shared_ptr<outgoing::Outages> outages = nullptr, const std::string& part = {});
 
   otlp::ClientKeys client_keys() const override { return queues_.front()->client_keys(); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const override {

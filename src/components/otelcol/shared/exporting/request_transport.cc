@@ -12,6 +12,8 @@
 namespace alloy::otelcol {
 namespace {
 
+constexpr Duration load_poll = 20ms;
+
 // OTLP tells clients not to retry these, but they say nothing about the data.
 bool is_about_tenant(StatusCode code) {
   using enum StatusCode;
@@ -56,7 +58,10 @@ RequestTransport::RequestTransport(Options options) : options_(std::move(options
 
 Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) const {
   using Verdict = outgoing::Answer::Verdict;
-  options_.results.follow_destinations();
+  if (!options_.results.follow_destinations()) {
+    co_await sleep_for(load_poll, stop);
+    co_return outgoing::Answer{.verdict = Verdict::again_at_once};
+  }
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped};
   const Waiter waiter = options_.results.waiter_of(*attempt.record);
   if (!*attempt.progress) *attempt.progress = std::make_shared<Progress>();

@@ -23,8 +23,9 @@ enum class Waiter : unsigned char {
 class RecordResults {
  public:
   virtual ~RecordResults() = default;
-  // Is called before each attempt, which is left out if this asks the sender to stop.
-  virtual void follow_destinations() = 0;
+  // Is called before each attempt, which is left out if this asks the sender to stop. Returns false
+  // while a load has changed where the outputs lead, and may not be through with that.
+  virtual bool follow_destinations() = 0;
   virtual Waiter waiter_of(const queue::Record& record) const = 0;
   // The record, or a part of it, is given up. Returns true if its source has it and tries again.
   virtual bool refused(const queue::Record& record, const Refusal& refusal) = 0;

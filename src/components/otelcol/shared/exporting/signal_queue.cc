@@ -37,10 +37,12 @@ SignalQueue::SignalQueue(Options options)
               .flush = options_.signal == otlp::Signal::logs
                            ? std::function<void()>([this] { sync_open_batches(); })
                            : nullptr,
-              .count_removed = [this](const queue::Counts& counts) {
-                options_.observer.dropped(options_.signal, counts[record_items_count],
-                                          "output_removed");
-              }}) {
+              .count_removed =
+                  [this](const queue::Counts& counts) {
+                    options_.observer.dropped(options_.signal, counts[record_items_count],
+                                              "output_removed");
+                  },
+              .settle = [this](outgoing::Settling step) { settle(step); }}) {
   show_size();
 }
 
@@ -85,6 +87,7 @@ void SignalQueue::configure(Settings settings) {
   if (context_.stored != nullptr) destinations_version_ = context_.stored->destinations_version();
   const auto outputs = outputs_of(settings);
   const bool has_new_destination = settings.destination != settings_.destination;
+  if (has_new_destination && context_.stored != nullptr) context_.stored->note_new_destinations();
   // An open batch is for the former destination of an exporter, and is lost without any output.
   if (batcher_ &&
       (settings.queue.batch != settings_.queue.batch || has_new_destination || outputs.empty()))
@@ -92,7 +95,6 @@ void SignalQueue::configure(Settings settings) {
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
-  if (has_new_destination && context_.stored != nullptr) context_.stored->note_new_destinations();
   std::exchange(reconfigured_, StopSource()).request_stop();
   admit_blocked();
 }
@@ -106,14 +108,34 @@ void SignalQueue::open_place(const Settings& settings) {
 }
 
 // A reload of a processor or exporter further on changes where an output leads.
-void SignalQueue::follow_destinations() {
-  if (context_.stored == nullptr) return;
-  const uint64_t version = context_.stored->destinations_version();
-  if (version == destinations_version_) return;
+bool SignalQueue::follow_destinations() {
+  if (context_.stored == nullptr ||
+      context_.stored->destinations_version() == destinations_version_)
+    return true;
   const MutexLock lock(mutex_);
-  if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store())
-    set_outputs(outputs_of(settings_));
+  return follow(context_.stored->is_loading() ? Graph::may_be_changing : Graph::complete);
+}
+
+bool SignalQueue::follow(Graph graph) {
+  const uint64_t version = context_.stored->destinations_version();
+  if (version == destinations_version_) return true;
+  if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store()) {
+    const auto outputs = outputs_of(settings_);
+    if (graph == Graph::may_be_changing && !queue_.keeps_destinations(outputs)) return false;
+    set_outputs(outputs);
+  }
   destinations_version_ = version;
+  return true;
+}
+
+void SignalQueue::settle(outgoing::Settling step) {
+  const MutexLock lock(mutex_);
+  if (running_ && context_.stored != nullptr) follow(Graph::complete);
+  const bool was_undecided = queue_.has_undecided_backlog();
+  queue_.settle(step);
+  if (was_undecided) fail_lost_records();
+  if (running_ && !log_ && !outlets_.empty() && !queue_.store()->logs().empty()) open_log();
+  measure();
 }
 
 std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
@@ -129,7 +151,8 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
-  outlets_ = queue_.set_outputs(outputs);
+  using enum outgoing::DurableQueue::Gathering;
+  outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,
@@ -153,9 +176,8 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
 
 void SignalQueue::open_log() {
   // The store may choose another log, and then this one takes no more records.
-  if (log_ && std::ranges::any_of(outlets_, [log = log_](const auto& outlet) {
-        return !log->has_reader(outlet.key);
-      })) {
+  const auto is_new = [log = log_](const auto& outlet) { return !log->has_reader(outlet.key); };
+  if (log_ && (queue_.has_undecided_backlog() || std::ranges::any_of(outlets_, is_new))) {
     for (const auto& outlet : outlets_) log_->add_reader(outlet.key);
     batcher_->close_all();
   }
@@ -165,8 +187,7 @@ void SignalQueue::open_log() {
     batcher_->close_all();
     batcher_.reset();
     write_behind_.reset();
-    log_.reset();
-    fail_lost_records();
+    std::exchange(log_, nullptr)->write_borrowed();
   }
   if (logs.empty()) return;
   if (!log_) {
@@ -270,7 +291,7 @@ Task<> SignalQueue::serve(StopToken stop) {
   for (int round = 1; co_await never.wait(stop, tidy_interval) != Wake::stopped;
        round = (round + 1) % tidies_per_thorough_one)
     tidy(/*is_thorough=*/round == 0);
-  follow_destinations();
+  settle(outgoing::Settling::take_over_backlogs);
   {
     const MutexLock lock(mutex_);
     is_stopping_ = true;
@@ -289,7 +310,7 @@ Task<> SignalQueue::serve(StopToken stop) {
 
 bool SignalQueue::is_empty() const {
   const MutexLock lock(mutex_);
-  return blocked_.empty() && !(batcher_ && batcher_->has_open()) &&
+  return queue_.is_settled() && blocked_.empty() && !(batcher_ && batcher_->has_open()) &&
          std::ranges::all_of(outlets_, [](const auto& outlet) {
            return outlet.sender->records_pending() + outlet.sender->requests_under_way() == 0;
          });

@@ -86,7 +86,8 @@ class SignalQueue final : private RecordResults {
   struct Awaited {  // The source of a record waits for its result.
     DeliveryPointer delivery;
     Waiter waiter = Waiter::client;
-    size_t uncounted_items = 0;  // They count as taken in unless their source gets them back.
+    std::shared_ptr<queue::Log> log;  // Null if the record is in none.
+    size_t uncounted_items = 0;       // They count as taken in unless their source gets them back.
   };
   struct Gauges;
 
@@ -99,8 +100,6 @@ class SignalQueue final : private RecordResults {
   void send_unqueued(const otlp::Batch& batch, size_t output) REQUIRES(mutex_);
   void note_record(uint64_t sequence, const otlp::Batch& batch) REQUIRES(mutex_);
   void admit_blocked() REQUIRES(mutex_);
-  std::map<uint64_t, Awaited>::iterator find_awaited(const queue::Record& record) const
-      REQUIRES(mutex_);
   Waiter waiter_of(const queue::Record& record) const override;
   bool refused(const queue::Record& record, const Refusal& refusal) override;
   void settled(const queue::Record& record) override;
@@ -108,7 +107,10 @@ class SignalQueue final : private RecordResults {
   void fail_lost_records() REQUIRES(mutex_);
   void give_back();
 
-  void follow_destinations() override;
+  bool follow_destinations() override;
+  enum class Graph : unsigned char { may_be_changing, complete };
+  bool follow(Graph graph) REQUIRES(mutex_);
+  void settle(outgoing::Settling step);
   std::vector<outgoing::DurableQueue::Output> outputs_of(const Settings& settings) const;
   void set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) REQUIRES(mutex_);
   void open_place(const Settings& settings);
@@ -137,7 +139,8 @@ class SignalQueue final : private RecordResults {
   bool is_synced_ GUARDED_BY(mutex_) = false;  // As the batcher knows it.
   std::deque<Blocked> blocked_ GUARDED_BY(mutex_);
   size_t blocked_bytes_ GUARDED_BY(mutex_) = 0;
-  mutable std::map<uint64_t, Awaited> awaited_ GUARDED_BY(mutex_);  // The key is the sequence.
+  // The key is the log and the sequence.
+  std::map<std::pair<const queue::Log*, uint64_t>, Awaited> awaited_ GUARDED_BY(mutex_);
   uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // So many were sent without the log.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.

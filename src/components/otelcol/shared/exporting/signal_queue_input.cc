@@ -160,7 +160,10 @@ void SignalQueue::add(const otlp::Batch& batch, std::string_view client) {
 // The delivery of the batch waits for the backend's answer. The record can't be settled before the
 // lock is given up.
 void SignalQueue::note_record(uint64_t sequence, const otlp::Batch& batch) {
-  if (batch.delivery) awaited_.emplace(sequence, Awaited{batch.delivery, waiter_for(batch)});
+  if (batch.delivery) {
+    const auto log = sequence < first_unqueued ? log_ : nullptr;
+    awaited_[{log.get(), sequence}] = {batch.delivery, waiter_for(batch), log};
+  }
   options_.observer.sending(options_.signal, batch.items, batch.encoded.size());
   options_.observer.show(batch);
 }
@@ -174,7 +177,7 @@ void SignalQueue::send_unqueued(const otlp::Batch& batch, size_t output) {
   record.shared = is_shared ? batch.encoded : *record.memory;
   note_record(record.header.sequence, batch);
   if (batch.delivery && waiter_for(batch) != Waiter::client) {
-    awaited_.at(record.header.sequence).uncounted_items = batch.items;
+    awaited_.at({nullptr, record.header.sequence}).uncounted_items = batch.items;
   } else {
     options_.observer.accepted(options_.signal, batch.items);
   }
@@ -190,22 +193,15 @@ void SignalQueue::admit_blocked() {
   measure();
 }
 
-// The records of older logs have the same numbers as those of the present one.
-std::map<uint64_t, SignalQueue::Awaited>::iterator SignalQueue::find_awaited(
-    const queue::Record& record) const {
-  const bool is_own = record.log == nullptr || record.log == log_.get();
-  return is_own ? awaited_.find(record.header.sequence) : awaited_.end();
-}
-
 Waiter SignalQueue::waiter_of(const queue::Record& record) const {
   const MutexLock lock(mutex_);
-  const auto found = find_awaited(record);
+  const auto found = awaited_.find({record.log, record.header.sequence});
   return found != awaited_.end() ? found->second.waiter : Waiter::nobody;
 }
 
 bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
   const MutexLock lock(mutex_);
-  const auto found = find_awaited(record);
+  const auto found = awaited_.find({record.log, record.header.sequence});
   if (found == awaited_.end()) return false;
   Awaited& awaited = found->second;
   awaited.delivery->fail(refusal);
@@ -218,7 +214,8 @@ bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
 void SignalQueue::settled(const queue::Record& record) {
   decltype(awaited_)::node_type done;  // It ends outside the lock, since its source then goes on.
   const MutexLock lock(mutex_);
-  if (const auto found = find_awaited(record); found != awaited_.end())
+  if (const auto found = awaited_.find({record.log, record.header.sequence});
+      found != awaited_.end())
     done = awaited_.extract(found);
   if (done && done.mapped().uncounted_items > 0)
     options_.observer.accepted(options_.signal, done.mapped().uncounted_items);
@@ -232,9 +229,8 @@ void SignalQueue::dropped() {
 }
 
 void SignalQueue::fail_lost_records() {
-  std::erase_if(awaited_, [this](const auto& each) {
-    mutex_.assume_held();
-    if (each.first >= first_unqueued || (log_ && !log_->is_finished(each.first))) return false;
+  std::erase_if(awaited_, [](const auto& each) {
+    if (!each.second.log || !each.second.log->is_finished(each.first.second)) return false;
     each.second.delivery->fail({.message = "the sending queue has lost the request"});
     return true;
   });
@@ -244,7 +240,7 @@ void SignalQueue::fail_lost_records() {
 // goes to the disk, even beyond the limit.
 void SignalQueue::give_back() {
   std::deque<Blocked> blocked;  // Both are let go of without the lock.
-  std::map<uint64_t, Awaited> awaited;
+  decltype(awaited_) awaited;
   const MutexLock lock(mutex_);
   blocked.swap(blocked_);
   blocked_bytes_ = 0;

@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "base/contains.h"
 #include "base/text.h"
+#include "components/shared/outgoing/storage/served_by.h"
 #include "net/url.h"
 #include "text/base64.h"
 #include "text/digest.h"
@@ -111,8 +112,8 @@ bool has_moved(const KnownDestination& former, const KnownDestination& next) {
 bool is_anyone(const KnownDestination&, const KnownDestination&) { return true; }
 
 std::span<const Rule> rules_of(Inheritance inheritance) {
-  static constexpr Rule all[] = {is_unchanged,   has_kept_name,   is_same_destination,
-                                 has_new_secret, has_first_login, has_moved,
+  static constexpr Rule all[] = {is_unchanged,   is_same_destination, has_kept_name,
+                                 has_new_secret, has_first_login,     has_moved,
                                  is_anyone};
   static constexpr Rule strict[] = {is_unchanged, is_same_destination};
   if (inheritance == Inheritance::same_destination) return strict;
@@ -216,6 +217,17 @@ std::string released_reader_key(std::string_view name, std::string_view url, siz
     return fmt::format("{}\n{}\n{}", name, url, copy);
   return fmt::format("{}\n{}{}{}\n{}", name, parsed ? without_credentials(*parsed) : "",
                      released_digest_mark, sha256_hex(url).substr(0, 16), copy);
+}
+
+bool is_served_by(std::string_view key, std::span<const std::string> others) {
+  std::vector<KnownDestination> served;
+  for (const std::string& other : others)
+    std::ranges::move(parse_reader_key(other), std::back_inserter(served));
+  return std::ranges::all_of(parse_reader_key(key), [&](const KnownDestination& each) {
+    return each.is_released || std::ranges::any_of(served, [&](const KnownDestination& other) {
+             return is_unchanged(each, other) || is_same_destination(each, other);
+           });
+  });
 }
 
 std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,

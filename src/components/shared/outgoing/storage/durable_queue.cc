@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/contains.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -20,6 +21,12 @@ std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>&
   for (std::string& key : reader_keys_of(identities))
     next.push_back({std::move(key), outputs[next.size()].released_keys});
   return next;
+}
+
+std::vector<std::string> keys_in(const auto& outputs) {
+  std::vector<std::string> keys;
+  for (const auto& output : outputs) keys.push_back(output.key);
+  return keys;
 }
 
 // Returns the former keys of each output that inherits something.
@@ -85,7 +92,8 @@ Result<> DurableQueue::open(const QueuePlace& place) {
 void DurableQueue::claim_folder() {
   MutexLock lock(mutex_);
   if (context_.stored == nullptr || claim_) return;
-  const auto claim = claim_ = std::make_shared<StoredData::Claim>([this] { sync(); });
+  const auto claim = claim_ =
+      std::make_shared<StoredData::Claim>([this] { sync(); }, options_.settle);
   lock.unlock();
   context_.stored->claim(place_.own(), claim);
 }
@@ -122,11 +130,13 @@ void DurableQueue::take_over_former_folders() {
     context_.logger.warn("can't note where the queue is stored", {{"err", noted.error()}});
 }
 
-void DurableQueue::take_over_siblings() {
+void DurableQueue::take_over_from_relatives() {
+  is_settled_ = true;
   std::vector<NextOutput> next;
   for (const Outlet& outlet : outlets()) next.push_back({outlet.key, {}});
   if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
-  for (const QueuePlace& sibling : place_.siblings(*context_.files)) {
+  for (std::string& relative : context_.stored->relatives_of(place_.component)) {
+    const QueuePlace sibling{std::move(relative), place_.inner};
     context_.stored->if_unclaimed(sibling.own(), [&] {
       take_over(sibling.own(), next);
       for (const std::string& folder : sibling.other_folders(*context_.files))
@@ -160,23 +170,64 @@ void DurableQueue::take_over(const std::string& folder, const std::vector<NextOu
   }
 }
 
+bool DurableQueue::move_out(const std::string& key) {
+  const auto moved = store_->move_reader(key, *make_store(place_.for_removed(key).path()));
+  if (context_.stored != nullptr) context_.stored->note_new_folder();
+  if (moved) return true;
+  context_.logger.error(
+      "can't set aside the data of a destination that is gone; it stays in the queue's folder",
+      {{"destination", describe_reader(key)}, {"err", moved.error()}});
+  return false;
+}
+
 void DurableQueue::keep_without_owner(const std::string& key) {
   const queue::ReaderStats left = store_->waiting_for(key);
-  const QueuePlace place = place_.for_removed(key);
-  if (const auto moved = store_->move_reader(key, *make_store(place.path())); !moved) {
-    return context_.logger.error(
-        "can't set aside the data of a destination that is gone; it stays in the queue's folder",
-        {{"destination", describe_reader(key)}, {"err", moved.error()}});
-  }
-  if (left.records_pending == 0) return;
+  if (!move_out(key) || left.records_pending == 0) return;
   options_.count_removed(left.pending);
   context_.logger.warn(
       "a destination is gone, and no other gets the data that waited for it; bring it back, or "
-      "send "
-      "or delete the data with `alloy tools storage`",
+      "send or delete the data with `alloy tools storage`",
       {{"destination", describe_reader(key)},
        {"items", left.pending[0]},
-       {"folder", place.component}});
+       {"folder", place_.for_removed(key).component}});
+}
+
+void DurableQueue::decide_backlogs() {
+  std::map<std::string, std::vector<std::string>> former_keys;
+  for (const auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
+    const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
+    if (context_.stored->has_new_owner(place_, key)) {
+      move_out(key);
+      for (const auto& log : logs)
+        for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
+    } else if (!heirs.empty()) {
+      for (const std::string& heir : heirs) former_keys[heir].push_back(key);
+    } else if (has_records) {
+      keep_without_owner(key);
+    } else {
+      for (const auto& log : logs) store_->finish(log, key);
+    }
+  }
+  store_->pass_on(former_keys);
+}
+
+void DurableQueue::settle(Settling step) {
+  if (!awaits_end_of_load_ || step == Settling::name_outputs) return;
+  decide_backlogs();
+  if (step != Settling::take_over_backlogs) return;
+  awaits_end_of_load_ = false;
+  MutexLock lock(mutex_);
+  const bool is_running = is_running_;
+  for (RunningOutlet& outlet : outlets_) outlet.is_held = false;
+  lock.unlock();
+  if (is_running) take_over_from_relatives();
+  give_logs_to_senders();
+}
+
+bool DurableQueue::keeps_destinations(const std::vector<Output>& outputs) const {
+  const std::vector<std::string> next = keys_in(next_outputs_of(outputs));
+  return std::ranges::all_of(outlets(),
+                             [&](const Outlet& outlet) { return is_served_by(outlet.key, next); });
 }
 
 std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
@@ -201,45 +252,79 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
   return std::make_shared<Sender>(std::move(options), key);
 }
 
-std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Output>& outputs) {
-  const std::vector<NextOutput> next = next_outputs_of(outputs);
-  std::vector<std::string> former = store_->reader_keys();
-  MutexLock lock(mutex_);
-  for (const Outlet& outlet : outlets_)
-    if (!contains(former, outlet.key)) former.push_back(outlet.key);
-  const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
-  const auto heirs =
-      find_heirs(former, next, is_command ? Inheritance::by_command : Inheritance::same_owner);
-  auto former_keys = former_keys_of(former, next, heirs);
-  store_->pass_on(former_keys);
+// Returns the outlets that are gone.
+std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
+    const std::vector<Output>& outputs, const StoredData::Keys& keys, const Heirs& heirs) {
   std::vector<RunningOutlet> gone = std::exchange(outlets_, {});
-  bool has_new_one = false;
-  for (size_t i = 0; i < next.size(); ++i) {
+  for (size_t i = 0; i < outputs.size(); ++i) {
+    const std::string& key = keys.next[i];
+    std::vector<size_t> former;
+    for (size_t each = 0; each < heirs.size(); ++each)
+      if (contains(heirs[each], i)) former.push_back(each);
     // A sender stays with its only heir, so that it still learns what becomes of its requests.
-    const auto same = std::ranges::find_if(gone, [&](const Outlet& outlet) {
-      const auto index = std::ranges::find(former, outlet.key) - former.begin();
-      return outlet.key == next[i].key ||
-             (heirs[index] == std::vector{i} && former_keys[next[i].key].size() == 1);
-    });
-    has_new_one |= same == gone.end() || same->key != next[i].key;
+    const bool is_only_heir = former.size() == 1 && heirs[former[0]].size() == 1;
+    const auto same =
+        std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);
     RunningOutlet& outlet = outlets_.emplace_back();
     if (same != gone.end()) {
       outlet = std::move(*same);
       gone.erase(same);
     } else {
-      outlet.sender = make_sender(outputs[i], next[i].key);
+      outlet.sender = make_sender(outputs[i], key);
     }
-    outlet.key = next[i].key;
+    const auto goes_on = [&](size_t each) { return is_served_by(keys.former[each], keys.next); };
+    outlet.is_held |=
+        awaits_end_of_load_ && (former.empty() || !std::ranges::all_of(former, goes_on));
+    if (outlet.is_held) outlet.sender->hold();
+    is_settled_ &= outlet.key == key;
+    outlet.key = key;
     outlet.encoding = outputs[i].encoding;
-    outlet.sender->set_key(outlet.key);
+    outlet.sender->set_key(key);
   }
+  return gone;
+}
+
+std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Output>& outputs,
+                                                            Gathering gathering) {
+  const std::vector<NextOutput> next = next_outputs_of(outputs);
+  const std::vector<std::string> present = keys_in(outlets());
+  if (present != keys_in(next)) decide_backlogs();
+  StoredData::Keys keys{.former = store_->reader_keys(), .next = keys_in(next)};
+  std::vector<std::string>& former = keys.former;
+  for (const Undecided& each : undecided_) std::erase(former, each.key);
+  for (const std::string& key : present)
+    if (!contains(former, key)) former.push_back(key);
+  const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
+  const Heirs heirs =
+      find_heirs(former, next, is_command ? Inheritance::by_command : Inheritance::same_owner);
+  MutexLock lock(mutex_);
+  if (claim_) context_.stored->note_outputs(*claim_, place_, keys);
+  awaits_end_of_load_ |=
+      claim_ && !is_command && context_.stored->is_loading() && present != keys.next;
+  Heirs certain = heirs;
+  const size_t known = undecided_.size();
+  for (size_t i = 0; i < former.size() && awaits_end_of_load_; ++i) {
+    const bool has_records = store_->waiting_for(former[i]).records_pending > 0;
+    if ((!has_records && gathering == Gathering::nothing) || is_served_by(former[i], keys.next))
+      continue;
+    undecided_.push_back({.key = former[i], .has_records = has_records});
+    for (const size_t heir : std::exchange(certain[i], {}))
+      undecided_.back().heirs.push_back(keys.next[heir]);
+  }
+  const auto former_keys = former_keys_of(former, next, certain);
+  for (Undecided& each : std::span(undecided_).subspan(known))
+    for (const std::string& key : keys.next)
+      if (!former_keys.contains(key)) each.newcomers.push_back(key);
+  store_->pass_on(former_keys);
+  std::vector<RunningOutlet> gone = replace_outlets(outputs, keys, heirs);
   const bool is_running = is_running_;
   lock.unlock();
   for (RunningOutlet& outlet : gone)
     if (outlet.stop) outlet.stop->request_stop();
   for (size_t i = 0; i < former.size(); ++i)
-    if (heirs[i].empty()) keep_without_owner(former[i]);
-  if (is_running && has_new_one) take_over_siblings();
+    if (heirs[i].empty() && !contains(keys_in(undecided_), former[i]))
+      keep_without_owner(former[i]);
+  if (is_running && !is_settled_ && !awaits_end_of_load_) take_over_from_relatives();
   return outlets();
 }
 
@@ -265,7 +350,9 @@ std::vector<std::shared_ptr<queue::Log>> DurableQueue::open_logs() {
 }
 
 void DurableQueue::give_logs_to_senders() {
-  for (const Outlet& outlet : outlets()) outlet.sender->set_queues(store_->queues_of(outlet.key));
+  const MutexLock lock(mutex_);
+  for (const RunningOutlet& outlet : outlets_)
+    if (!outlet.is_held) outlet.sender->set_queues(store_->queues_of(outlet.key));
 }
 
 void DurableQueue::start_senders() {
@@ -275,11 +362,10 @@ void DurableQueue::start_senders() {
       tasks_.spawn(Sender::run(outlet.sender, outlet.stop.emplace().get_token()));
 }
 
-// Components that the same load has removed have stopped by now, and all new ones are built.
 void DurableQueue::begin_run() {
   if (store_) {
     claim_folder();
-    take_over_siblings();
+    if (!awaits_end_of_load_) take_over_from_relatives();
     give_logs_to_senders();
   }
   const MutexLock lock(mutex_);

@@ -4,6 +4,9 @@
 // Each output has a sender and a position, which is stored under the output's identity. A backlog
 // follows that identity through reloads, restarts and renames. If it has no heir, it moves to a
 // folder without an owner. A limit refuses new data; only make_room() and tidy() delete any.
+//
+// During a load, an output with a new destination may be a corrected one, or have swapped labels
+// with another component's. So its sender and the former backlog wait for the end of the load.
 #pragma once
 
 #include <atomic>
@@ -54,6 +57,8 @@ class DurableQueue {
     // takes no lines, since only those come from sources with positions.
     std::function<void()> flush;
     std::function<void(const queue::Counts&)> count_removed;  // Gets backlogs that have no heir.
+    // Calls settle() while nobody changes the outputs. It is called on any thread.
+    std::function<void(Settling)> settle;
   };
   struct Output {
     OutputIdentity identity;
@@ -78,7 +83,17 @@ class DurableQueue {
   const std::shared_ptr<QueueStore>& store() const { return store_; }
 
   // Returns an outlet for each output. Its sender needs a destination before start_senders().
-  std::vector<Outlet> set_outputs(const std::vector<Output>& outputs);
+  // If the owner is gathering a batch, it adds that to the present log before open_logs().
+  enum class Gathering : unsigned char { nothing, a_batch };
+  std::vector<Outlet> set_outputs(const std::vector<Output>& outputs,
+                                  Gathering gathering = Gathering::nothing);
+  // Tells whether these outputs have all the present destinations.
+  bool keeps_destinations(const std::vector<Output>& outputs) const;
+  bool has_undecided_backlog() const { return !undecided_.empty(); }
+  // Tells whether it has taken over what other folders have for its outputs.
+  bool is_settled() const { return is_settled_; }
+  // An owner that stops during a load takes the last step itself, before end_run().
+  void settle(Settling step);
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
   std::vector<std::shared_ptr<queue::Log>> open_logs();
   void start_senders();
@@ -105,16 +120,29 @@ class DurableQueue {
  private:
   struct RunningOutlet : Outlet {
     std::optional<StopSource> stop = {};  // Set while it runs.
+    bool is_held = false;
   };
+  struct Undecided {
+    std::string key;
+    std::vector<std::string> heirs;  // They get it unless another component has its destinations.
+    std::vector<std::string> newcomers;  // In that case, these don't get the gathered batch.
+    bool has_records = false;  // Otherwise, it only has the batch that was being gathered.
+  };
+  using Heirs = std::vector<std::vector<size_t>>;
 
   std::vector<Outlet> outlets() const;
   std::shared_ptr<QueueStore> make_store(std::string folder) const;
   std::shared_ptr<Sender> make_sender(const Output& output, const std::string& key) const;
   void claim_folder();
   void take_over_former_folders();
-  void take_over_siblings();
+  void take_over_from_relatives();
   void take_over(const std::string& folder, const std::vector<NextOutput>& next);
+  bool move_out(const std::string& key);
   void keep_without_owner(const std::string& key);
+  void decide_backlogs();
+  std::vector<RunningOutlet> replace_outlets(const std::vector<Output>& outputs,
+                                             const StoredData::Keys& keys, const Heirs& heirs)
+      REQUIRES(mutex_);
   void give_logs_to_senders();
   void follow_sync_setting();
   void sync();
@@ -129,6 +157,10 @@ class DurableQueue {
   // Only open() sets these two.
   QueuePlace place_;
   std::shared_ptr<QueueStore> store_;
+  // Only who may change the outputs uses these three.
+  std::vector<Undecided> undecided_;
+  bool awaits_end_of_load_ = false;
+  bool is_settled_ = false;
   TaskGroup tasks_;
   const std::shared_ptr<std::atomic<bool>> is_stalled_ = std::make_shared<std::atomic<bool>>(false);
   std::atomic<bool> wants_sync_ = false;

@@ -44,19 +44,6 @@ Result<> QueuePlace::note_storage(queue::FileSystem& files) const {
   return file->write_at(0, parts);
 }
 
-std::vector<QueuePlace> QueuePlace::siblings(queue::FileSystem& files) const {
-  const std::filesystem::path folder = component;
-  const std::string id = folder.filename();
-  const auto kind_of = [](std::string_view name) { return name.substr(0, name.rfind('.')); };
-  std::vector<QueuePlace> places;
-  for (const std::string& name :
-       files.list(folder.parent_path()).value_or(std::vector<std::string>())) {
-    if (name != id && kind_of(name) == kind_of(id))
-      places.push_back({folder.parent_path() / name, inner});
-  }
-  return places;
-}
-
 QueuePlace QueuePlace::for_removed(std::string_view key) const {
   return {fmt::format("{}{}{:08x}", component, removed_output_mark,
                       static_cast<uint32_t>(queue::checksum(key))),

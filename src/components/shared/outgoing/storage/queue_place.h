@@ -25,9 +25,7 @@ struct QueuePlace {
   std::vector<std::string> other_folders(queue::FileSystem& files) const;
   // Lets a file beside own() remember `stored`, which the next configuration may not name.
   Result<> note_storage(queue::FileSystem& files) const;
-  // Returns the places of the same queue in the other folders of this kind of component.
-  std::vector<QueuePlace> siblings(queue::FileSystem& files) const;
-  // Returns the sibling that keeps the backlog of a reader which is gone.
+  // Returns the place that keeps the backlog of a reader which is gone.
   QueuePlace for_removed(std::string_view key) const;
 };
 

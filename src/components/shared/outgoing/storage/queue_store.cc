@@ -129,9 +129,13 @@ void QueueStore::pass_on(const std::map<std::string, std::vector<std::string>>& 
   for (const LogPointer& log : logs()) {
     for (auto [key, former] : former_keys) {
       std::erase_if(former, [&](const std::string& each) { return !log->has_reader(each); });
-      if (former.empty() || log->has_reader(key)) continue;
+      if (former.empty() || contains(former, key)) continue;
       const std::string slowest = std::ranges::min(
           former, {}, [&](const std::string& each) { return log->reader_stats(each).position; });
+      if (log->has_reader(key)) {
+        if (log->reader_stats(key).position <= log->reader_stats(slowest).position) continue;
+        log->remove_reader(key);
+      }
       // A renamed reader keeps its handle, so its sender can finish what is under way.
       heirs[slowest] == 1 ? log->rename_reader(slowest, key) : log->add_reader(key, slowest);
     }

@@ -1,9 +1,24 @@
 #include "components/shared/outgoing/storage/stored_data.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <ranges>
+#include <set>
+
+#include "base/text.h"
+#include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
+namespace {
+
+// Such a module may come long after the start, and its folders have to wait for it.
+bool is_late_module(std::string_view name) {
+  return name == "remotecfg" || name.starts_with("foreach_");
+}
+
+std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+
+}  // namespace
 
 void StoredData::Claim::end() {
   const MutexLock lock(mutex_);
@@ -12,9 +27,14 @@ void StoredData::Claim::end() {
 
 std::vector<std::shared_ptr<StoredData::Claim>> StoredData::live_claims() const {
   const MutexLock lock(mutex_);
-  std::erase_if(claims_, [](const auto& each) { return each.second->has_ended_.load(); });
+  forget_ended_claims();
   const auto all = claims_ | std::views::values;
   return {all.begin(), all.end()};
+}
+
+void StoredData::forget_ended_claims() const {
+  if (std::erase_if(claims_, [](const auto& each) { return each.second->has_ended_.load(); }) > 0)
+    folders_.clear();
 }
 
 void StoredData::sync() {
@@ -40,8 +60,96 @@ void StoredData::if_unclaimed(const std::string& folder, const std::function<voi
 }
 
 bool StoredData::is_settled() const {
-  return std::ranges::all_of(live_claims(),
-                             [](const auto& claim) { return claim->is_settled_.load(); });
+  return !is_loading() && std::ranges::all_of(live_claims(), [](const auto& claim) {
+    return claim->is_settled_.load();
+  });
+}
+
+// Only the components of one family can take over each other's backlogs.
+std::string StoredData::family_of(std::string_view component_folder) const {
+  const std::string_view id = last_part_of(component_folder);
+  std::string family(id.substr(0, id.rfind('.')));
+  if (component_folder.starts_with(options_.path))
+    component_folder.remove_prefix(options_.path.size());
+  for (const std::string_view part : split(component_folder, '/'))
+    if (is_late_module(part)) family.append("/").append(part);
+  return family;
+}
+
+void StoredData::list_folders(const std::string& module_folder) {
+  std::error_code problem;
+  for (std::filesystem::directory_iterator entry(module_folder, problem), end;
+       !problem && entry != end; entry.increment(problem)) {
+    std::error_code ignored;
+    const std::string name = entry->path().filename();
+    const bool is_id = name.contains('.') && !name.starts_with('.');
+    // A folder with a lock is the storage of another process.
+    if (!(is_id || is_late_module(name)) || !entry->is_directory(ignored) ||
+        exists(entry->path() / "alloy.lock", ignored))
+      continue;
+    folders_[family_of(entry->path().native())].push_back(entry->path());
+    if (!entry->is_symlink(ignored)) list_folders(entry->path());
+  }
+}
+
+std::vector<std::string> StoredData::relatives_of(const std::string& component_folder) {
+  const MutexLock lock(mutex_);
+  forget_ended_claims();
+  if (folders_.empty()) list_folders(options_.path);
+  std::vector<std::string> relatives = folders_[family_of(component_folder)];
+  std::erase(relatives, component_folder);
+  return relatives;
+}
+
+void StoredData::note_new_folder() {
+  const MutexLock lock(mutex_);
+  folders_.clear();
+}
+
+void StoredData::begin_load() {
+  const MutexLock lock(loads_mutex_);
+  ++loads_;
+}
+
+void StoredData::end_load() {
+  const MutexLock ending(loads_mutex_);
+  if (loads_ > 1) return void(--loads_);
+  settle(Settling::name_outputs);
+  settle(Settling::give_up_backlogs);
+  loads_ = 0;  // No queue begins to wait for the last step after it has had its turn.
+  settle(Settling::take_over_backlogs);
+  const MutexLock lock(mutex_);
+  for (const auto& [folder, claim] : claims_) claim->keys_before_load_.reset();
+}
+
+void StoredData::settle(Settling step) const {
+  for (const std::shared_ptr<Claim>& claim : live_claims()) {
+    const MutexLock lock(claim->mutex_);
+    if (!claim->has_ended_ && claim->settle_) claim->settle_(step);
+  }
+}
+
+void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) {
+  const MutexLock lock(mutex_);
+  claim.place_ = place;
+  claim.keys_ = std::move(keys.next);
+  if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
+}
+
+// A component that has had the destinations all along is only a neighbour.
+bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key) const {
+  const std::string family = family_of(place.component);
+  std::set<std::string> present;
+  std::set<std::string> former;
+  const MutexLock lock(mutex_);
+  for (const auto& [folder, claim] : claims_) {
+    const std::string& other = claim->place_.component;
+    if (claim->has_ended_ || other == place.component || family_of(other) != family) continue;
+    if (is_served_by(key, claim->keys_before_load_.value_or(claim->keys_))) former.insert(other);
+    if (last_part_of(folder) == last_part_of(place.inner) && is_served_by(key, claim->keys_))
+      present.insert(other);
+  }
+  return !std::ranges::includes(former, present);
 }
 
 }  // namespace alloy::outgoing

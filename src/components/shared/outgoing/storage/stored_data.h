@@ -1,20 +1,27 @@
-// What all queues of the program have in common: which folders are in use, whether writes wait for
-// the disk, and the store of refused requests.
+// What all queues of the program have in common: which folders are in use, who sends where, whether
+// writes wait for the disk, and the store of refused requests.
 #pragma once
 
 #include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/mutex.h"
+#include "component/load_observer.h"
+#include "components/shared/outgoing/storage/queue_place.h"
 #include "components/shared/outgoing/storage/refused_requests.h"
 
 namespace alloy::outgoing {
 
+// When a load ends, all queues take each of these steps before any takes the next.
+enum class Settling : unsigned char { name_outputs, give_up_backlogs, take_over_backlogs };
+
 // A service. Thread-safe.
-class StoredData {
+class StoredData final : public LoadObserver {
  public:
   struct Options {
     std::string path;        // --storage.path
@@ -36,8 +43,9 @@ class StoredData {
   // A queue keeps one of these for as long as its folder is its own.
   class Claim {
    public:
-    explicit Claim(std::function<void()> sync) : sync_(std::move(sync)) {}
-    // Returns when the queue's function is no longer called.
+    explicit Claim(std::function<void()> sync, std::function<void(Settling)> settle = nullptr)
+        : sync_(std::move(sync)), settle_(std::move(settle)) {}
+    // Returns when the queue's functions are no longer called.
     void end();
     // The queue has looked for backlogs of its destinations in other folders.
     void note_settled() { is_settled_ = true; }
@@ -46,14 +54,35 @@ class StoredData {
     friend class StoredData;
     std::atomic<bool> has_ended_ = false;
     std::atomic<bool> is_settled_ = false;
-    Mutex mutex_;  // Is held during a call of the function.
+    Mutex mutex_;  // Is held during a call of a function.
     const std::function<void()> sync_;
+    const std::function<void(Settling)> settle_;
+    // The mutex of StoredData guards the following.
+    QueuePlace place_;
+    std::vector<std::string> keys_;
+    std::optional<std::vector<std::string>> keys_before_load_;
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
   // Calls the function if no queue has claimed the folder. None can do so meanwhile.
   void if_unclaimed(const std::string& folder, const std::function<void()>& use);
   // Tells whether a folder that has no owner now will stay without one.
   bool is_settled() const;
+
+  // Returns the other folders of this kind of component, also those in other modules.
+  std::vector<std::string> relatives_of(const std::string& component_folder);
+  void note_new_folder();
+
+  void begin_load() override;
+  void end_load() override;
+  bool is_loading() const { return loads_ > 0; }
+  // A queue calls this with the names of its readers whenever it gets outputs.
+  struct Keys {
+    std::vector<std::string> former;
+    std::vector<std::string> next;
+  };
+  void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
+  // Tells whether the present load has given the destinations of a reader to another component.
+  bool has_new_owner(const QueuePlace& place, const std::string& key) const;
 
   // Processors and exporters call this when their data leads to other destinations than before.
   void note_new_destinations() { ++destinations_version_; }
@@ -66,12 +95,20 @@ class StoredData {
 
  private:
   std::vector<std::shared_ptr<Claim>> live_claims() const;
+  void forget_ended_claims() const REQUIRES(mutex_);
+  void settle(Settling step) const;
+  std::string family_of(std::string_view component_folder) const;
+  void list_folders(const std::string& module_folder) REQUIRES(mutex_);
 
   const Options options_;
   RefusedRequests refused_;
   std::atomic<int> sync_demands_ = 0;
   std::atomic<uint64_t> destinations_version_ = 0;
+  Mutex loads_mutex_;  // Is held while a load begins or ends.
+  std::atomic<int> loads_ = 0;
   mutable Mutex mutex_;
+  // The folders of each family. It is empty when they have to be listed again.
+  mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
   mutable std::multimap<std::string, std::shared_ptr<Claim>> claims_ GUARDED_BY(mutex_);
 };
 
