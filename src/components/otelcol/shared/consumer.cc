@@ -162,7 +162,18 @@ void Outputs::set(const OutputArguments& arguments) {
 
 Result<> Outputs::receive(const otlp::Batch& batch) {
   show(batch);
-  return fanouts_[static_cast<size_t>(batch.signal)].receive(batch);
+  const auto signal = static_cast<size_t>(batch.signal);
+  Result<> taken = fanouts_[signal].receive(batch);
+  if (taken || taken.error().kind() != ErrorKind::full || !batch.delivery ||
+      batch.delivery->admit() != Admit::within_size)
+    return taken;
+  // A client that is refused would hold back its later data, and repeat this to the other outputs.
+  const auto has_it = [&](const ConsumerPointer& consumer) {
+    return batch.delivery->is_taken_by(&fanouts_[signal], consumer.get());
+  };
+  if (const MutexLock lock(mutex_); std::ranges::none_of(consumers_[signal], has_it)) return taken;
+  batch.delivery->set_admit(Admit::beyond_size);
+  return fanouts_[signal].receive(batch);
 }
 
 void Outputs::show(const otlp::Batch& batch) const {

@@ -15,7 +15,7 @@ TEST_CASE("otelcol.connector.forward passes telemetry on") {
             .contains(R"("asInt":"7")"));
 }
 
-TEST_CASE("a full queue behind a processor grows if stored data would hold up another output") {
+TEST_CASE("a full queue behind a processor grows if its source would hold up another output") {
   TestBackend dead("sending_queue { queue_size = 1 }");
   dead.refuse();
   const auto other = std::make_shared<TestConsumer>();
@@ -37,9 +37,11 @@ TEST_CASE("a full queue behind a processor grows if stored data would hold up an
   CHECK(send(true));
   CHECK(other->items() == 2);
   CHECK(dead.harness().metric("alloy_exporter_pending_log_records") == 2);
-  // A client can wait, and so can stored data that no output takes.
-  CHECK_FALSE(send(false));
+  CHECK(send(false));
+  CHECK(other->items() == 3);
+  // Data that no output takes can wait.
   other->set_full(true);
+  CHECK_FALSE(send(false));
   CHECK_FALSE(send(true));
 }
 

@@ -40,10 +40,12 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   const MutexLock lock(mutex_);
   if (has_ended_) return fail(context_.component_id + " has exited", ErrorKind::stopped);
   const bool is_shared = batch.delivery && batch.delivery->is_shared();
+  // Such a source passes on the next points before these have an answer.
+  const bool needs_order = batch.signal == otlp::Signal::metrics && is_from_store(batch);
   if (bypasses_queues(batch)) {
     for (const BypassingPart& part : cut_for_bypass(batch, settings_, options_.place.own()))
       send_unqueued(part.batch, part.output);
-  } else if (settings_.queue.enabled || is_shared) {
+  } else if (settings_.queue.enabled || is_shared || needs_order) {
     TRY(admit(batch));
     options_.observer.accepted(options_.signal, batch.items);
   } else {

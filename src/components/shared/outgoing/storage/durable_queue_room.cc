@@ -20,8 +20,7 @@ uint64_t queue_bytes_max(uint64_t free_bytes, uint64_t own_bytes) {
 Result<> DurableQueue::admit(Delivery* delivery, Source source) {
   follow_sync_setting();
   TRY(make_room(delivery, source));
-  if (delivery == nullptr || (!delivery->is_shared() && delivery->admit() != Admit::unstored))
-    return {};
+  if (delivery == nullptr) return {};
   MutexLock lock(mutex_);
   const bool is_stalled = note_stalled();
   lock.unlock();
