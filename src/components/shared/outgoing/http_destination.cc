@@ -12,6 +12,7 @@ namespace {
 using Verdict = Answer::Verdict;
 
 constexpr size_t shown_body_bytes = 512;
+constexpr std::string_view nothing_in_snappy("\0", 1);
 
 }  // namespace
 
@@ -44,6 +45,7 @@ Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
   queue::Record& record = *attempt.record;
   net::Request request{.method = "POST", .url = url, .headers = headers, .timeout = timeout};
   request.body = observer->prepare(record, request.headers);
+  if (attempt.is_empty) request.body = nothing_in_snappy;
   if (attempt.number > 0 && announces_retries)
     request.headers.set("Retry-Attempt", fmt::format("{}", attempt.number));
   for (const auto& preparation : preparations) {
@@ -63,7 +65,7 @@ Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
   if (!response) co_return Answer{.error = response.error().message()};
   if (const auto arrived = check_not_diverted(*response); !arrived)
     co_return Answer{.status = response->body_lost_at, .error = arrived.error().message()};
-  Review review = observer->review(record, *response);
+  Review review = attempt.is_empty ? Review() : observer->review(record, *response);
   switch (review.verdict) {
     case Review::Verdict::as_usual:
       break;

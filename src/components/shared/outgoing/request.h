@@ -51,8 +51,9 @@ class Request {
   // The following are about the present part.
   Retries retries;
   uint64_t attempts = 0;
-  int limits = 0;                                 // The answers in a row that named a rate limit.
-  std::shared_ptr<void> progress;                 // See Transport::Attempt.
+  int limits = 0;                  // The answers in a row that named a rate limit.
+  bool is_endpoint_up = false;     // It has answered an empty request just before the last attempt.
+  std::shared_ptr<void> progress;  // See Transport::Attempt.
   std::weak_ptr<const Transport> last_transport;  // The one that `progress` belongs to.
 
  private:
@@ -64,6 +65,7 @@ class Request {
   uint64_t deliveries_seen_ = 0;  // Those of its tenant, when it failed the last time.
   bool is_pause_binding_ = false;
   bool is_probe_ = false;
+  bool may_be_at_fault_ = false;  // See Answer::may_be_about_request.
 };
 using RequestPointer = std::shared_ptr<Request>;
 

@@ -175,6 +175,7 @@ bool Schedule::retry(const RequestPointer& request, const Answer& answer, const 
   if (request->source && answer.is_limited)
     line.not_before = std::max(line.not_before, now + *pause);
   request->retry_at_ = now + *pause;
+  request->may_be_at_fault_ = answer.may_be_about_request;
   // The end of an outage ends a pause, unless the endpoint wants it or attempts are scarce.
   request->is_pause_binding_ = answer.wait > 0s || policy.attempts_max > 0;
   request->unload();
@@ -209,13 +210,18 @@ void Schedule::count_failure(Line& line, const Request& request, const Answer& a
   for (const RequestPointer& each : line.ready | std::views::values) each->unload();
 }
 
+bool Schedule::may_be_overtaken(const Request& request, const RetryPolicy& policy) {
+  return request.is_ordered && request.may_be_at_fault_ && policy.trial_max > 0s &&
+         request.retries.failing_for() >= overtaking_after &&
+         (request.retries.failures() + 1) % failures_per_overtaking == 0;
+}
+
 void Schedule::call_witness(Line& line, const Request& probe, const Answer& answer,
                             const RetryPolicy& policy, SteadyTime now) {
   if (answer.is_limited || probe.retries.failing_for() < witness_after) return;
   // If the probe is never given up, breaking the order gains nothing.
   if (probe.is_ordered && policy.trial_max == 0s) return;
-  if (answer.may_be_about_request && probe.retries.failing_for() >= overtaking_after &&
-      probe.retries.failures() % failures_per_overtaking == 0) {
+  if (answer.may_be_about_request && probe.is_endpoint_up) {
     for (const RequestPointer& request : line.failed | std::views::values) {
       if (!request->is_in_order) continue;
       request->retries.clear_suspicion();

@@ -39,6 +39,9 @@ class Schedule {
   Next next_unqueued(SteadyTime now) const;
   // One of these follows for each request that has begun.
   void begin(Request& request, SteadyTime now);
+  // Tells whether a witness may overtake the request if its next attempt fails. The sender then has
+  // to find out first whether the endpoint is up, because a witness in an outage proves nothing.
+  static bool may_be_overtaken(const Request& request, const RetryPolicy& policy);
   // Returns false if the request is given up. Otherwise, it waits here for its next attempt.
   bool retry(const RequestPointer& request, const Answer& answer, const RetryPolicy& policy,
              SteadyTime now);

@@ -46,6 +46,9 @@ struct ScheduleFixture {
       now += 1ms;
       ++attempts;
       const uint64_t place = request->record.header.sequence;
+      request->is_endpoint_up =
+          Schedule::may_be_overtaken(*request, policy) &&
+          endpoint(UINT64_MAX, request->tenant).verdict == Answer::Verdict::delivered;
       const Answer answer = endpoint(place, request->tenant);
       if (answer.verdict == Answer::Verdict::delivered) {
         schedule.note_delivery(*request, now);
@@ -95,6 +98,20 @@ TEST_CASE_FIXTURE(ScheduleFixture, "the order survives an outage") {
   run_for(1min, always(taken()));
   CHECK(delivered.size() == 100);
   CHECK(std::ranges::is_sorted(delivered));
+}
+
+TEST_CASE("the order survives an outage of 500s, after whichever request it ends") {
+  for (int failures = 1; failures < 150; ++failures) {
+    CAPTURE(failures);
+    ScheduleFixture f;
+    f.add(10);
+    int left = failures;
+    f.run_for(1h, [&](uint64_t, const std::string&) {
+      return left-- > 0 ? answer_for_status(500) : ScheduleFixture::taken();
+    });
+    CHECK(f.delivered.size() == 10);
+    CHECK(std::ranges::is_sorted(f.delivered));
+  }
 }
 
 TEST_CASE_FIXTURE(ScheduleFixture, "a request that the endpoint can't digest is given up alone") {

@@ -154,7 +154,20 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
   try {
     const queue::RecordInfo before = request->record.header.info;
     if (way->listener().drop_outdated(request->record)) co_return std::nullopt;
+    request->is_endpoint_up = false;
+    if (Schedule::may_be_overtaken(*request, *way)) {
+      std::shared_ptr<void> progress;
+      const Answer sign = co_await way->send({.record = &request->record,
+                                              .clock = &options_.clock,
+                                              .progress = &progress,
+                                              .is_empty = true},
+                                             stop);
+      request->is_endpoint_up = sign.verdict == delivered || sign.verdict == refused;
+    }
     Answer answer = co_await attempt(request, way, stop);
+    // Nothing would take up a record again that a client of the former arguments has cancelled.
+    if (answer.verdict == stopped && request->source && !stop.stop_requested())
+      answer = {.error = "the request was cancelled"};
     request->is_changed |= request->record.header.info != before;
     // After a rate limit, even the first half has to wait.
     if (halve(*request, answer, *way) && answer.is_too_large) answer.verdict = again_at_once;
@@ -225,6 +238,7 @@ bool Sender::halve(Request& request, const Answer& answer, const Transport& tran
                       {{"url", transport.shown_url}, {"bytes", bytes}, {"err", answer.error}});
   for (; !parts.empty(); parts.pop_back()) {
     parts.back().header.sequence = request.record.header.sequence;
+    parts.back().header.payload_bytes = static_cast<uint32_t>(parts.back().payload.size());
     parts.back().log = request.record.log;
     request.later_parts.push_back(std::move(parts.back()));
   }

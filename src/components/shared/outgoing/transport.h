@@ -117,6 +117,8 @@ class Transport : public RetryPolicy {
     std::shared_ptr<void>* progress = nullptr;
     // May be called, if it is set, once the next record can't overtake this one any more.
     std::function<void()> taken = nullptr;
+    // A transport that keeps order then sends a request without data for the record's tenant.
+    bool is_empty = false;
   };
 
   virtual ~Transport() = default;

@@ -68,10 +68,11 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   Progress& progress = *static_cast<Progress*>(attempt.progress->get());
   const QueueRecord content = decode_queue_record(*attempt.record);
   const auto client = otlp::decode_client(content.client);
-  const size_t items = attempt.record->header.info.counts[record_items_count];
+  const size_t items =
+      attempt.is_empty ? 0 : attempt.record->header.info.counts[record_items_count];
   auto refusal = co_await options_.sender->send(
       {.signal = options_.signal,
-       .encoded = content.encoded,
+       .encoded = attempt.is_empty ? "" : content.encoded,
        .items = items,
        .client = client.get(),
        .memory = attempt.record->memory,
