@@ -112,12 +112,37 @@ class Outputs(StoreStory):
         self.restart(self.config({"tempo": "y", "archive": "b"}))
         self.check_both()
 
+    def test_each_keeps_its_position_when_a_reload_swaps_their_labels(self):
+        self.reload(self.config({"tempo": "archive", "archive": "tempo"}))
+        self.check_both()
+
+    def test_each_keeps_its_position_when_a_restart_swaps_their_labels(self):
+        self.restart(self.config({"tempo": "archive", "archive": "tempo"}))
+        self.check_both()
+
     def test_one_keeps_its_position_when_it_is_renamed_and_the_other_is_removed(self):
         self.reload(self.config({"archive": "renamed"}))
         self.check_both()
 
 
 class Neighbours(StoreStory):
+
+    def test_a_full_exporter_does_not_stop_a_client_that_also_feeds_a_working_one(self):
+        client = Client("points")
+        self.backend.own_status = {"working": 200}
+        self.alloy = self.enter(Alloy(self.folder, client.receiver(f"{EXPORTER}.full", f"{EXPORTER}.working")
+                                      + exporter("full", self.backend.url("full"), SMALL_QUEUE)
+                                      + exporter("working", self.backend.url("working"))))
+        self.assertEqual([client.offer() for _ in range(ITEMS)], [True] * ITEMS)
+        self.assertEqual(self.check_arrivals(dict.fromkeys(("full", "working"), client.acknowledged)), 0)
+
+    def test_points_stay_in_order_between_a_batch_processor_and_an_exporter_without_a_queue(self):
+        client = Client("points")
+        self.alloy = self.enter(Alloy(self.folder, client.receiver(f"{BATCH}.all")
+                                      + processor(BATCH, "all", "points", [f"{EXPORTER}.direct"])
+                                      + exporter("direct", self.backend.url("direct"), "enabled = false")))
+        client.send(3 * ITEMS)
+        self.assertEqual(self.check_arrivals({"direct": client.acknowledged}), 0)
 
     def test_a_dead_output_behind_a_processor_does_not_stop_a_working_one(self):
         dead = {name: (f"{EXPORTER}.{name}", exporter(name, self.backend.url("dead"), queue)) for name, queue in (

@@ -4,7 +4,7 @@ import random
 import unittest
 
 from contract.program import FAKETIME, clock_ahead
-from peers import Alloy, eventually
+from peers import Alloy, eventually, free_port
 from simulated_disk import Disk
 from stores import FLAGS, REASON, StoreStory, all_stores
 
@@ -88,11 +88,50 @@ class Stores(StoreStory):
         self.offer_newer_items()
         self.assertEqual(self.check_delivery(), 0)
 
-    def test_a_backlog_survives_a_kill(self):
+    def check_labels_going_to_others(self, change):
+        """Other pipelines with other backends get the labels, and the stores get theirs."""
+        others = all_stores()
+
+        def beside(version):
+            return "".join(one.text(version, self.backend.url("other")) for one in others)
         self.start()
         self.store_backlogs()
-        self.alloy.kill()
-        self.alloy.start()
+        change(beside("old") + self.config("new"))
+        change(beside("new") + self.config("old"))
+        self.offer_newer_items()
+        self.assertEqual(self.check_delivery(), 0)
+        self.assertNotIn(("other", 503), self.backend.failures)
+
+    def test_a_backlog_stays_with_its_destination_when_a_reload_swaps_labels(self):
+        self.check_labels_going_to_others(self.reload)
+
+    def test_a_backlog_stays_with_its_destination_when_a_restart_swaps_labels(self):
+        self.check_labels_going_to_others(self.restart)
+
+    def test_a_backlog_follows_a_corrected_address(self):
+        self.start()
+        self.store_backlogs()
+        self.reload(self.config(site="wrong_"))
+        self.restart(self.config(site="right_"))
+        self.assertEqual(self.check_delivery("right_"), 0)
+
+    def test_a_backlog_follows_its_component_into_a_module_that_is_then_renamed(self):
+        def in_module(label):
+            return f'declare "stores" {{\n{self.config()}\n}}\nstores "{label}" {{ }}\n'
+        self.start()
+        self.store_backlogs()
+        self.restart(in_module("first"))
+        for one in self.stores:
+            one.client.port = free_port()  # Both modules listen for a moment.
+        self.reload(in_module("second"))
+        self.assertEqual(self.check_delivery(), 0)
+
+    def test_a_backlog_survives_kills(self):
+        self.start()
+        self.store_backlogs()
+        for _ in range(4):
+            self.alloy.kill()
+            self.alloy.start()
         self.check_delivery_after_crash()
 
     def test_a_backlog_survives_a_loss_of_power_with_fsync(self):

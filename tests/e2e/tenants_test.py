@@ -5,9 +5,16 @@ import unittest
 from peers import Alloy, eventually, free_port
 from stores import FLAGS, Client, StoreStory, exporter, processor
 
+BALANCER = "otelcol.exporter.loadbalancing"
+
 
 def for_tenant(text, tenant):
     return text.replace("client {\n", f'client {{\nheaders = {{"X-Scope-OrgID" = "{tenant}"}}\n', 1)
+
+
+def balancer(label, port):
+    return (f'{BALANCER} "{label}" {{\nprotocol {{\notlp {{\nclient {{\ntls {{ insecure = true }}\n}}\n}}\n}}\n'
+            f'resolver {{\nstatic {{ hostnames = ["127.0.0.1:{port}"] }}\n}}\n}}\n')
 
 
 class Tenants(StoreStory):
@@ -34,16 +41,33 @@ class Tenants(StoreStory):
         client, port = Client("spans"), free_port()
 
         def config(tenant):
-            return client.receiver("otelcol.exporter.loadbalancing.l") + for_tenant(
-                'otelcol.exporter.loadbalancing "l" {\nprotocol {\notlp {\nclient {\ntls { insecure = true }\n}\n}\n}\n'
-                f'resolver {{\nstatic {{ hostnames = ["127.0.0.1:{port}"] }}\n}}\n}}\n', tenant)
+            return client.receiver(f"{BALANCER}.l") + for_tenant(balancer("l", port), tenant)
         self.start(config("a"))
         client.send(3)
         for _ in range(3):
             self.restart(config("b"))
+        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == 3, what="the folder to be found")
         self.assertEqual(self.alloy.stop(), 0)
         self.assertEqual([path.name.count("-removed-") for path in self.alloy.storage.rglob("*-removed-*")], [1])
         self.assertEqual(sum(self.listed().values()), 3)
+        self.assertRegex(self.tool("list")[1], r"l-removed-\w+ +\| +3 \| +\d+ \| gone")
+
+    def test_a_renamed_load_balancer_goes_on_with_the_backlog_of_a_backend_that_is_gone(self):
+        client, port = Client("spans"), free_port()
+
+        def config(label):
+            return client.receiver(f"{BALANCER}.{label}") + balancer(label, port)
+        self.start(config("first"))
+        client.send(3)
+        self.reload(config("second"))
+        eventually(lambda: self.listed() == {f"{BALANCER}.second": 3}, what="the backlog to move")
+        self.assertEqual(self.alloy.stop(), 0)
+        backends = self.alloy.storage / f"{BALANCER}.second/backends"
+        (backends / f"127.0.0.1:{port}").rename(backends / "former-pod:4317")
+        self.start(config("third") + exporter("e", self.backend.url("site")) +
+                   f'otelcol.receiver.otlp "pod" {{\ngrpc {{ endpoint = "127.0.0.1:{port}" }}\n'
+                   "output { traces = [otelcol.exporter.otlphttp.e.input] }\n}\n")
+        self.assertEqual(self.check_arrivals({"site": client.acknowledged}, unordered=["site"]), 0)
 
     def test_send_leaves_the_queue_in_a_storage_to_the_running_exporter(self):
         client, identity = Client("points"), "otelcol.exporter.otlphttp.e"

@@ -16,6 +16,7 @@ namespace {
 class DistantTransport final : public Transport, private SendObserver {
  public:
   Task<Answer> send(Attempt attempt, StopToken stop) const override {
+    if (script) co_return script(attempt);
     const SteadyTime end = attempt.clock->steady() + delay;
     ++sleepers;
     const Wake wake = delay > 0s ? co_await attempt.clock->sleep_until(end, stop) : Wake::elapsed;
@@ -28,6 +29,7 @@ class DistantTransport final : public Transport, private SendObserver {
   }
   SendObserver& listener() const override { return *observer_; }
 
+  std::function<Answer(const Attempt&)> script;  // If it is set, it gives the answers.
   Duration delay = 0s;
   std::atomic<bool> is_down = false;
   mutable std::string first_payload;
@@ -91,6 +93,34 @@ TEST_CASE_FIXTURE(SenderFixture, "the log behind a finished one isn't overtaken 
   tasks.spawn(Sender::run(sender, stop.get_token()));
   REQUIRE(eventually(1ms, [&] { return transport->answers == 2; }));
   CHECK(transport->first_payload == "older");
+}
+
+TEST_CASE_FIXTURE(SenderFixture, "a record is tried again if its attempt was cancelled") {
+  transport->script = [](const Transport::Attempt& attempt) {
+    return Answer{attempt.number == 0 ? Answer::Verdict::stopped : Answer::Verdict::delivered};
+  };
+  log->append({}, "record");
+  start();
+  CHECK(eventually(10ms, [&] { return sender->records_pending() == 0; }));
+}
+
+TEST_CASE_FIXTURE(SenderFixture,
+                  "a failing record is only overtaken if an empty request is taken") {
+  transport->is_down = true;
+  transport->script = [this](const Transport::Attempt& attempt) {
+    if (attempt.is_empty) ++transport->answers;
+    const bool is_bad = !attempt.is_empty && attempt.record->payload == "bad";
+    CHECK((is_bad || attempt.is_empty || !transport->is_down));
+    return is_bad || transport->is_down ? answer_for_status(500)
+                                        : Answer{Answer::Verdict::delivered};
+  };
+  for (const std::string_view payload : {"bad", "good"}) log->append({}, payload);
+  sender->set_destination(transport);
+  sender->set_queues({log});
+  tasks.spawn(Sender::run(sender, stop.get_token()));
+  REQUIRE(eventually(5s, [&] { return transport->answers >= 3; }));
+  transport->is_down = false;
+  CHECK(eventually(5s, [&] { return sender->records_pending() == 1; }));
 }
 
 TEST_CASE_FIXTURE(SenderFixture, "a backlog gets more requests, and an outage fewer") {

@@ -187,6 +187,7 @@ void SignalQueue::open_log() {
     batcher_->close_all();
     batcher_.reset();
     write_behind_.reset();
+    std::exchange(log_ended_, StopSource()).request_stop();
     std::exchange(log_, nullptr)->write_borrowed();
   }
   if (logs.empty()) return;
@@ -202,7 +203,7 @@ void SignalQueue::open_log() {
                            mutex_.assume_held();
                            note_record(sequence, batch);
                          }});
-    if (running_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, running_->get_token()));
+    if (running_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, log_ended_.get_token()));
   }
   apply_rules();
 }
@@ -256,7 +257,8 @@ Task<> SignalQueue::run(StopToken stop) {
   if (!log_ && queue_.store() && !queue_.store()->logs().empty()) open_log();
   const StopToken over = running_.emplace().get_token();
   queue_.start_senders();
-  if (write_behind_) tasks_.spawn(outgoing::WriteBehind::run(write_behind_, over));
+  if (write_behind_)
+    tasks_.spawn(outgoing::WriteBehind::run(write_behind_, log_ended_.get_token()));
   tasks_.spawn(close_batches(over));
   measure();
   return serve(std::move(stop));
@@ -301,6 +303,7 @@ Task<> SignalQueue::serve(StopToken stop) {
   {
     const MutexLock lock(mutex_);
     std::exchange(running_, std::nullopt)->request_stop();
+    std::exchange(log_ended_, StopSource()).request_stop();
     has_ended_ = true;
   }
   co_await tasks_.join();

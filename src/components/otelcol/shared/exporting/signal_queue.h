@@ -142,6 +142,7 @@ class SignalQueue final : private RecordResults {
   // The key is the log and the sequence.
   std::map<std::pair<const queue::Log*, uint64_t>, Awaited> awaited_ GUARDED_BY(mutex_);
   uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // So many were sent without the log.
+  StopSource log_ended_ GUARDED_BY(mutex_);   // Stops the task of `write_behind_`.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
   bool is_stopping_ GUARDED_BY(mutex_) = false;

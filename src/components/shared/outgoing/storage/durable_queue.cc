@@ -246,8 +246,10 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
     RefusedRequest request = refused_request_of(record, answer, transport);
     request.queue = inner;
     request.reader_key = reader;
-    if (const auto kept = context.stored->refused().add(context.component_id, request); !kept)
-      context.logger.warn("can't keep a refused request", {{"err", kept.error()}});
+    RefusedRequests& refused = context.stored->refused();
+    Result<> kept = refused.add(context.component_id, request);
+    if (kept && context.stored->is_synced()) kept = refused.sync(context.component_id);
+    if (!kept) context.logger.warn("can't keep a refused request", {{"err", kept.error()}});
   };
   return std::make_shared<Sender>(std::move(options), key);
 }

@@ -13,7 +13,7 @@ constexpr const char* refused_reader = "refused";
 // Refused requests leave nearly all of a small disk to the queues.
 constexpr uint64_t free_bytes_per_refused_byte = 16;
 
-// A record is a protobuf message with these texts, numbered from 1, and then the status.
+// A record is a protobuf message with these texts, numbered from 1, and the status.
 constexpr std::array refused_texts = {&RefusedRequest::queue,   &RefusedRequest::reader_key,
                                       &RefusedRequest::url,     &RefusedRequest::tenant,
                                       &RefusedRequest::answer,  &RefusedRequest::items_name,
@@ -24,10 +24,11 @@ constexpr uint32_t refused_status_field = refused_texts.size() + 1;
 
 std::string encode_refused(const RefusedRequest& request) {
   std::string payload;
-  for (uint32_t i = 0; i < refused_texts.size(); ++i)
-    protobuf::append_bytes_field(payload, i + 1, request.*refused_texts[i]);
   if (request.status > 0)
     protobuf::append_varint_field(payload, refused_status_field, request.status);
+  // The large text comes last, or the string would grow to twice its size.
+  for (uint32_t i = 0; i < refused_texts.size(); ++i)
+    protobuf::append_bytes_field(payload, i + 1, request.*refused_texts[i]);
   return payload;
 }
 
@@ -66,6 +67,12 @@ Result<> RefusedRequests::add(const std::string& component_id, const RefusedRequ
   if (log->has(log->append(request.info, payload))) return {};
   logs_.erase(component_id);
   return fail("the disk doesn't take it");
+}
+
+Result<> RefusedRequests::sync(const std::string& component_id) {
+  const MutexLock lock(mutex_);
+  TRY(queue::Log* const log, log_of(component_id));
+  return log->sync();
 }
 
 void RefusedRequests::expire(const std::string& component_id) {

@@ -42,6 +42,8 @@ class RefusedRequests {
       : folder_(std::move(storage_path) + "/" + std::string(refused_folder)), clock_(clock) {}
 
   Result<> add(const std::string& component_id, const RefusedRequest& request);
+  // Returns when the requests of a component survive a loss of power.
+  Result<> sync(const std::string& component_id);
   // Deletes the requests of a component that are too old, and the folder if none is left.
   void expire(const std::string& component_id);
   // Reads the requests in the folder of a component, the oldest first. Another process may be
