@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "app/build_details.h"
+#include "app/bundle_parts.h"
 #include "app/cluster_options.h"
 #include "app/collector/unchosen_storage.h"
 #include "app/config_watcher.h"
@@ -458,25 +459,7 @@ Task<Result<>> Program::reload(Program* self) {
 
 std::optional<SupportBundleParts> Program::support_bundle() {
   if (options_.disable_support_bundle) return std::nullopt;
-  return SupportBundleParts{
-      .version = std::string(version().version),
-      .components = [this] { return masked(references_, components_json(controller_.get())); },
-      .peers = [this] { return peers_json(describe_peers(cluster_)); },
-      .metrics = [this] { return write_exposition(metrics_.collect()); },
-      .runtime_flags = [this] { return describe_flags(options_); },
-      .sources =
-          [this] {
-            // The text that `alloy otel` has made has the values of variables in it.
-            if (options_.source.read) return NamedTexts();
-            return masked_sources(controller_->sources(), remote_controller_->sources(),
-                                  schema_of_block);
-          },
-      .follow_log = [this](std::function<void(std::string_view)> follow) -> std::shared_ptr<void> {
-        return log_sink_->add_listener(
-            [this, follow = std::move(follow)](LogLevel, WallTime, std::string_view line) {
-              follow(references_ ? references_->apply_within(std::string(line)) : line);
-            });
-      }};
+  return bundle_parts({options_, controller_, remote_controller_, cluster_, metrics_, *log_sink_});
 }
 
 }  // namespace
