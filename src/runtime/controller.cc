@@ -82,6 +82,7 @@ struct Controller::State {
   Task<LoadResult> apply_or_keep(LoadOrKeep::Next next);
   Task<> follow_modules();
   Task<bool> load_offered_modules();
+  Task<LoadResult> decide_offers(ConfigSource in_force);
 
   Environment environment;
   std::shared_ptr<Module> root;
@@ -176,7 +177,16 @@ Task<> Controller::State::follow_modules() {
   }
 }
 
-// Loads the texts in force once more. Returns whether a content that is refused may pass later.
+// Loads the texts in force once more, and refuses the new contents that this doesn't take.
+Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force) {
+  const ModuleOffers offers(root);
+  LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
+  LoadResult loaded = co_await apply_or_keep(std::move(next));
+  offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
+  co_return loaded;
+}
+
+// Returns whether a content that is refused may pass later.
 Task<bool> Controller::State::load_offered_modules() {
   const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   ConfigSource in_force{.module_path = module_path};
@@ -186,10 +196,13 @@ Task<bool> Controller::State::load_offered_modules() {
     in_force.files = sources;
   }
   LoadResult loaded;
-  if (const ModuleOffers offers(root); offers.has_new() || offers.has_refused()) {
-    LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
-    loaded = co_await apply_or_keep(std::move(next));
-    if (!loaded) offers.refuse_new(loaded.error().message);
+  const ModuleOffers offers(root);
+  if (offers.has_new() || offers.has_refused()) loaded = co_await decide_offers(in_force);
+  // If modules have changed together, the good ones mustn't stay refused for the others.
+  const size_t tried_alone = !loaded && offers.count_new() > 1 ? offers.count_new() : 0;
+  for (size_t i = 0; i < tried_alone && !following_stop.stop_requested(); ++i) {
+    offers.renew(i);
+    (void)co_await decide_offers(in_force);
   }
   const bool has_refused = ModuleOffers(root).has_refused();
   metrics.set_successful(is_last_text_accepted && !has_refused);

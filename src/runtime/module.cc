@@ -273,6 +273,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
     self->is_evaluation_of_all_due_ = false;
     if (self->is_stopping_) co_return;
   }
+  const ObservedLoad observed(self->environment_.options.services);
   const StructurePointer present = self->structure();
   bool may_pass = false;
   co_await self->evaluate_all(present, Occasion::change, &may_pass);

@@ -87,6 +87,36 @@ class Changes(Story):
         self.assertTrue(self.runs_with("lib.m.a/discovery.relabel.r", "second"))
         self.await_success(1)
 
+    def test_of_two_modules_that_change_together_the_good_one_is_taken(self):
+        self.write(json.dumps([module("first"), module("first")]))
+        imports = "".join(f'import.string "{label}" {{\ncontent = encoding.from_json(local.file.text.content)[{i}]\n}}\n'
+                          for i, label in enumerate(("bad", "lib")))
+        self.alloy = self.enter(Alloy(self.folder, self.local_file() + imports + USER + 'bad.m "b" { }', KEEP))
+        self.write(json.dumps(["declare {", module("second")]))
+        eventually(lambda: self.runs_with("lib.m.a/discovery.relabel.r", "second"), what="the good module")
+        self.await_success(0)
+        self.assertTrue(self.runs_with("bad.m.b/discovery.relabel.r", "first"))
+
+    def test_an_old_failure_before_a_module_or_a_switch_refuses_no_reload(self):
+        self.write("[]")
+        config = self.local_file() + """
+            locals { list = encoding.from_json(local.file.text.content) }
+            declare "pass" {
+              argument "in" { }
+              export "out" { value = argument.in.value }
+            }
+            pass "p" { in = locals.list }
+            discovery.relabel "r" { targets = pass.p.out }
+            loki.echo "off" {
+              lifecycle { enabled = length(locals.list) > 0 }
+            }
+            """
+        self.alloy = self.enter(Alloy(self.folder, config, KEEP))
+        self.write("[")
+        for name in ("pass.p", "loki.echo.off"):
+            eventually(lambda: f"node={name} err=" in self.alloy.log(), what=name)
+        self.assertEqual(self.alloy.reload(config + UNRELATED), (200, "config reloaded\n"))
+
     def test_a_local_value_that_fails_makes_its_users_unhealthy(self):
         self.write('[{"a": "first"}]')
         user = 'discovery.relabel "r" {\ntargets = locals.same\n}\n'

@@ -142,7 +142,8 @@ class Owner(WithProgram):
         def link():
             proof.rename(self.folder / "elsewhere")
             proof.symlink_to(self.folder / "elsewhere")
-        forgeries = [proof.unlink, lambda: proof.write_text("another file"), lambda: proof.chmod(0o666), link]
+        forgeries = [proof.unlink, lambda: proof.write_text("another file"), lambda: proof.chmod(0o666), link,
+                     lambda: os.utime(proof, (1, 1))]
         if os.geteuid() == 0:
             forgeries.append(lambda: os.chown(proof, 65534, 65534))
         for forge in forgeries:

@@ -27,7 +27,11 @@ void add_proof_route(HttpRouter& router, const std::string& storage_path) {
 }
 
 bool is_from_owner(const std::string& storage_path, std::string_view body) {
-  return is_self_named_file_of_owner(proof_file_of(storage_path, body));
+  const std::string path = proof_file_of(storage_path, body);
+  // A command that is killed leaves its proof behind.
+  std::error_code ignored;
+  return is_self_named_file_of_owner(path) &&
+         std::filesystem::last_write_time(path, ignored) > std::chrono::file_clock::now() - 10min;
 }
 
 OwnerProof::OwnerProof(std::string_view folder, std::string_view body)

@@ -46,6 +46,7 @@ class ImportNode final : public Node {
   std::optional<Offer> open_offer() const;
   // Does nothing if another content has been offered since.
   void refuse_offer(const ConfigSource& content, std::string_view reason);
+  void renew_offer();
 
   // The reason why a content isn't used, in the words of the log and of the health.
   struct Rejection {

@@ -92,6 +92,11 @@ std::optional<ImportNode::Offer> ImportNode::open_offer() const {
   return offer_;
 }
 
+void ImportNode::renew_offer() {
+  std::lock_guard lock(mutex_);
+  if (offer_) offer_->refusal.clear();
+}
+
 void ImportNode::refuse_offer(const ConfigSource& content, std::string_view reason) {
   {
     std::lock_guard lock(mutex_);

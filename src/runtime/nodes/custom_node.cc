@@ -4,6 +4,7 @@
 #include "runtime/graph/argument_type.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/nodes/value_nodes.h"
+#include "runtime/reload/preparation.h"
 #include "schema/guards.h"
 #include "schema/json.h"
 
@@ -38,6 +39,11 @@ CustomNode::CustomNode(Environment& environment, std::string_view name, std::str
       exports_(Object::sorted({})) {}
 
 Task<Outcome> CustomNode::evaluate(BlockContext context) {
+  // A running component keeps its exports when its block fails, so its copy does too.
+  if (environment_.preparation != nullptr && module() == nullptr) {
+    if (const auto* running = environment_.preparation->find_running<CustomNode>(module_id_))
+      set_exports(running->value()->as_object());
+  }
   const Template source = context.declares->find(name(), context.occasion);
   auto arguments = evaluate_attributes(context);
   if (arguments && source.block != nullptr)
@@ -108,9 +114,9 @@ std::optional<Value> CustomNode::value() const {
 bool CustomNode::lacks_export(std::string_view name) const {
   const auto inner = module();
   const StructurePointer structure = inner != nullptr ? inner->structure() : nullptr;
-  if (structure == nullptr) return true;
   std::lock_guard lock(mutex_);
   if (exports_->find(name) != nullptr) return false;
+  if (structure == nullptr) return true;
   return std::ranges::any_of(structure->members, [&](const Member& member) {
     const std::string_view label = member.node->label();
     return dynamic_cast<const ExportNode*>(member.node.get()) != nullptr &&

@@ -1,6 +1,7 @@
 #include "runtime/nodes/foreach_node.h"
 
 #include "base/text.h"
+#include "component/load_observer.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/nodes/custom_node.h"
 #include "schema/decode.h"
@@ -74,6 +75,7 @@ Task<Outcome> ForeachNode::evaluate(BlockContext context) {
 
 Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::BlockStatement* block,
                                          std::shared_ptr<const ForeachArguments> arguments) {
+  const ObservedLoad observed(environment_.options.services);
   Modules next;
   Modules previous;
   {

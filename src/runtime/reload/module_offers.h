@@ -16,7 +16,10 @@ class ModuleOffers {
 
   bool has_new() const { return !new_.empty(); }
   bool has_refused() const { return has_refused_; }
+  // Does nothing to those that a load has taken since.
   void refuse_new(std::string_view reason) const;
+  size_t count_new() const { return new_.size(); }
+  void renew(size_t index) const { new_[index].first->renew_offer(); }
 
  private:
   std::vector<std::pair<std::shared_ptr<ImportNode>, ConfigSource>> new_;

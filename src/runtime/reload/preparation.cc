@@ -28,6 +28,14 @@ bool is_in_waiting_module(const std::string& id, const RunningNodes& copies) {
   return false;
 }
 
+bool has_failure_inside(const std::string& id, const RunningNodes& nodes) {
+  const std::string prefix = id + "/";
+  for (auto at = nodes.lower_bound(prefix); at != nodes.end() && at->first.starts_with(prefix);
+       ++at)
+    if (at->second.member.node->failure.get() != nullptr) return true;
+  return false;
+}
+
 }  // namespace
 
 RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
@@ -35,7 +43,7 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   const StructurePointer structure = root != nullptr ? root->structure() : nullptr;
   if (structure == nullptr) return nodes;
   for (const Member& member : structure->members) {
-    if (member.node->is_switched_off()) continue;
+    if (member.node->is_switched_off() && member.node->failure.get() == nullptr) continue;
     nodes.emplace(join_path(root->id(), member.node->id()), RunningNode{root, member});
     for (const auto& inner : member.node->modules()) nodes.merge(nodes_of(inner));
     if (const auto* import = dynamic_cast<const ImportNode*>(member.node.get()))
@@ -50,6 +58,7 @@ bool Preparation::excuse(const std::string& global_id, const Member& copy) {
   if (found == running.end() || !excuses_old_failures) return false;
   const Member& member = found->second.member;
   if (member.node->failure.get() == nullptr || !copy.node->modules().empty() ||
+      has_failure_inside(global_id, running) ||
       member.binding->text.text() != copy.binding->text.text())
     return false;
   std::erase_if(port_wishes, [&](const PortWish& wish) { return wish.component == global_id; });

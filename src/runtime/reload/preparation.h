@@ -23,7 +23,8 @@ struct RunningNode {
 };
 using RunningNodes = std::map<std::string, RunningNode>;  // The key is the global id.
 
-// Returns the nodes of a module and of all modules in it, except those that are switched off.
+// Returns the nodes of a module and of all modules in it, except those that are switched off
+// and haven't failed.
 RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 
 // Says what becomes of a module's content that has been refused before.
