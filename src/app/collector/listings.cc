@@ -32,7 +32,8 @@ struct Redaction {
   void apply(YamlNode& node, bool is_secret = false) const {
     for (YamlNode& item : node.items) apply(item, is_secret);
     for (YamlMember& member : node.members)
-      apply(member.value, is_secret || names_secret(member.key));
+      apply(member.value, is_secret || names_secret(member.key) ||
+                              (member.key == "auth" && member.value.is_scalar()));
     const std::string& text = node.text;
     const bool is_reference =
         text.starts_with("${") && text.find('}') == text.size() - 1 && !text.contains(":-");
@@ -44,9 +45,11 @@ struct Redaction {
   }
 
   static bool names_secret(std::string_view key) {
-    constexpr std::string_view ends[] = {"password",    "secret", "token",     "tokens",
-                                         "credentials", "_key",   "key_pem",   "headers",
-                                         "inline",      "api",    "passphrase"};
+    constexpr std::string_view ends[] = {
+        "password",   "secret",  "token",      "tokens", "credentials",
+        "_key",       "key_pem", "headers",    "inline", "api",
+        "passphrase", "_params", "owner_auth", "body",   "connection_string",
+        "datasource", "dsn",     "apikey"};
     const std::string name = ascii::lower(key);
     return !name.contains('/') &&
            std::ranges::any_of(ends, [&](std::string_view end) { return name.ends_with(end); });

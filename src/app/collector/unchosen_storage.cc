@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "app/storage/component_folders.h"
 #include "app/storage_lock.h"
 #include "base/file.h"
 #include "base/text.h"
@@ -63,7 +64,14 @@ UnchosenStorage::UnchosenStorage(const std::string& usual) : path_(usual) {
 UnchosenStorage::~UnchosenStorage() {
   if (claim_ >= 0) ::close(claim_);
   std::error_code ignored;
-  if (is_temporary_) std::filesystem::remove_all(path_, ignored);
+  if (is_temporary_ && !has_unsent_data()) std::filesystem::remove_all(path_, ignored);
+}
+
+bool UnchosenStorage::has_unsent_data() const {
+  return std::ranges::any_of(find_component_folders(path_), [&](const std::string& folder) {
+    const Result<FolderContents> contents = inspect_folder(path_ + "/" + folder);
+    return !contents || contents->waiting_items > 0;
+  });
 }
 
 bool UnchosenStorage::claim() {
@@ -78,7 +86,9 @@ bool UnchosenStorage::claim() {
       const auto lock = StorageLock::take(path_);
       if (!lock || lock->is_held()) return true;
     }
-    if (real_clock().steady() >= end || !may_be_predecessor(path_)) return false;
+    if (!may_be_predecessor(path_)) return false;
+    // The start then waits for the lock or fails, since another folder would strand the backlog.
+    if (real_clock().steady() >= end) return true;
     std::this_thread::sleep_for(100ms);
   }
 }

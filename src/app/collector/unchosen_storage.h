@@ -15,13 +15,14 @@ class UnchosenStorage {
  public:
   // Blocks. It takes the usual folder if that is writable and free, and otherwise a temporary one.
   explicit UnchosenStorage(const std::string& usual);
-  // Removes a temporary folder.
+  // Removes a temporary folder, unless it has unsent data.
   ~UnchosenStorage();
   UnchosenStorage(const UnchosenStorage&) = delete;
   UnchosenStorage& operator=(const UnchosenStorage&) = delete;
 
   const std::string& path() const { return path_; }
   bool is_temporary() const { return is_temporary_; }
+  bool has_unsent_data() const;
 
  private:
   bool claim();

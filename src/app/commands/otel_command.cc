@@ -67,9 +67,11 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   run.add_services = [&](Services& services) { services.add<otelcol::PortRetries>(retries); };
   run.empties_queues = options.storage_path.empty();
   if (!first->wal_directory.empty()) {
-    // An earlier run may have left data in the usual folder.
-    if (options.storage_path.empty() && ::access(run.storage_path.c_str(), F_OK) != 0) {
-      run.storage_path = first->wal_directory + "/" + run.storage_path;
+    // An earlier run may have left data in either folder.
+    const std::string in_wal = first->wal_directory + "/" + run.storage_path;
+    if (options.storage_path.empty() &&
+        (::access(in_wal.c_str(), F_OK) == 0 || ::access(run.storage_path.c_str(), F_OK) != 0)) {
+      run.storage_path = in_wal;
     } else {
       first->warnings.emplace_back(
           "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
@@ -105,7 +107,11 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     for (const syntax::Diagnostic& error : std::exchange(failure.diagnostics, {}))
       failure.message += (failure.message.empty() ? "" : "\n") + describe(error);
   };
-  return run_program(run, "--config", call.console);
+  Result<int> status = run_program(run, "--config", call.console);
+  if (storage && storage->is_temporary() && storage->has_unsent_data())
+    call.console.err(
+        fmt::format("Unsent data is left; --storage.path={} sends it\n", storage->path()));
+  return status;
 }
 
 Command otel_validate_command() {

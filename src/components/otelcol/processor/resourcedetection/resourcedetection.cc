@@ -59,8 +59,13 @@ class ResourceDetection final : public Processor<Arguments> {
               std::shared_ptr<const Detected> detected) {
     std::unique_lock lock(mutex_);
     if (arguments != arguments_) return;  // The arguments have changed, so detection starts again.
-    // A refresh that fails keeps what was known.
-    if (detected_ != nullptr && (!detected->problem.empty() || detected->facts.empty())) return;
+    if (detected_ != nullptr) {
+      if (!detected->problem.empty() || detected->facts.empty()) return;
+      // A detector that misses one refresh mustn't change the identity of every series.
+      auto merged = std::make_shared<Detected>(*detected);
+      merged->facts.insert(detected_->facts.begin(), detected_->facts.end());
+      detected = std::move(merged);
+    }
     detected_ = std::move(detected);
     HeldBatches held = held_.take();
     lock.unlock();

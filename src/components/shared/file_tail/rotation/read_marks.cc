@@ -163,16 +163,20 @@ Result<ReadMark> ReadMarks::add(const PositionKey& key, Inode inode, Head head, 
   if (free_.empty()) TRY(add_free_block());
   ReadMark::Record* record = free_.back();
   free_.pop_back();
-  *record = {.path = hash(key.path),
-             .labels = hash(key.labels),
-             .device = inode.device,
-             .inode = inode.number,
-             .head = head.bits(),
-             .offset = static_cast<uint64_t>(offset),
-             .publishing = ReadMark::as_bits(beginning.publishing),
-             .published = ReadMark::as_bits(beginning.published),
-             .begun_ns = ReadMark::as_bits(beginning.begun_ns),
-             .born_ns = ReadMark::as_bits(beginning.born_ns)};
+  const ReadMark::Record fresh = {.path = hash(key.path),
+                                  .labels = hash(key.labels),
+                                  .device = inode.device,
+                                  .inode = inode.number,
+                                  .head = head.bits(),
+                                  .offset = static_cast<uint64_t>(offset),
+                                  .publishing = ReadMark::as_bits(beginning.publishing),
+                                  .published = ReadMark::as_bits(beginning.published),
+                                  .begun_ns = ReadMark::as_bits(beginning.begun_ns),
+                                  .born_ns = ReadMark::as_bits(beginning.born_ns)};
+  // Another target may still be looking at the mark that had this record.
+  const auto words = std::bit_cast<std::array<uint64_t, sizeof fresh / sizeof(uint64_t)>>(fresh);
+  for (size_t i = 0; i < words.size(); ++i)
+    ReadMark::store(reinterpret_cast<uint64_t*>(record)[i], words[i]);
   // Last: until now a crash would have left the record free.
   std::atomic_ref(record->sequence).store(next_sequence_++, std::memory_order_release);
   enter(record);
