@@ -94,8 +94,6 @@ struct WatchingExecutor {
 class CrashNote::Step {
  public:
   explicit Step(const CrashNote& note) : note_(note) {
-    static std::once_flag once;
-    std::call_once(once, install_handlers);
     current = this;
     WatchedThread::tick_every(tick_interval);
   }
@@ -109,16 +107,23 @@ class CrashNote::Step {
 
   static inline thread_local std::atomic<Step*> current = nullptr;
 
- private:
+  // A library may have replaced the handlers since the last call.
   static void install_handlers() {
+    static std::mutex installing;
+    const std::lock_guard lock(installing);
     struct sigaction action = {};
+    if (::sigaction(SIGABRT, nullptr, &action) == 0 && action.sa_sigaction == on_crash) return;
     action.sa_flags = SA_SIGINFO | SA_RESTART | SA_ONSTACK;
     sigfillset(&action.sa_mask);
     for (const int number : {tick_signal, SIGSEGV, SIGBUS, SIGABRT, SIGILL, SIGFPE, SIGTRAP}) {
       action.sa_sigaction = number == tick_signal ? on_tick : on_crash;
-      ::sigaction(number, &action, &former_actions[number]);
+      struct sigaction former = {};
+      ::sigaction(number, &action, &former);
+      if (former.sa_sigaction != on_crash) former_actions[number] = former;
     }
   }
+
+ private:
   static void on_crash(int number, siginfo_t* info, void*) {
     const bool is_sent = info->si_code <= 0;
     if (Step* const step = current; step != nullptr && (!is_sent || info->si_pid == ::getpid()))
@@ -154,6 +159,7 @@ CrashNote::CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max)
     : folder_(std::move(folder)),
       path_(fmt::format("{}/{:016x}", folder_, id)),
       growth_bytes_max_(growth_bytes_max) {
+  Step::install_handlers();
   if (struct stat file = {}; ::stat(path_.c_str(), &file) == 0) crashes_ = file.st_size;
 }
 

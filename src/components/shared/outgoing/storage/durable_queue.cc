@@ -135,7 +135,12 @@ void DurableQueue::take_over_from_relatives() {
   std::vector<NextOutput> next;
   for (const Outlet& outlet : outlets()) next.push_back({outlet.key, {}});
   if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
-  for (std::string& relative : context_.stored->relatives_of(place_.component)) {
+  std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
+  // What this queue has set aside itself is found even if the storage folder can't be listed.
+  for (const NextOutput& output : next)
+    if (std::string own = place_.for_removed(output.key).component; !contains(relatives, own))
+      relatives.push_back(std::move(own));
+  for (std::string& relative : relatives) {
     const QueuePlace sibling{std::move(relative), place_.inner};
     context_.stored->if_unclaimed(sibling.own(), [&] {
       take_over(sibling.own(), next);
