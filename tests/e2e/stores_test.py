@@ -88,7 +88,7 @@ class Stores(StoreStory):
         self.offer_newer_items()
         self.assertEqual(self.check_delivery(), 0)
 
-    def check_labels_going_to_others(self, change):
+    def test_a_backlog_stays_with_its_destination_when_labels_are_swapped(self):
         """Other pipelines with other backends get the labels, and the stores get theirs."""
         others = all_stores()
 
@@ -96,35 +96,25 @@ class Stores(StoreStory):
             return "".join(one.text(version, self.backend.url("other")) for one in others)
         self.start()
         self.store_backlogs()
-        change(beside("old") + self.config("new"))
-        change(beside("new") + self.config("old"))
+        for change in (self.reload, self.restart):
+            change(beside("old") + self.config("new"))
+            change(beside("new") + self.config("old"))
         self.offer_newer_items()
         self.assertEqual(self.check_delivery(), 0)
         self.assertNotIn(("other", 503), self.backend.failures)
 
-    def test_a_backlog_stays_with_its_destination_when_a_reload_swaps_labels(self):
-        self.check_labels_going_to_others(self.reload)
-
-    def test_a_backlog_stays_with_its_destination_when_a_restart_swaps_labels(self):
-        self.check_labels_going_to_others(self.restart)
-
-    def test_a_backlog_follows_a_corrected_address(self):
+    def test_a_backlog_follows_corrected_addresses_and_then_a_renamed_module(self):
+        def in_module(label):
+            return f'declare "stores" {{\n{self.config(site="right_")}\n}}\nstores "{label}" {{ }}\n'
         self.start()
         self.store_backlogs()
         self.reload(self.config(site="wrong_"))
         self.restart(self.config(site="right_"))
-        self.assertEqual(self.check_delivery("right_"), 0)
-
-    def test_a_backlog_follows_its_component_into_a_module_that_is_then_renamed(self):
-        def in_module(label):
-            return f'declare "stores" {{\n{self.config()}\n}}\nstores "{label}" {{ }}\n'
-        self.start()
-        self.store_backlogs()
         self.restart(in_module("first"))
         for one in self.stores:
             one.client.port = free_port()  # Both modules listen for a moment.
         self.reload(in_module("second"))
-        self.assertEqual(self.check_delivery(), 0)
+        self.assertEqual(self.check_delivery("right_"), 0)
 
     def test_a_backlog_survives_kills(self):
         self.start()
