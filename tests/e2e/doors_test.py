@@ -19,6 +19,7 @@ SERVERS = {
     "loki.source.awsfirehose/http": (FORWARD, "POST /awsfirehose/api/v1/push", None),
     "loki.source.gcplog/push/http": (FORWARD, None, None),
     "loki.source.heroku/http": (FORWARD, None, None),
+    "loki.source.syslog/listener": (FORWARD, None, None),
     "prometheus.receive_http/http": (FORWARD, None, None),
     "pyroscope.receive_http/http": (FORWARD, None, None),
     "otelcol.exporter.prometheus_endpoint": ("", "GET /metrics", "prometheus"),
@@ -80,7 +81,7 @@ class Door:
         self.path, self.certificate, self.port = path, certificate, free_port()
         self.label = f"door{self.port}"
         self.component, *self.blocks, self.guard = path.split("/")
-        self.is_tls = self.blocks[-1:] == ["tls"]
+        self.is_tls = self.blocks[-1:] in (["tls"], ["tls_config"])
         server = "/".join([self.component, *self.blocks[:len(self.blocks) - self.is_tls]])
         server = server if server in SERVERS else server + "/http"
         self.needs, self.request, self.yaml_path = SERVERS[server]
@@ -90,12 +91,14 @@ class Door:
 
     def settings(self, port):
         """Returns those of the server's block."""
-        if not self.component.startswith("otelcol."):
+        if self.component == "loki.source.syslog":
+            found = {"address": f"127.0.0.1:{port}"}
+        elif not self.component.startswith("otelcol."):
             found = {"listen_address": "127.0.0.1", "listen_port": port}
         else:
             found = {"listen_address" if self.request is None else "endpoint": f"127.0.0.1:{port}"}
         if self.is_tls:
-            found["tls"] = {"cert_file": str(self.certificate.cert), "key_file": str(self.certificate.key)}
+            found[self.blocks[-1]] = {"cert_file": str(self.certificate.cert), "key_file": str(self.certificate.key)}
         return found
 
     def text(self, value, is_dynamic=False):

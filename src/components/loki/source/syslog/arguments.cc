@@ -69,13 +69,13 @@ ListenerArguments ListenerArguments::with_defaults() const {
 
 Result<std::optional<net::TlsServerOptions>> ListenerArguments::tls_options() const {
   if (!tls) return std::nullopt;
-  const bool has_ca = !tls->ca_pem.empty() || !tls->ca_file.empty();
+  const bool has_ca = tls->ca_pem || tls->ca_file;
   const bool has_cert = !tls->cert_pem.empty() || !tls->cert_file.empty();
   const bool has_key = !tls->key_pem.empty() || !tls->key_file.empty();
   if (!has_ca && !has_cert && !has_key) return std::nullopt;
   if (!has_cert || !has_key)
     return fail("error setting up syslog target: certificate and key must be configured");
-  const net::TlsClientOptions given = tls->options();
+  const net::TlsClientOptions given = tls->as_client().options();
   net::TlsServerOptions options{.cert_pem = given.cert_pem,
                                 .cert_file = given.cert_file,
                                 .key_pem = given.key_pem,
@@ -83,6 +83,8 @@ Result<std::optional<net::TlsServerOptions>> ListenerArguments::tls_options() co
                                 .client_ca_pem = given.ca_pem,
                                 .client_ca_file = given.ca_file};
   if (has_ca) options.client_auth = net::ClientAuth::require_and_verify_client_cert;
+  if (has_ca && given.ca_pem.empty() && given.ca_file.empty())
+    options.client_auth = net::ClientAuth::refuse_all;
   options.min_version = given.min_version;
   return options;
 }

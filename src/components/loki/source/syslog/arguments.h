@@ -58,6 +58,50 @@ struct CiscoArguments {
   bool operator==(const CiscoArguments&) const = default;
 };
 
+// Grafana Alloy uses the block of its clients here, in which the authorities are no guards.
+struct ListenerTlsArguments {
+  std::optional<std::string> ca_pem;
+  std::optional<std::string> ca_file;
+  std::string cert_pem;
+  std::string cert_file;
+  Secret key_pem;
+  std::string key_file;
+  std::string server_name;
+  bool insecure_skip_verify = false;
+  TlsClientVersion min_version = TlsClientVersion::unspecified;
+
+  static constexpr auto schema() {
+    using T = ListenerTlsArguments;
+    constexpr std::string_view for_clients = "Only clients use it.";
+    return fields(
+        optional<&T::ca_pem>("ca_pem", "Certificate authorities (PEM) for client certificates.")
+            .guard(),
+        optional<&T::ca_file>("ca_file", "Path of a file with these authorities.").guard(),
+        optional<&T::cert_pem>("cert_pem", "Certificate of the server (PEM)."),
+        optional<&T::cert_file>("cert_file", "Path of the certificate."),
+        optional<&T::key_pem>("key_pem", "Private key (PEM) of the certificate."),
+        optional<&T::key_file>("key_file", "Path of the private key."),
+        optional<&T::server_name>("server_name", "Name in the server's certificate.")
+            .ignored(for_clients),
+        optional<&T::insecure_skip_verify>("insecure_skip_verify",
+                                           "Whether to accept any certificate of the server.")
+            .ignored(for_clients),
+        optional<&T::min_version>("min_version", "Minimum TLS version."));
+  }
+  Result<> validate() const { return as_client().validate(); }
+  bool operator==(const ListenerTlsArguments&) const = default;
+
+  TlsClientArguments as_client() const {
+    return {.ca_pem = ca_pem.value_or(""),
+            .ca_file = ca_file.value_or(""),
+            .cert_pem = cert_pem,
+            .cert_file = cert_file,
+            .key_pem = key_pem,
+            .key_file = key_file,
+            .min_version = min_version};
+  }
+};
+
 struct ListenerArguments {
   std::string address;
   std::string protocol = "tcp";
@@ -69,7 +113,7 @@ struct ListenerArguments {
   bool rfc3164_default_to_current_year = false;
   bool rfc5424_allow_empty_msg = false;
   int64_t max_message_length = 8192;
-  std::optional<TlsClientArguments> tls;
+  std::optional<ListenerTlsArguments> tls;
   Format format = Format::rfc5424;
   std::optional<RawArguments> raw;
   std::optional<CiscoArguments> cisco;
