@@ -27,6 +27,7 @@ struct RequestShape {
 struct ShapeSize {
   size_t text_bytes = 0;
   size_t parts = 0;
+  bool has_shared_key = false;  // All attributes include "k", which arguments can name.
 };
 
 class RequestShapes {
@@ -103,8 +104,8 @@ class RequestShapes {
     for (uint32_t number = 1; number < fields.size(); ++number) {
       const Shape field = fields[number];
       if (number != next && is_left_out(message, number, next)) continue;
-      // The components' arguments need a key that all parts have.
-      if (field == key_value) out.text(number, attribute("k", text_of(index, is_long)));
+      if (field == key_value && size_.has_shared_key)
+        out.text(number, attribute("k", text_of(index, is_long)));
       if (field < any_value) {
         write_plain({message, number, index, is_long, has_many_buckets ? size_.parts : 1}, out);
       } else if (number != next) {

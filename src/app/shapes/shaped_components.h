@@ -76,10 +76,11 @@ inline ShapedArguments processor_arguments() {
     return fmt::format("spans {{\n{0}}}\ndatapoints {{\n{0}}}\nlogs {{\n{0}}}\n", body);
   };
   const std::string counted = "name = \"m\"\n" + per_key("attributes", "key");
-  const auto route = [&](std::string_view context) {
+  const auto route = [](std::string_view context, std::string_view signal) {
     return fmt::format(
-        "route {{\n context = \"{}\"\n condition = `IsMatch(attributes[\"k\"], \"1$\")`{}}}\n",
-        context, all);
+        "route {{\n context = \"{0}\"\n condition = `IsMatch(attributes[\"k\"], \"1$\")`\n output "
+        "{{\n {1} = [next]\n}}\n}}\n output {{\n {1} = [next]\n}}",
+        context, signal);
   };
   return {
       {"attributes",
@@ -104,7 +105,9 @@ inline ShapedArguments processor_arguments() {
       {"redaction",
        "allowed_keys = [\"k\"]\n blocked_values = [\"t\"]\n summary = \"debug\"" + all},
       {"resourcedetection", "detectors = [\"env\"]" + all},
-      {"routing", route("span") + route("datapoint") + route("log") + all},
+      {"routing", route("span", "traces")},
+      {"routing", route("datapoint", "metrics")},
+      {"routing", route("log", "logs")},
       {"servicegraph", "dimensions = " + keys + metrics},
       {"signaltometrics", per_signal(counted + "sum {\n value = \"1\"\n}\n") + metrics},
       {"span", "name {\n from_attributes = [\"k\", \"k\"]\n}" + all},

@@ -236,8 +236,8 @@ size_t count(Shape shape, std::string_view message) {
 // the items that fit.
 class Splitter {
  public:
-  Splitter(size_t first_items_max, size_t items_max)
-      : first_items_max_(first_items_max), items_max_(items_max) {}
+  Splitter(size_t first_items_max, size_t items_max, const RequestBudget& budget)
+      : first_items_max_(first_items_max), items_max_(items_max), budget_(budget) {}
 
   // `number` is the field's in the message around it; the outermost has none.
   void add(Shape shape, std::string_view message, uint32_t number = 0) {
@@ -252,7 +252,9 @@ class Splitter {
       const Shape field = field_shape(fields, reader);
       if (!is_part(field)) continue;
       if (is_item(field)) {
-        if (items_ == (parts_.empty() ? first_items_max_ : items_max_)) finish();
+        // Each part repeats its resource. Beyond the budget, the rest stays together.
+        if (items_ == (parts_.empty() ? first_items_max_ : items_max_) && !budget_.is_exceeded())
+          finish();
         open_[level].parts += reader.whole_field();
         ++items_;
       } else {
@@ -301,12 +303,14 @@ class Splitter {
   void finish() {
     for (size_t level = open_.size() - 1; level > 0; --level) fold(level);
     parts_.push_back({open_[0].around + open_[0].parts, items_});
+    budget_.add_repeated(parts_.back().encoded.size());
     open_[0].parts.clear();
     items_ = 0;
   }
 
   const size_t first_items_max_;
   const size_t items_max_;
+  RequestBudget budget_;
   size_t items_ = 0;
   std::vector<Level> open_;
   std::vector<Part> parts_;
@@ -352,7 +356,7 @@ std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_ma
 
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
                         size_t items_max) {
-  Splitter splitter(first_items_max, items_max);
+  Splitter splitter(first_items_max, items_max, RequestBudget(encoded.size()));
   splitter.add(shape_of(signal), encoded);
   return splitter.take();
 }

@@ -13,7 +13,7 @@ using otlp::Metric;
 
 size_t Report::make_batch(Resources& resources) {
   scratch_.reset();
-  points_ = 0;
+  points_ = bytes_ = 0;
   const auto root = Lazy<otlp::Telemetry<Metric>>::create(scratch_);
   for (auto each = resources.lower_bound(resource_); each != resources.end(); ++each) {
     if (each->first != resource_) {
@@ -38,6 +38,12 @@ size_t Report::make_batch(Resources& resources) {
   return points_;
 }
 
+// A batch is copied several times on its way, so long attributes end it early.
+bool Report::is_full() const {
+  constexpr size_t batch_bytes_max = 16 << 20;
+  return points_ >= options_.points_max || bytes_ >= batch_bytes_max;
+}
+
 // Goes on through the stages until the batch is full.
 void Report::add_metrics(ResourceMetrics& metrics, const Scope& scope) {
   if (stage_ == Stage::calls) add_metric("calls", metrics.calls, scope);
@@ -51,7 +57,7 @@ void Report::add_metrics(ResourceMetrics& metrics, const Scope& scope) {
 template <class Kind>
 void Report::add_metric(std::string_view name, SeriesMap<Kind>& series, const Scope& scope) {
   auto each = series.lower_bound(series_);
-  if (each != series.end() && points_ >= options_.points_max) return;
+  if (each != series.end() && is_full()) return;
   const auto metric = Lazy<Metric>::create(scratch_);
   const std::string& space = arguments_.name_space;
   metric.edit().name =
@@ -63,8 +69,10 @@ void Report::add_metric(std::string_view name, SeriesMap<Kind>& series, const Sc
   } else {
     metric.edit().unit = arguments_.histogram.unit;
   }
-  for (; each != series.end() && points_ < options_.points_max; ++each, ++points_)
+  for (; each != series.end() && !is_full(); ++each, ++points_) {
     add_point(each->second, metric);
+    bytes_ += each->second.attributes->size();
+  }
   scope.edit().items.push_back(scratch_, metric);
   if (each != series.end()) {
     series_ = each->first;

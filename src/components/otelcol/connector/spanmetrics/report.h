@@ -30,6 +30,7 @@ class Report {
   using Scope = otlp::Lazy<otlp::ScopeItems<otlp::Metric>>;
   enum class Stage : uint8_t { calls, durations, events, done };
 
+  bool is_full() const;
   void add_metrics(ResourceMetrics& metrics, const Scope& scope);
   template <class Kind>
   void add_metric(std::string_view name, SeriesMap<Kind>& series, const Scope& scope);
@@ -43,6 +44,7 @@ class Report {
   Scratch scratch_;
   std::string batch_;
   size_t points_ = 0;  // In the batch.
+  size_t bytes_ = 0;   // Their attributes have this size.
   // Where the next batch begins: with the first resource and series that aren't below these.
   otlp::Digest resource_;
   Stage stage_ = Stage::calls;

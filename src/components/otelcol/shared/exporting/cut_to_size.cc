@@ -2,18 +2,31 @@
 
 #include <algorithm>
 
+#include "signals/otlp/request_budget.h"
+
 namespace alloy::otelcol {
+namespace {
+
+// No cut helps against a resource that is too large by itself, so all cuts share a budget.
+void add_cuts(otlp::Signal signal, otlp::Part whole, size_t bytes_max, otlp::RequestBudget& budget,
+              std::vector<otlp::Part>& parts) {
+  const size_t bytes = whole.encoded.size();
+  if (bytes <= bytes_max || whole.items <= 1 || !budget.add_bytes(bytes))
+    return parts.push_back(std::move(whole));
+  // Items differ in size, so what is still too large is cut again.
+  const size_t items_max = std::clamp<size_t>(whole.items * bytes_max / bytes, 1, whole.items - 1);
+  for (otlp::Part& part : otlp::split(signal, std::exchange(whole.encoded, {}), items_max))
+    add_cuts(signal, std::move(part), bytes_max, budget, parts);
+}
+
+}  // namespace
 
 std::vector<otlp::Part> cut_to_size(otlp::Signal signal, std::string_view encoded,
                                     size_t bytes_max) {
-  const size_t items = otlp::count_items(signal, encoded);
-  if (encoded.size() <= bytes_max || items <= 1) return {{std::string(encoded), items}};
-  // Items differ in size, so what is still too large is cut again.
-  const size_t items_max = std::clamp<size_t>(items * bytes_max / encoded.size(), 1, items - 1);
+  otlp::RequestBudget budget(encoded.size());
   std::vector<otlp::Part> parts;
-  for (const otlp::Part& part : otlp::split(signal, encoded, items_max)) {
-    std::ranges::move(cut_to_size(signal, part.encoded, bytes_max), std::back_inserter(parts));
-  }
+  add_cuts(signal, {std::string(encoded), otlp::count_items(signal, encoded)}, bytes_max, budget,
+           parts);
   return parts;
 }
 
