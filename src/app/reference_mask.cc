@@ -2,7 +2,10 @@
 
 #include <algorithm>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
+#include "components/shared/shown_url.h"
+#include "net/url.h"
 
 namespace alloy::app {
 namespace {
@@ -15,6 +18,31 @@ std::string json_spelling(std::string_view text) {
   std::string quoted;
   append_json_string(quoted, text);
   return without_quotes(quoted);
+}
+
+// The API of Grafana Alloy escapes what means something to HTML.
+std::string html_safe(std::string_view json) {
+  std::string safe;
+  for (const char c : json)
+    safe += c == '<' || c == '>' || c == '&' ? fmt::format("\\u{:04x}", int{c}) : std::string(1, c);
+  return safe;
+}
+
+// Components put a value into a URL, or show a URL in parts or without its password.
+std::vector<std::string> forms_of(const std::string& value) {
+  std::vector<std::string> forms = {value, net::escape_query(value),
+                                    net::escape_path_segment(value)};
+  const auto url = value.contains("://") ? net::parse_url(value) : fail("");
+  if (!url) return forms;
+  forms.insert(forms.end(),
+               {hide_url_credentials(value), hide_url_secrets(value), shown_url(value)});
+  std::vector<std::string_view> parts = {url->path};
+  if (const size_t query = value.find('?'); query != std::string::npos)
+    std::ranges::copy(split(std::string_view(value).substr(query + 1), '&'),
+                      std::back_inserter(parts));
+  for (const std::string_view part : parts)
+    if (part.size() >= convert::otelcol::Replacement::distinct_bytes_min) forms.emplace_back(part);
+  return forms;
 }
 
 // Returns the position of the quotation mark that ends the string at `begin`, or the text's size.
@@ -32,8 +60,12 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
     if (each.value.empty()) continue;
     // Both the language and JSON can read the escapes of JSON.
     const std::string reference = json_spelling(each.reference);
-    references_[json_spelling(each.value)] = reference;
-    references_[without_quotes(quote(each.value))] = reference;
+    for (const std::string& form : forms_of(each.value)) {
+      const std::string quoted = without_quotes(quote(form));
+      for (const std::string& spelling :
+           {json_spelling(form), html_safe(json_spelling(form)), quoted, json_spelling(quoted)})
+        references_[spelling] = reference;
+    }
   }
 }
 
@@ -89,13 +121,16 @@ std::function<std::string(std::string)> masking(const ReferenceMask* mask) {
 }
 
 void MaskingSink::add(const MetricView& metric) {
-  const auto is_url = [](const MetricLabel& label) { return label.second.contains("://"); };
-  if (std::ranges::none_of(metric.own, is_url) && std::ranges::none_of(metric.constant, is_url))
+  const auto is_setting = [](const MetricLabel& label) {
+    return label.second.contains("://") || label.second.contains('"') || label.first == "url_path";
+  };
+  if (std::ranges::none_of(metric.own, is_setting) &&
+      std::ranges::none_of(metric.constant, is_setting))
     return out_.add(metric);
   const auto with_references = [&](std::span<const MetricLabel> labels) {
     std::vector<MetricLabel> copy(labels.begin(), labels.end());
     for (MetricLabel& label : copy)
-      if (is_url(label)) label.second = mask_.apply_within(std::move(label.second));
+      if (is_setting(label)) label.second = mask_.apply_within(std::move(label.second));
     return copy;
   };
   const std::vector<MetricLabel> constant = with_references(metric.constant);

@@ -44,7 +44,7 @@ std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
                                           std::vector<syntax::SourcePointer> sources);
 std::function<std::string(std::string)> masking(const ReferenceMask* mask);
 
-// Passes metrics on, with references in those labels that are URLs.
+// Passes metrics on, with references in those labels that are URLs or statements.
 class MaskingSink final : public MetricSink {
  public:
   MaskingSink(const ReferenceMask& mask, MetricSink& out) : mask_(mask), out_(out) {}

@@ -33,6 +33,14 @@ TEST_CASE("a short value becomes its reference only as a whole string or with th
         R"("http://h/${env:K}/v1/logs")");
 }
 
+TEST_CASE("a value stays a reference in a query, in HTML's escapes, and as a part of its URL") {
+  CHECK(masked_for("a: ${env:K}", "hunter+2/c==", R"("h?k=hunter%2B2%2Fc%3D%3D")") ==
+        R"("h?k=${env:K}")");
+  CHECK(masked_for("a: ${env:K}", "hunter<2", R"("hunter\u003c2")") == R"("${env:K}")");
+  CHECK(masked_for("a: ${env:K}", "http://u:p@h/hunter22?id=hunter3",
+                   R"("h:80/hunter22/v1?id=hunter3")") == R"("h:80${env:K}/v1?${env:K}")");
+}
+
 TEST_CASE("the parts of a map from a reference are that reference") {
   CHECK(masked_for("a: ${env:K}", "{shop: hunter2}", R"(a = {shop = "hunter2"})") ==
         R"(a = {shop = "${env:K}"})");
