@@ -296,6 +296,8 @@ class HttpBlock final : public runtime::ConfiguredService {
       logger_.warn("auth.filter.paths is empty, so no path needs credentials");
     if (!filter.authenticate_matching_paths && contains(filter.paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, which exempts no path");
+    if (!filter.authenticate_matching_paths && contains(filter.paths, "/"))
+      logger_.warn("auth.filter.paths exempts \"/\", so no path needs credentials");
   }
 
   HttpService& http_;

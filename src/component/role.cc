@@ -32,12 +32,18 @@ bool has_field_below(std::span<const Field> fields, FieldTest test) {
 bool holds_receiver(const Field& field) { return is_receiver_type(element_or_self(*field.type)); }
 bool holds_listening_address(const Field& field) { return field.is_listening_address; }
 
+// As in Grafana Alloy, this receiver declares an input that it never has.
+bool has_null_input(const ComponentType& type) {
+  return type.name == "otelcol.receiver.googlecloudpubsub";
+}
+
 }  // namespace
 
 Role role_of(const ComponentType& type) {
   const bool has_outputs = has_field_below(type.arguments->fields, holds_receiver);
   // A component with targets of its own collects, and an input only adds to that.
-  if (takes_telemetry(type) && !find_field(*type.exports, nullptr, "targets"))
+  if (takes_telemetry(type) && !find_field(*type.exports, nullptr, "targets") &&
+      !has_null_input(type))
     return has_outputs ? Role::processor : Role::destination;
   return has_outputs ? Role::source : Role::other;
 }

@@ -108,6 +108,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
     co_return std::unexpected(
         ModuleFailure{.is_structure = true, .diagnostics = std::move(built).error()});
   const StructurePointer next = *std::move(built);
+  if (auto refusal = take_room(*next)) co_return std::unexpected(*std::move(refusal));
   log_warnings(*next);
 
   const ObservedLoad observed(environment_.options.services);
@@ -124,6 +125,20 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (diagnostics.empty()) co_return std::expected<void, ModuleFailure>();
   co_return std::unexpected(
       ModuleFailure{.diagnostics = std::move(diagnostics), .may_pass = may_pass});
+}
+
+// The outermost module is only as large as its text.
+std::optional<ModuleFailure> Module::take_room(const Structure& next) {
+  if (options_.id == environment_.options.id) return std::nullopt;
+  const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
+  const Result<> taken =
+      is_needless ? fail("the evaluation was stopped") : room_.resize(next.members.size());
+  if (taken) return std::nullopt;
+  ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
+  refusal.diagnostics.add_error(
+      next.members.empty() ? syntax::Range() : next.members.front().binding->text.range(),
+      taken.error().message());
+  return refusal;
 }
 
 void Module::log_warnings(const Structure& structure) const {

@@ -48,6 +48,7 @@ struct ModuleFailure {
   bool is_structure = false;  // Nothing was changed. Otherwise some of the nodes have failed.
   syntax::Diagnostics diagnostics;
   bool may_pass = false;
+  bool is_hopeless = false;  // No further module should be tried in this load.
 };
 
 class Module final : public NodeOwner, public std::enable_shared_from_this<Module> {
@@ -86,6 +87,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Module(Environment& environment, ModuleOptions options);
 
   // Loading.
+  std::optional<ModuleFailure> take_room(const Structure& next);
   enum class Extent : unsigned char { all_nodes, one_node };
   Task<syntax::Diagnostics> evaluate_all(StructurePointer structure, Occasion occasion,
                                          bool* may_pass);
@@ -126,7 +128,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   Environment& environment_;
   ModuleOptions options_;
-  std::optional<NodeFactory> factory_;  // Set once the module can be pointed to.
+  ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use it.
+  std::optional<NodeFactory> factory_;               // Set once the module can be pointed to.
   Logger logger_;
   ModuleMetrics metrics_;
   std::atomic<bool> has_metrics_ = true;

@@ -104,6 +104,7 @@ TOO_LARGE = [
     repeated(40, '"xxxxxxxxxxxxxxxx"', "a + a", 'string.split(a, "")'),
     repeated(20, "1", "{p = a, q = a, r = a, s = a}", "a == a"),
     '[for a in range(99999) : regex.match("", `\\pL{300}` + to_string(a))]',
+    'regex.find("a", string.replace(string.format("%9000s", ""), " ", "(a?)"))',
 ]
 ENDLESS = "[for a in range(9999) : [for b in range(9999) : 1 if false]]"
 
@@ -304,6 +305,16 @@ class Commands(Story):
                     status, output = self.command(*arguments)
                     self.assertEqual(status, 2 if arguments[0] == "test" else 1)
                     self.assertRegex(output, LIMIT)
+
+    def test_modules_that_multiply_are_refused_with_the_limit(self):
+        nested = 'declare "m0" {\nlocals { a = 1 }\n}\nm20 "a" { }\n' + "".join(
+            f'declare "m{i + 1}" {{\n' + "".join(f'm{i} "{label}" {{ }}\n' for label in "abcd") + "}\n" for i in range(20))
+        each = 'foreach "f" {\ncollection = range(3000)\nvar = "v"\ntemplate {\n%s}\n}\n'
+        for text in (nested, each % (each % "locals { a = 1 }\n")):
+            (self.folder / "a.alloy").write_text(text)
+            status, output = self.command("validate", "--strict", "--stability.level=experimental", "a.alloy")
+            self.assertEqual(status, 1)
+            self.assertIn("the modules have more than 1000000 blocks", output)
 
     def test_the_language_server_refuses_too_much_and_goes_on(self):
         with Editor() as editor:

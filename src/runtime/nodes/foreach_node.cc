@@ -5,6 +5,7 @@
 #include "runtime/graph/blocks.h"
 #include "runtime/nodes/custom_node.h"
 #include "schema/decode.h"
+#include "schema/guards.h"
 #include "schema/json.h"
 #include "syntax/literal.h"
 
@@ -92,6 +93,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
                            logger_);
   const std::vector<std::string> names = child_names(fingerprints);
   std::vector<std::shared_ptr<Module>> added;
+  bool is_full = false;
   for (size_t i = 0; i < names.size(); ++i) {
     const Value& item = arguments->collection[i];
     const std::string& name = names[i];
@@ -101,6 +103,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
       continue;
     }
     const auto found = previous.find(name);
+    if (found == previous.end() && is_full) continue;
     auto module = found != previous.end()
                       ? found->second
                       : Module::create(environment_, {.id = join_path(module_id_, name),
@@ -113,16 +116,26 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
     next.emplace(name, module);
     const auto variables = std::make_shared<ModuleVariables>(context.scope);
     variables->set(arguments->var, item);
+    // An item that hides the module's arguments was not left out by anybody.
+    if (arguments->var == "argument") variables->set(std::string(empty_choices_name), Value());
     auto loaded = co_await module->load({.statements = statements_of(block->body, context.file),
                                          .outer_declares = context.declares,
                                          .module_path = context.declares->module_path(),
                                          .variables = variables,
                                          .occasion = context.occasion,
                                          .is_singleton = context.is_singleton});
+    is_full = is_full || (!loaded && loaded.error().is_hopeless);
     if (!loaded && outcome)
       outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));
   }
+  co_return co_await replace_children(std::move(next), std::move(added), std::move(arguments),
+                                      std::move(outcome));
+}
 
+Task<Outcome> ForeachNode::replace_children(Modules next,
+                                            std::vector<std::shared_ptr<Module>> added,
+                                            std::shared_ptr<const ForeachArguments> arguments,
+                                            Outcome outcome) {
   std::vector<std::shared_ptr<Module>> removed;
   bool is_running = false;
   {

@@ -47,6 +47,9 @@ class ForeachNode final : public Node {
 
   Task<Outcome> load_children(BlockContext context, const syntax::BlockStatement* block,
                               std::shared_ptr<const ForeachArguments> arguments);
+  Task<Outcome> replace_children(Modules next, std::vector<std::shared_ptr<Module>> added,
+                                 std::shared_ptr<const ForeachArguments> arguments,
+                                 Outcome outcome);
   static Task<> stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules);
 
   Environment& environment_;

@@ -42,9 +42,25 @@ ParsingCost parsing_cost(std::string_view source) {
   return cost;
 }
 
-// In the worst case, a search visits each instruction for each byte.
+uint64_t groups_of(const re2::RE2& pattern) {
+  return std::max(pattern.NumberOfCapturingGroups(), 0);
+}
+
+// In the worst case, a search visits each instruction for each byte, and copies the places of all
+// groups at each of them.
 uint64_t search_visits(const re2::RE2& pattern, size_t text_bytes) {
-  return (text_bytes + 1) * static_cast<uint64_t>(std::max(pattern.ProgramSize(), 0));
+  constexpr uint64_t places_per_visit = 16;
+  const uint64_t copying = groups_of(pattern) * groups_of(pattern) / places_per_visit;
+  return (text_bytes + 1) * (static_cast<uint64_t>(std::max(pattern.ProgramSize(), 0)) + copying);
+}
+
+// RE2's limit of memory doesn't cover these copies. With few groups, the limit of visits does.
+uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
+  constexpr uint64_t few_groups = 32;
+  const uint64_t groups = groups_of(pattern);
+  if (groups <= few_groups) return 0;
+  const uint64_t copies = std::min<uint64_t>(pattern.ProgramSize(), 2 * groups * (text_bytes + 1));
+  return copies * groups * 2 * sizeof(char*);
 }
 
 }  // namespace
@@ -95,7 +111,8 @@ bool take_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_
 bool allows_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes) {
   constexpr uint64_t visits_per_step = 64;
   const uint64_t steps = search_visits(pattern, text_bytes) / visits_per_step;
-  return budget.require_steps(steps) && budget.pass_time(steps + 1);
+  return budget.require_steps(steps) && budget.require_bytes(search_bytes(pattern, text_bytes)) &&
+         budget.pass_time(steps + 1);
 }
 
 }  // namespace alloy

@@ -100,7 +100,6 @@ class Table {
   void set_node_label(std::string name);
 
   InputNumber find_input(uint64_t id) const;
-  // Adds an input, and its group if that is new.
   InputNumber add_input(uint64_t id, GroupNumber group, uint32_t now_s);
   // It reads all labels, so the inputs of a record share one call.
   GroupNumber find_or_add_group(std::span<const Label> result);

@@ -40,6 +40,14 @@ TEST_CASE("otelcol.receiver.httpcheck counts each expectation, also of an empty 
   CHECK(judge_body("", {&validation, 1}).passed == Counts{{"not_contains", 1}, {"size", 1}});
 }
 
+TEST_CASE("otelcol.receiver.httpcheck doesn't parse JSON with millions of values") {
+  otelcol::receiver_httpcheck::Validation validation = {.json_path = "0"};
+  REQUIRE(validation.validate());
+  std::string values = ",1";
+  while (values.size() < 8'000'000) values += values;
+  CHECK(judge_body("[1" + values + "]", {&validation, 1}).failed.contains("json_path"));
+}
+
 TEST_CASE("otelcol.receiver.httpcheck leaves the credentials of a URL out of its metrics") {
   otelcol::TestReceiver receiver(otelcol_receiver_httpcheck, R"(
       target { endpoint = "http://ann:PRIVATE@ADDRESS/?page=7&token=PRIVATE" }

@@ -45,6 +45,10 @@ std::optional<JsonNode> child_of(JsonNode node, const std::string& step) {
 }
 
 std::optional<std::string> text_at(std::string_view body, const std::vector<std::string>& steps) {
+  // Two bytes can make a value, which takes about fifty when it is parsed and listed.
+  constexpr ptrdiff_t values_max = 3'000'000;
+  if (std::ranges::count_if(body, [](char c) { return c == ',' || c == '['; }) > values_max)
+    return std::nullopt;
   const auto document = JsonDocument::parse(body);
   if (!document) return std::nullopt;
   JsonNode node = document->root();

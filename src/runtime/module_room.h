@@ -1,0 +1,41 @@
+// Limits the size of all modules together. A few declares that use each other make any number of
+// them.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "base/error.h"
+
+namespace alloy::runtime {
+
+// A module has one, and gives its room back when it ends.
+class ModuleRoom {
+ public:
+  using Total = std::shared_ptr<std::atomic<size_t>>;  // All modules of a graph share it.
+
+  explicit ModuleRoom(Total total) : total_(std::move(total)) {}
+  ~ModuleRoom() { *total_ -= taken_; }
+  ModuleRoom(const ModuleRoom&) = delete;
+  ModuleRoom& operator=(const ModuleRoom&) = delete;
+
+  Result<> resize(size_t blocks) {
+    const size_t wanted = blocks + blocks_per_module;
+    if (wanted > taken_ && *total_ + (wanted - taken_) > blocks_max)
+      return fail(fmt::format("the modules have more than {} blocks together", blocks_max));
+    *total_ += wanted - std::exchange(taken_, wanted);
+    return {};
+  }
+
+ private:
+  static constexpr size_t blocks_max = 1'000'000;
+  static constexpr size_t blocks_per_module = 10;  // An empty module takes about as much memory.
+
+  const Total total_;
+  size_t taken_ = 0;
+};
+
+}  // namespace alloy::runtime
