@@ -25,6 +25,7 @@
 #include "app/remotecfg/service.h"
 #include "app/seed.h"
 #include "app/service_blocks.h"
+#include "app/stop_watchdog.h"
 #include "app/storage/unowned_folders.h"
 #include "app/storage_lock.h"
 #include "app/used_memory.h"
@@ -34,6 +35,7 @@
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "component/registry.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -82,6 +84,7 @@ class Program {
         signals_(signals),
         threads_(std::move(executor)) {
     services_.add<MemoryBudget>(memory_);
+    if (memory_limit_.bytes != 0) services_.add<otelcol::OutputLimits>(output_limits_);
     services_.add<ScrapeGate>(scrape_gate_);
     if (memory_limit_.bytes != 0) memory_watch_.register_metrics(metrics_.registry());
     scrape_gate_.set_metrics(metrics_.registry());
@@ -155,6 +158,7 @@ class Program {
   Signals& signals_;
   std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>();
   Logger logger_{log_sink_};
+  StopWatchdog watchdog_;
   const std::unique_ptr<Executor> threads_;
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
@@ -169,6 +173,10 @@ class Program {
   UsedMemory used_memory_{memory_limit_.bytes};
   MemoryBudget memory_{memory_limit_.bytes, real_clock(),
                        [this] { return used_memory_.measure(series_.bytes()); }};
+  // A sender needs several times the size of its piece, and several may be at work.
+  otelcol::OutputLimits output_limits_{
+      .piece_bytes = std::clamp<size_t>(memory_limit_.bytes / 16, 4 << 20,
+                                        otelcol::OutputLimits::piece_bytes_max)};
   MemoryWatch memory_watch_{memory_, real_clock(), logger_.with({{"service", "memory"}}),
                             freed_memory()};
   ScrapeGate scrape_gate_{real_clock(), memory_, std::max(1U, std::thread::hardware_concurrency())};
@@ -313,7 +321,11 @@ Result<int> Program::run() {
   TaskGroup group(executor_.any());
   group.spawn(live(this));
   signals_.handle_until_finished({.on_hangup = [this] { reload_requested_.notify(); },
-                                  .on_stop = [this] { stop_.request_stop(); }});
+                                  .on_stop =
+                                      [this] {
+                                        watchdog_.start();
+                                        stop_.request_stop();
+                                      }});
   executor_.run(group.join());
   return status_;
 }

@@ -108,6 +108,12 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     served_.clear();  // Queries would count a series under its old labels and its new ones.
   }
   ServedSeries& served() { return served_; }
+  // Each scrape holds a piece until its client reads it. Returns null if too many do.
+  std::shared_ptr<void> take_scrape_place() const {
+    constexpr int64_t scrapes_max = 16;
+    std::shared_ptr<void> place = scrape_places_;
+    return place.use_count() <= scrapes_max + 1 ? place : nullptr;
+  }
 
  private:
   Result<> take(const otlp::Batch& batch) override {
@@ -149,10 +155,12 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   ServedSeries served_;
   Current<Labelling> labelling_;
   Counter& taken_;
+  const std::shared_ptr<void> scrape_places_ = std::make_shared<char>();
 };
 
 struct Scrape {
   Page page;
+  std::shared_ptr<void> place;
   std::optional<GzipStream> packer = std::nullopt;
 
   std::string next_piece() {
@@ -174,6 +182,8 @@ Task<Result<>> send_page(std::shared_ptr<Scrape> scrape, std::string piece,
 Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments arguments,
                                         net::ServerRequest request) {
   if (request.path != "/metrics") co_return page_not_found();
+  std::shared_ptr<void> place = input->take_scrape_place();
+  if (place == nullptr) co_return net::text_response(503, "too many scrapes at a time");
   auto [format, content_type] = accepted_metrics_format(
       request.headers.get("Accept"),
       arguments.enable_open_metrics ? OpenMetrics::offered : OpenMetrics::not_offered);
@@ -184,7 +194,8 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   // The type ends with the way of escaping that the scraper wants, but there is only this one.
   if (style.escapes_names)
     content_type = content_type.substr(0, content_type.rfind('=')) + "=underscores";
-  const auto scrape = std::make_shared<Scrape>(Scrape{Page(input->served().snapshot(), style)});
+  auto scrape =
+      std::make_shared<Scrape>(Scrape{Page(input->served().snapshot(), style), std::move(place)});
   net::ServerResponse response;
   response.headers.set("Content-Type", content_type);
   if (net::takes_coding(request.headers.get("Accept-Encoding"), "gzip")) {
@@ -193,10 +204,10 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   }
   response.body = scrape->next_piece();
   if (scrape->page.is_done()) co_return response;
-  response.stream =
-      [scrape, first = std::exchange(response.body, {})](std::shared_ptr<net::BodyWriter> writer) {
-        return send_page(scrape, first, std::move(writer));
-      };
+  response.stream = [scrape, first = std::exchange(response.body, {})](
+                        std::shared_ptr<net::BodyWriter> writer) mutable {
+    return send_page(std::move(scrape), std::move(first), std::move(writer));
+  };
   co_return response;
 }
 

@@ -1,0 +1,26 @@
+// Ends the process if a stop waits for a thread that never comes back, such as one in a library's
+// search. What is stored survives that as it survives a kill.
+#pragma once
+
+#include <future>
+#include <thread>
+
+namespace alloy::app {
+
+class StopWatchdog {
+ public:
+  StopWatchdog() = default;
+  ~StopWatchdog();
+  StopWatchdog(const StopWatchdog&) = delete;
+  StopWatchdog& operator=(const StopWatchdog&) = delete;
+
+  // Further calls have no effect.
+  void start();
+
+ private:
+  std::promise<void> end_;
+  const std::future<void> ended_ = end_.get_future();
+  std::thread thread_;  // A thread of the pool would be of no use if all of them are stuck.
+};
+
+}  // namespace alloy::app

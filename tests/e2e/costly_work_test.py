@@ -1,0 +1,58 @@
+"""Tests work that can't be interrupted, and clients that make the program hold their answers."""
+import json
+import socket
+import unittest
+import urllib.request
+
+from peers import BUSY, Alloy, Story, eventually, free_port, http
+
+RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
+# Each match looks at the whole rest of the text.
+QUADRATIC = """
+otelcol.processor.batch "b" {
+  output { logs = [otelcol.processor.transform.t.input] }
+}
+otelcol.processor.transform "t" {
+  statements { log = [`replace_pattern(log.body, "a*b|a", "x")`] }
+  output { logs = [otelcol.exporter.nop.end.input] }
+}
+otelcol.exporter.nop "end" { }
+"""
+
+
+class CostlyWork(Story):
+
+    def start_and_push(self, config, signal, first, request):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, signal, first) + config, ["--stability.level=experimental"]))
+        push = urllib.request.Request(f"http://127.0.0.1:{port}/v1/{signal}", json.dumps(request).encode(),
+                                      {"Content-Type": "application/json"})
+        eventually(lambda: urllib.request.urlopen(push, timeout=60 * BUSY).status == 200, what="the push")
+        return alloy
+
+    def test_a_stop_ends_a_search_without_end_and_blames_its_request(self):
+        logs = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a" * 2_000_000}}]}]}]}
+        alloy = self.start_and_push(QUADRATIC, "logs", "otelcol.processor.batch.b", logs)
+        self.assertEqual(alloy.stop(120), 1)
+        self.assertIn("a thread doesn't stop computing", alloy.log())
+        self.assertEqual([note.stat().st_size for note in (alloy.storage / "crashes").iterdir()], [1])
+
+    def test_only_so_many_scrapers_can_leave_their_page_unread(self):
+        port = free_port()
+        points = [{"attributes": [{"key": "k", "value": {"stringValue": f"{i:1000}"}}],
+                   "explicitBounds": list(range(500)), "bucketCounts": [0] * 501} for i in range(100)]
+        metric = {"name": "m", "histogram": {"aggregationTemporality": 2, "dataPoints": points}}
+        self.start_and_push(f'otelcol.exporter.prometheus_endpoint "e" {{ endpoint = "127.0.0.1:{port}" }}', "metrics",
+                            "otelcol.exporter.prometheus_endpoint.e", {"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]})
+        clients = [self.enter(eventually(lambda: socket.create_connection(("127.0.0.1", port), 60 * BUSY))) for _ in range(17)]
+        statuses = []
+        for client in clients:
+            client.sendall(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            statuses.append(int(client.recv(12)[9:]))
+        self.assertEqual(statuses, [200] * 16 + [503])
+        clients[0].close()
+        eventually(lambda: http(f"http://127.0.0.1:{port}/metrics")[0] == 200, what="a free place")
+
+
+if __name__ == "__main__":
+    unittest.main()
