@@ -16,6 +16,7 @@
 #include "app/metric_sources.h"
 #include "app/output/load_report.h"
 #include "app/output/masked_source.h"
+#include "app/output_limits.h"
 #include "app/pages/configuration_api.h"
 #include "app/pages/refused_api.h"
 #include "app/pages/trial_api.h"
@@ -35,7 +36,6 @@
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "component/registry.h"
-#include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
@@ -156,7 +156,7 @@ class Program {
   std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
   const MemoryLimit memory_limit_;
   Signals& signals_;
-  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>();
+  std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>(masked_log(references_));
   Logger logger_{log_sink_};
   StopWatchdog watchdog_;
   const std::unique_ptr<Executor> threads_;
@@ -173,10 +173,7 @@ class Program {
   UsedMemory used_memory_{memory_limit_.bytes};
   MemoryBudget memory_{memory_limit_.bytes, real_clock(),
                        [this] { return used_memory_.measure(series_.bytes()); }};
-  // A sender needs several times the size of its piece, and several may be at work.
-  otelcol::OutputLimits output_limits_{
-      .piece_bytes = std::clamp<size_t>(memory_limit_.bytes / 16, 4 << 20,
-                                        otelcol::OutputLimits::piece_bytes_max)};
+  otelcol::OutputLimits output_limits_ = output_limits_within(memory_limit_.bytes);
   MemoryWatch memory_watch_{memory_, real_clock(), logger_.with({{"service", "memory"}}),
                             freed_memory()};
   ScrapeGate scrape_gate_{real_clock(), memory_, std::max(1U, std::thread::hardware_concurrency())};
@@ -323,7 +320,7 @@ Result<int> Program::run() {
   signals_.handle_until_finished({.on_hangup = [this] { reload_requested_.notify(); },
                                   .on_stop =
                                       [this] {
-                                        watchdog_.start();
+                                        watchdog_.start(options_.shutdown_deadline);
                                         stop_.request_stop();
                                       }});
   executor_.run(group.join());

@@ -65,6 +65,7 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
       for (const std::string& spelling :
            {json_spelling(form), html_safe(json_spelling(form)), quoted, json_spelling(quoted)})
         references_[spelling] = reference;
+      references_.try_emplace(form, each.reference);  // Labels have no escapes.
     }
   }
 }
@@ -118,6 +119,14 @@ std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
 std::function<std::string(std::string)> masking(const ReferenceMask* mask) {
   if (mask == nullptr) return nullptr;
   return [mask](const std::string& text) { return mask->apply(text); };
+}
+
+LogSink::Write masked_log(const ReferenceMask* mask) {
+  if (mask == nullptr) return nullptr;
+  return [mask](std::string_view line) {
+    const std::string shown = mask->apply_within(std::string(line));
+    (void)std::fwrite(shown.data(), 1, shown.size(), stderr);
+  };
 }
 
 void MaskingSink::add(const MetricView& metric) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/log.h"
 #include "base/metrics.h"
 #include "base/mutex.h"
 #include "convert/otelcol/sources.h"
@@ -38,11 +39,12 @@ class ReferenceMask {
   std::map<std::string, std::string, LongerFirst> references_ GUARDED_BY(mutex_);
 };
 
-// Without a mask, these change nothing, and the function is empty.
+// Without a mask, these change nothing, and the functions are empty.
 std::string masked(const ReferenceMask* mask, std::string text);
 std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
                                           std::vector<syntax::SourcePointer> sources);
 std::function<std::string(std::string)> masking(const ReferenceMask* mask);
+LogSink::Write masked_log(const ReferenceMask* mask);
 
 // Passes metrics on, with references in those labels that are URLs or statements.
 class MaskingSink final : public MetricSink {

@@ -1,8 +1,5 @@
 #include "app/stop_watchdog.h"
 
-#include <cstdio>
-#include <cstdlib>
-
 #include "base/linux/runaway_threads.h"
 #include "base/system/thread.h"
 
@@ -13,18 +10,19 @@ StopWatchdog::~StopWatchdog() {
   if (thread_.joinable()) thread_.join();
 }
 
-void StopWatchdog::start() {
+void StopWatchdog::start(Duration deadline) {
   if (thread_.joinable()) return;
-  auto started = start_thread([this] {
+  auto started = start_thread([this, deadline] {
     // By then, a CrashNote has blamed the request that the thread works on.
     constexpr Duration run_max = 12s;
     RunawayThreads threads;
+    const SteadyTime began = real_clock().steady();
     while (ended_.wait_for(500ms) == std::future_status::timeout) {
-      if (threads.longest_run() < run_max) continue;
-      // The stuck thread may hold the lock of the log.
-      (void)std::fputs("Error: a thread doesn't stop computing, so the program ends without it\n",
-                       stderr);
-      std::_Exit(1);
+      if (threads.longest_run() >= run_max)
+        exit_at_once(
+            "Error: a thread doesn't stop computing or writing, so the program ends without it\n");
+      if (deadline > 0s && real_clock().steady() - began - 2min > deadline)
+        exit_at_once("Error: the stop has passed its deadline\n");
     }
   });
   if (started) thread_ = *std::move(started);

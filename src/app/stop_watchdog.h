@@ -5,6 +5,8 @@
 #include <future>
 #include <thread>
 
+#include "base/duration.h"
+
 namespace alloy::app {
 
 class StopWatchdog {
@@ -14,8 +16,8 @@ class StopWatchdog {
   StopWatchdog(const StopWatchdog&) = delete;
   StopWatchdog& operator=(const StopWatchdog&) = delete;
 
-  // Further calls have no effect.
-  void start();
+  // `deadline` is that of the components, or zero for none. Further calls have no effect.
+  void start(Duration deadline);
 
  private:
   std::promise<void> end_;

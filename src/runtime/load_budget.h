@@ -1,5 +1,6 @@
 // The budgets for evaluating blocks. All blocks of a load, also those of its modules, share one
 // limit of memory. Each has some room of its own besides, so that their number alone is no problem.
+// That room shrinks once the blocks together have filled as much of it as the shared limit.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,7 @@ class LoadBudget {
   struct Share {
     std::shared_ptr<EvaluationBudget> budget;
     uint64_t bytes_of_others = 0;
+    uint64_t input_bytes = 0;
   };
   // `input_bytes` is the size of the block's text and of what it gets from outside the language.
   Share share_for_block(uint64_t input_bytes, StopToken stop) const;
@@ -30,6 +32,9 @@ class LoadBudget {
  private:
   mutable Mutex mutex_;
   std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Nothing between loads.
+  uint64_t own_bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t heap_before_ GUARDED_BY(mutex_) = 0;
+  bool has_own_room_ GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace alloy::runtime

@@ -131,8 +131,8 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
 std::optional<ModuleFailure> Module::take_room(const Structure& next) {
   if (options_.id == environment_.options.id) return std::nullopt;
   const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
-  const Result<> taken =
-      is_needless ? fail("the evaluation was stopped") : room_.resize(next.members.size());
+  const Result<> taken = is_needless ? fail("the evaluation was stopped")
+                                     : room_.resize(next.members.size(), options_.id.size());
   if (taken) return std::nullopt;
   ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
   refusal.diagnostics.add_error(

@@ -22,8 +22,9 @@ class ModuleRoom {
   ModuleRoom(const ModuleRoom&) = delete;
   ModuleRoom& operator=(const ModuleRoom&) = delete;
 
-  Result<> resize(size_t blocks) {
-    const size_t wanted = blocks + blocks_per_module;
+  // Each block has copies of the module's id.
+  Result<> resize(size_t blocks, size_t id_bytes) {
+    const size_t wanted = (blocks + blocks_per_module) * (1 + id_bytes / usual_id_bytes);
     if (wanted > taken_ && *total_ + (wanted - taken_) > blocks_max)
       return fail(fmt::format("the modules have more than {} blocks together", blocks_max));
     *total_ += wanted - std::exchange(taken_, wanted);
@@ -31,6 +32,7 @@ class ModuleRoom {
   }
 
  private:
+  static constexpr size_t usual_id_bytes = 512;
   static constexpr size_t blocks_max = 1'000'000;
   static constexpr size_t blocks_per_module = 10;  // An empty module takes about as much memory.
 

@@ -135,6 +135,17 @@ RelabelRules::~RelabelRules() = default;
 
 namespace {
 
+// Each rule can double a label. No backend takes one of this size.
+constexpr size_t label_bytes_max = 16 << 20;
+
+bool becomes_too_long(const RelabelRule& rule, std::string_view value) {
+  constexpr size_t short_bytes = 1 << 10;
+  if (value.size() < short_bytes) return false;
+  const size_t copies =
+      std::ranges::count(rule.replacement, '$') + std::ranges::count(rule.target_label, '$');
+  return value.size() * std::max<size_t>(copies, 1) > label_bytes_max;
+}
+
 // The values of the source labels, joined. Without a copy where there is only one.
 std::string_view source_value(const RelabelRule& rule, const LabelBuilder& labels,
                               std::string& buffer) {
@@ -144,6 +155,7 @@ std::string_view source_value(const RelabelRule& rule, const LabelBuilder& label
   for (const std::string& name : rule.source_labels) {
     if (&name != &rule.source_labels.front()) buffer += rule.separator;
     buffer += labels.get(name);
+    if (buffer.size() > label_bytes_max) break;
   }
   return buffer;
 }
@@ -220,6 +232,7 @@ bool RelabelRules::apply(const RelabelRule& rule, const Compiled& compiled, Labe
                          LabelNameRules names, std::string& buffer) {
   using enum RelabelAction;
   const std::string_view value = source_value(rule, labels, buffer);
+  if (becomes_too_long(rule, value)) return false;
   switch (rule.action) {
     case drop:
       return !matches(rule, compiled.is_default_regex, value);

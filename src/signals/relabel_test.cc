@@ -32,6 +32,16 @@ std::string replaced(std::string_view replacement) {
 
 }  // namespace
 
+TEST_CASE("rules that double a label again and again drop it with its set") {
+  const RelabelRule joining = {.source_labels = {"a", "a"}, .target_label = "a"};
+  const RelabelRule repeating = {
+      .source_labels = {"a"}, .target_label = "a", .replacement = "$1;$1"};
+  for (const RelabelRule& rule : {joining, repeating}) {
+    CHECK(relabel({{"a", "x"}}, {rule, rule}) == R"({a="x;x;x;x"})");
+    CHECK((relabel({{"a", "x"}}, std::vector(25, rule)) == "dropped"));
+  }
+}
+
 TEST_CASE("replace fills in groups the way Go does") {
   CHECK(replaced("$1") == R"({v="alpha"})");
   CHECK(replaced("${2}$1") == R"({v="42alpha"})");

@@ -1,5 +1,6 @@
 """Tests work that can't be interrupted, and clients that make the program hold their answers."""
 import json
+import os
 import socket
 import unittest
 import urllib.request
@@ -7,6 +8,7 @@ import urllib.request
 from peers import BUSY, Alloy, Story, eventually, free_port, http
 
 RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
+LONG_LOG = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a" * 2_000_000}}]}]}]}
 # Each match looks at the whole rest of the text.
 QUADRATIC = """
 otelcol.processor.batch "b" {
@@ -31,11 +33,20 @@ class CostlyWork(Story):
         return alloy
 
     def test_a_stop_ends_a_search_without_end_and_blames_its_request(self):
-        logs = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a" * 2_000_000}}]}]}]}
-        alloy = self.start_and_push(QUADRATIC, "logs", "otelcol.processor.batch.b", logs)
+        alloy = self.start_and_push(QUADRATIC, "logs", "otelcol.processor.batch.b", LONG_LOG)
         self.assertEqual(alloy.stop(120), 1)
         self.assertIn("a thread doesn't stop computing", alloy.log())
         self.assertEqual([note.stat().st_size for note in (alloy.storage / "crashes").iterdir()], [1])
+
+    def test_a_stop_ends_a_write_that_nobody_reads(self):
+        os.mkfifo(self.folder / "pipe")
+        reader = os.open(self.folder / "pipe", os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        config = (QUADRATIC.split("otelcol.processor.transform ")[0].replace("processor.transform.t", "exporter.file.f")
+                  + f'otelcol.exporter.file "f" {{ path = "{self.folder}/pipe" }}')
+        alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", LONG_LOG)
+        eventually(lambda: os.read(reader, 1), what="the write to begin")
+        self.assertEqual(alloy.stop(), 1)
 
     def test_only_so_many_scrapers_can_leave_their_page_unread(self):
         port = free_port()

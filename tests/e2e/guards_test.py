@@ -98,7 +98,7 @@ class Guards(Story):
 remote.http "a" {{
   url = "http://ann:PRIVATE@127.0.0.1:{free_port()}/"
   client {{ {error} }}
-  headers = {{"Authorization" = "PRIVATE"}}
+  headers = {{"Authorization" = "PRIVATE"}} // bearer_token: "PRIVATE"
 }}
 """)
             with self.subTest(error), alloy.start_only():

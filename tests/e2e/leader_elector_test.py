@@ -29,7 +29,7 @@ class LeaderElector(Story):
     def test_the_receiver_exists_once_and_gets_the_handler(self):
         done = self.run_with(CONFIG, "convert", "--source-format=otel", "c.yaml")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(done.stdout.count("otelcol.receiver.k8s_cluster"), 1)
+        self.assertEqual(done.stdout.count('otelcol.receiver.k8s_cluster "'), 1)
         self.assertIn("k8s_leader_elector = otelcol.extension.k8s_leader_elector.default_once.handler", done.stdout)
 
     def test_an_elector_that_is_not_in_service_is_a_mistake(self):

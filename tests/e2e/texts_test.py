@@ -316,6 +316,13 @@ class Commands(Story):
             self.assertEqual(status, 1)
             self.assertIn("the modules have more than 1000000 blocks", output)
 
+    def test_the_blocks_of_a_load_share_a_limit(self):
+        (self.folder / "a.alloy").write_text("locals {\n" + "".join(
+            f'a{i} = string.format("%999999d", {i})\n' for i in range(700)) + "}\n")
+        status, output = self.command("lock", "a.alloy")
+        self.assertEqual(status, 1)
+        self.assertRegex(output, LIMIT)
+
     def test_the_language_server_refuses_too_much_and_goes_on(self):
         with Editor() as editor:
             resting_bytes = peak_bytes(editor.server.pid)

@@ -244,7 +244,8 @@ class ExcerptMasker {
   // A value ends with its line, or with the comma behind it, unless a bracket is open.
   void take_sign(char c) {
     if (!is_in_secret_) {
-      is_in_secret_ = c == '=' && (secret_names_.contains(name_) || carries_credentials(name_));
+      is_in_secret_ =
+          (c == '=' || c == ':') && (secret_names_.contains(name_) || carries_credentials(name_));
     } else if (c == '(' || c == '[' || c == '{') {
       ++depth_;
     } else if (c == ')' || c == ']' || c == '}') {

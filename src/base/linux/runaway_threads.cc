@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <poll.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -21,10 +23,18 @@ int64_t user_ticks_in(std::string_view stat) {
   return ticks;
 }
 
+// A slow disk has another state. Only root can read the call of a process that leaves no core file.
+bool waits_for_reader(const std::filesystem::path& thread, std::string_view status) {
+  if (!status.contains("\nState:\tS")) return false;
+  const std::string place = read_file(thread / "wchan").value_or("");
+  return place.contains("pipe_write") || place.contains("sock_alloc_send") ||
+         read_file(thread / "syscall").value_or("").starts_with(std::to_string(SYS_write) + " ");
+}
+
 }  // namespace
 
 Duration RunawayThreads::longest_run() {
-  int64_t longest = 0;
+  Duration longest = 0s;
   std::error_code problem;
   for (std::filesystem::directory_iterator thread("/proc/self/task", problem), end;
        !problem && thread != end; thread.increment(problem)) {
@@ -32,12 +42,23 @@ Duration RunawayThreads::longest_run() {
     const std::string status = read_file(thread->path() / "status").value_or("");
     const size_t line = status.find("\nvoluntary_ctxt_switches:");
     if (!stat || line == std::string::npos) continue;
-    const Run now{status.substr(line, status.find('\n', line + 1) - line), user_ticks_in(*stat)};
+    const Run now{status.substr(line, status.find('\n', line + 1) - line), user_ticks_in(*stat),
+                  real_clock().steady()};
     Run& run = runs_[thread->path()];
     if (run.waits != now.waits) run = now;
-    longest = std::max(longest, now.first_tick - run.first_tick);
+    const Duration computed =
+        Duration(1s) * (now.first_tick - run.first_tick) / ::sysconf(_SC_CLK_TCK);
+    // Only a thread that was writing at the last look too has been doing so since.
+    if (!waits_for_reader(thread->path(), status)) run.since = now.since;
+    longest = std::max({longest, computed, Duration(now.since - run.since)});
   }
-  return Duration(1s) * longest / ::sysconf(_SC_CLK_TCK);
+  return longest;
+}
+
+void exit_at_once(std::string_view message) {
+  pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+  if (::poll(&log, 1, 0) == 1) std::ignore = ::write(log.fd, message.data(), message.size());
+  ::_exit(1);
 }
 
 }  // namespace alloy

@@ -1,26 +1,32 @@
-// Finds a thread of this process that computes without end, and so can't be asked to stop.
+// Finds a thread of this process that computes or waits in a write without end, and so can't be
+// asked to stop.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
 
-#include "base/duration.h"
+#include "base/clock.h"
 
 namespace alloy {
 
 class RunawayThreads {
  public:
   // Returns the most CPU time that a thread has used since it last waited for anything, or since
-  // the first call. A busy machine doesn't make it longer.
+  // the first call. A busy machine doesn't make it longer. The time in one write that nobody reads
+  // counts too.
   Duration longest_run();
 
  private:
   struct Run {
     std::string waits;
     int64_t first_tick = 0;
+    SteadyTime since;
   };
   std::map<std::string, Run> runs_;  // The key is the thread's folder in /proc.
 };
+
+// Ends with the code 1. It waits neither for the lock of the log nor for a full standard error.
+[[noreturn]] void exit_at_once(std::string_view message);
 
 }  // namespace alloy

@@ -233,6 +233,8 @@ class References {
       diagnostics_.add(Severity::warning, fmt::format("{} is not set", location), line);
       return std::string();
     }
+    if (scheme == "file" && trim(*text).empty())
+      diagnostics_.add(Severity::warning, fmt::format("{} is empty", location), line);
     bytes_ += text->size();
     // A default or a URL may be a secret too.
     const bool has_name = location.starts_with("env:") || location.starts_with("file:");
@@ -280,6 +282,9 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   if (!tree->is_map() && !tree->is_null())
     return fail(fmt::format("{}: a configuration must be a map", name));
   const size_t before = merged.lines.add(std::move(name), text);
+  // It may be a file that is being written, and that had a guard.
+  if (tree->is_null())
+    merged.diagnostics.add(Severity::warning, "this source is empty", before + 1);
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);

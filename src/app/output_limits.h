@@ -1,0 +1,17 @@
+// Fits the pieces that exporters make to the program's limit of memory.
+#pragma once
+
+#include "components/otelcol/shared/exporting/output_budget.h"
+
+namespace alloy::app {
+
+// A sender needs several times the size of its piece, and each scraper of a page holds a point.
+inline otelcol::OutputLimits output_limits_within(size_t memory_bytes) {
+  using otelcol::OutputLimits;
+  return {
+      .piece_bytes = std::clamp<size_t>(memory_bytes / 16, 4 << 20, OutputLimits::piece_bytes_max),
+      .point_bytes =
+          std::clamp<size_t>(memory_bytes / 128, 1 << 20, OutputLimits::point_bytes_max)};
+}
+
+}  // namespace alloy::app
