@@ -7,6 +7,7 @@
 #include "components/loki/shared/http_source.h"
 #include "components/shared/tenant_name.h"
 #include "schema/byte_size.h"
+#include "signals/otlp/request_budget.h"
 #include "wire/loki_push_reader.h"
 
 namespace alloy::loki::source_api {
@@ -79,6 +80,18 @@ Result<std::string> media_type(const net::ServerRequest& request) {
   return type;
 }
 
+// A stage may copy the labels of a stream for each of its lines.
+Result<> check_long_labels(const wire::LokiPushRequest& push, size_t body_bytes) {
+  constexpr size_t usual_bytes_max = 4 << 10;
+  otlp::RequestBudget budget(body_bytes);
+  for (const auto& stream : push.streams()) {
+    size_t bytes = 0;
+    for (const Label& label : stream.labels) bytes += label.name.size() + label.value.size();
+    budget.add_bytes((bytes - std::min(bytes, usual_bytes_max)) * (stream.end - stream.begin));
+  }
+  return budget.check();
+}
+
 Result<> Reader::read_protobuf(wire::LokiPushRequest& push, std::string body,
                                const net::ServerRequest& request) const {
   size_t size = 0;
@@ -132,8 +145,10 @@ Task<HttpSourceResult> Reader::push(std::shared_ptr<const Reader> self,
                                 : read_body(request, size_max));
   if (!body) co_return HttpSourceResult{.status = 400, .error = body.error().message()};
   auto push = std::make_shared<wire::LokiPushRequest>();
-  const auto parsed = is_json ? push->read_json(*std::move(body))
-                              : self->read_protobuf(*push, *std::move(body), *request);
+  const size_t body_bytes = body->size();
+  auto parsed = is_json ? push->read_json(*std::move(body))
+                        : self->read_protobuf(*push, *std::move(body), *request);
+  if (parsed) parsed = check_long_labels(*push, body_bytes);
   if (!parsed) co_return HttpSourceResult{.status = 400, .error = parsed.error().message()};
   HttpSourceResult result;
   result.error =

@@ -101,6 +101,16 @@ TEST_CASE_FIXTURE(Fixture, "a stream whose labels can't be read does not spoil t
   CHECK(collector->lines() == Lines{R"({a="1"} y)"});
 }
 
+TEST_CASE_FIXTURE(Fixture, "a long label is refused if it belongs to thousands of lines") {
+  start();
+  std::string body = R"({"streams": [{"stream": {"a": ")" + std::string(200'000, 'x') +
+                     R"("}, "values": [["1", "x"])";
+  CHECK(push(body + "]}]}") == 204);
+  for (int i = 0; i < 2000; ++i) body += R"(, ["1", "x"])";
+  CHECK(push(body + "]}]}") == 400);
+  CHECK(collector->lines().size() == 1);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a path with too many slashes leads to the right one") {
   start();
   CHECK(post("/loki//api/v1/push", "", {}) == 405);  // The client goes on by GET.
