@@ -7,13 +7,13 @@
 #include <fmt/format.h>
 
 #include "app/build_details.h"
-#include "app/bundle_parts.h"
 #include "app/cluster_options.h"
 #include "app/collector/unchosen_storage.h"
 #include "app/config_watcher.h"
 #include "app/deploy_mode.h"
 #include "app/foreign_config.h"
 #include "app/metric_sources.h"
+#include "app/output/bundle_parts.h"
 #include "app/output/load_report.h"
 #include "app/output/masked_source.h"
 #include "app/output_limits.h"

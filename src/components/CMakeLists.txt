@@ -14,6 +14,9 @@ list(APPEND chosen remote.http)  # import.http is made of it.
 # What only one family or group links: <family>_libraries, <family>_<group>_libraries.
 set(otelcol_libraries alloy_ottl)
 set(otelcol_auth_libraries crypt)
+# The own telemetry of `alloy otel` is named as the exporter for Prometheus names it.
+set(otelcol_extension_libraries alloy_otelcol_exporter)
+set(otelcol_receiver_libraries alloy_otelcol_extension)
 set(prometheus_exporter_libraries alloy_mongoc_headers alloy_snmp_modules resolv)
 include(SnmpModules)
 

@@ -6,6 +6,7 @@ import pathlib
 import re
 import socket
 import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -13,9 +14,10 @@ import urllib.error
 
 from collector_files_test import OTLP, FilesStory, Recorder, with_exporter
 from collector_test import NO_METRICS, SMALL, attributes
-from contract import wire  # noqa: F401
-from conformlib import sinks  # The package contract has put it on the path.
 from peers import ALLOY, BUSY, Process, eventually, free_port
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "conformance"))
+from conformlib import sinks  # noqa: E402
 
 ONE_LOG = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "sold"}}]}]}]}
 

@@ -1,4 +1,4 @@
-#include "app/bundle_parts.h"
+#include "app/output/bundle_parts.h"
 
 #include "app/output/masked_source.h"
 #include "app/peer_list.h"
