@@ -27,6 +27,25 @@ constexpr size_t body_size_max = 1 << 20;
 
 constexpr std::string_view text_version = "0.0.4";
 
+// Components limit what senders can make them show. This holds for all of them together.
+class BoundedSink final : public MetricSink {
+ public:
+  static constexpr size_t own_page_bytes_max = size_t{512} << 20;
+
+  explicit BoundedSink(MetricSink& out) : out_(out) {}
+  void add(const MetricView& metric) override {
+    bytes_ += metric.name.size();
+    for (const auto labels : {metric.constant, metric.own})
+      for (const auto& [name, value] : labels) bytes_ += name.size() + value.size();
+    if (!is_exceeded()) out_.add(metric);
+  }
+  bool is_exceeded() const { return bytes_ > own_page_bytes_max; }
+
+ private:
+  MetricSink& out_;
+  size_t bytes_ = 0;
+};
+
 size_t size_of(const Pieces& pieces) {
   size_t size = 0;
   for (const std::string& piece : pieces) size += piece.size();
@@ -119,14 +138,15 @@ net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Head
   const auto accepted = accepted_metrics_format(request.get("Accept"), OpenMetrics::not_offered);
   net::ServerResponse response;
   response.headers.set("Content-Type", accepted.content_type);
-  Pieces pieces;
-  if (accepted.format == MetricsFormat::protobuf) {
-    pieces.push_back(write_protobuf_exposition(metrics.collect()));
-  } else {
-    ExpositionSink sink;
-    metrics.write(sink);
-    pieces = sink.take();
-  }
+  const bool is_text = accepted.format != MetricsFormat::protobuf;
+  ExpositionSink text;
+  MetricFamilies families;
+  MetricFamiliesSink kept(families);
+  BoundedSink sink(is_text ? static_cast<MetricSink&>(text) : kept);
+  metrics.write(sink);
+  if (sink.is_exceeded()) return net::text_response(500, "the metrics take more than 512 MiB\n");
+  Pieces pieces = text.take();
+  if (!is_text) pieces.push_back(write_protobuf_exposition(std::exchange(families, {})));
   // The response is compressed here and has no Vary, as in Grafana Alloy.
   const std::string_view codings = request.get("Accept-Encoding");
   const bool takes_gzip = net::takes_coding(codings, "gzip");

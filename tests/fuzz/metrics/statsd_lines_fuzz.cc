@@ -11,20 +11,19 @@ using namespace alloy;
 using namespace alloy::prometheus::exporter_statsd;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  constexpr size_t events_max = 10'000;  // A sample may stand for a million.
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   ManualClock clock;
   SelfCounters counters;
-  MetricStore store(*read_mapping_config(""), {.size_max = 4}, counters, clock);
+  MetricStore store(*read_mapping_config(""), {.size_max = 4}, counters, clock, PageRoom(nullptr));
   size_t total = 0;
   for (const std::string_view line : split(input, '\n')) {
     Events events;
     parse_line(line, {}, counters, events);
     for (auto& event : events) {
       ASSERT(is_utf8(event.name));
-      if (++total < events_max) store.handle(event);
+      store.handle(event);
     }
-    if (total >= events_max) break;
+    total += events.size();
   }
   MetricFamilies families;
   store.collect(families);

@@ -110,7 +110,9 @@ Task<net::ServerResponse> MetricsSource::answer(net::ServerRequest request) {
   Scrape scrape{
       .deadline = deadline_of(request), .stop = request.stop, .query = std::move(request.query)};
   Metrics metrics;
-  const auto collected = co_await collect(std::move(scrape), &metrics);
+  auto collected = co_await collect(std::move(scrape), &metrics);
+  if (metrics.is_too_large())
+    collected = fail(fmt::format("they take more than {} MiB", Metrics::page_bytes_max >> 20));
   if (!collected) {
     co_return net::text_response(
         collected.error().kind() == ErrorKind::invalid ? 400 : 500,

@@ -1,7 +1,7 @@
 #include "components/shared/exporter/metrics.h"
 
 #include <algorithm>
-#include <array>
+#include <numeric>
 #include <unordered_set>
 
 #include <fmt/format.h>
@@ -97,6 +97,7 @@ Metrics::Part Metrics::add_word(std::string_view word) {
 }
 
 uint32_t Metrics::family(MetricKind kind, std::string_view name, std::string_view help) {
+  if (is_too_large()) return none;
   if (families_.size() * 2 >= places_.size()) {
     places_.assign(std::max<size_t>(places_.size() * 2, 64), none);
     for (size_t i = 0; i < families_.size(); ++i)
@@ -138,13 +139,14 @@ Metrics::Part Metrics::add_series(std::string_view sample, LabelViews labels) {
   if (!labels.empty()) {
     // The same series has to be the same text, in whatever order its labels were named. The bound
     // of a bucket and the rank of a quantile stay last.
-    std::array<uint8_t, 64> order{};
-    const size_t count = std::min(labels.size(), order.size());
-    for (size_t i = 0; i < count; ++i) order[i] = static_cast<uint8_t>(i);
+    thread_local std::vector<size_t> order;
+    const size_t count = labels.size();
+    order.resize(count);
+    std::iota(order.begin(), order.end(), 0);
     const std::string_view last = labels.back().first;
     const bool keeps_last = last == "le" || last == "quantile";
     std::sort(order.begin(), order.begin() + static_cast<ptrdiff_t>(count - (keeps_last ? 1 : 0)),
-              [&](uint8_t a, uint8_t b) { return labels[a].first < labels[b].first; });
+              [&](size_t a, size_t b) { return labels[a].first < labels[b].first; });
     for (size_t i = 0; i < count; ++i) {
       series_ += i == 0 ? '{' : ',';
       series_ += labels[order[i]].first;
@@ -207,6 +209,7 @@ void Metrics::add(const MetricFamilies& families) {
 }
 
 void Metrics::add(const Metrics& other) {
+  if (is_too_large()) return;
   const auto start = static_cast<uint32_t>(series_.size());
   series_ += other.series_;
   text_ += other.text_;

@@ -68,6 +68,13 @@ class Metrics {
   const std::vector<std::string>& conflicts() const { return conflicts_; }
   size_t conflict_count() const { return conflict_count_; }
 
+  // Nothing is added beyond this size, and the scrape fails.
+  static constexpr size_t page_bytes_max = size_t{320} << 20;
+  bool is_too_large() const {
+    return words_.size() + series_.size() + text_.size() + lines_.size() * sizeof(Line) >
+           page_bytes_max;
+  }
+
   // Prometheus text, families in the order of their names. Finds conflicts, too.
   std::string write();
 

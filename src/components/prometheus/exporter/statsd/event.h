@@ -1,4 +1,4 @@
-// One measurement that a program sent.
+// The measurements that a program sent.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +16,19 @@ constexpr std::string_view event_type_name(EventType type) {
 
 using EventLabels = std::map<std::string, std::string>;
 
+struct Measurement {
+  double value = 0;
+  bool is_relative = false;  // A gauge that changes by the value.
+  uint32_t times = 1;        // A sampled timer stands for several.
+};
+
+// The measurements of one type in a line. They share its name and labels, which may be long.
 struct Event {
   EventType type = EventType::counter;
   std::string name;
-  double value = 0;
-  bool is_relative = false;  // A gauge that changes by the value.
   EventLabels labels;
+  std::vector<Measurement> measurements = {};
+  double count = 0;  // The sum of their `times`.
 };
 
 using Events = std::vector<Event>;

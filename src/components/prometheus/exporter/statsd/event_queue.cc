@@ -21,8 +21,10 @@ Task<> EventQueue::add(Events events, StopToken stop) {
   {
     const std::lock_guard lock(mutex_);
     for (Event& event : events) {
+      pending_count_ += static_cast<size_t>(event.count);
       pending_.push_back(std::move(event));
-      if (pending_.size() < options_.flush_threshold) continue;
+      if (pending_count_ < options_.flush_threshold) continue;
+      pending_count_ = 0;
       batches_.push_back(std::exchange(pending_, {}));
       counters_.flushes.add();
     }
@@ -33,6 +35,7 @@ Task<> EventQueue::add(Events events, StopToken stop) {
 void EventQueue::flush() {
   const std::lock_guard lock(mutex_);
   if (pending_.empty()) return;
+  pending_count_ = 0;
   batches_.push_back(std::exchange(pending_, {}));
   counters_.flushes.add();
 }

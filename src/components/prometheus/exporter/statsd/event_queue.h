@@ -36,6 +36,7 @@ class EventQueue {
   alloy::Event changed_;
   std::mutex mutex_;  // Guards everything below.
   Events pending_;
+  size_t pending_count_ = 0;
   std::deque<Events> batches_;
 };
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include <span>
+#include <utility>
 
 #include "base/text.h"
 #include "text/number_text.h"
@@ -62,23 +64,27 @@ std::string parse_name(std::string_view name, const TagStyles& styles, SelfCount
   return std::string(name);
 }
 
-// One value of a line with what follows it: "1|c|@0.1|#a:b".
+// Reads the values of a line, each with what follows it: "1|c|@0.1|#a:b".
 class Sample {
  public:
-  Sample(const TagStyles& styles, SelfCounters& counters, EventLabels& labels)
-      : styles_(styles), counters_(counters), labels_(labels) {}
+  Sample(const TagStyles& styles, SelfCounters& counters, EventLabels& labels, Events& out)
+      : styles_(styles), counters_(counters), labels_(labels), out_(out), first_(out.size()) {}
 
-  void parse(std::string_view name, std::string_view text, Events& out);
+  // Several values may stand before the first bar, with colons between them.
+  void parse(std::string_view name, std::string_view text);
 
  private:
+  void add(std::string_view name, double value, bool is_relative);
   void read_component(std::string_view component);
   void read_factor(std::string_view text);
 
   const TagStyles& styles_;
   SelfCounters& counters_;
   EventLabels& labels_;
+  Events& out_;
+  const size_t first_;  // The events of this line begin there.
   std::string_view type_;
-  double value_ = 0;
+  double divisor_ = 1;
   double repetitions_ = 1;
 };
 
@@ -87,7 +93,7 @@ void Sample::read_factor(std::string_view text) {
   const bool is_good = number && std::isfinite(*number);
   if (!is_good) counters_.count_sample_error("invalid_sample_factor");
   const double factor = is_good && *number != 0 ? *number : 1;
-  if (type_ == "c") value_ /= factor;
+  if (type_ == "c") divisor_ *= factor;
   if (type_ == "ms" || type_ == "h" || type_ == "d")
     repetitions_ = std::clamp(std::trunc(1 / factor), 0.0, repetitions_max);
 }
@@ -110,34 +116,42 @@ std::optional<EventType> event_type(std::string_view type) {
   return std::nullopt;
 }
 
-void Sample::parse(std::string_view name, std::string_view text, Events& out) {
-  counters_.samples.add();
+void Sample::parse(std::string_view name, std::string_view text) {
   const auto components = split(text, '|');
-  if (components.size() < 2 || components.size() > components_max)
+  if (components.size() < 2 || components.size() > components_max) {
+    counters_.samples.add();
     return counters_.count_sample_error("malformed_component");
-  const bool is_relative = text.starts_with('+') || text.starts_with('-');
-  const auto value = parse_double(components[0]);
-  if (!value) return counters_.count_sample_error("malformed_value");
-  value_ = *value;
+  }
+  const auto options = std::span(components).subspan(2);
   type_ = components[1];
   repetitions_ = 1;
-  for (size_t i = 2; i < components.size(); ++i)
-    if (components[i].empty()) return counters_.count_sample_error("malformed_component");
-  for (size_t i = 2; i < components.size(); ++i) read_component(components[i]);
-  if (!labels_.empty()) counters_.tags.add();
-  const auto type = event_type(type_);
-  for (double i = 0; i < repetitions_; ++i) {
-    if (!type) {
-      counters_.count_sample_error("illegal_event");
+  // StatsD speaks of milliseconds, Prometheus of seconds.
+  divisor_ = type_ == "ms" ? 1000 : 1;
+  bool has_read_options = false;
+  for (const std::string_view digits : split(components[0], ':')) {
+    counters_.samples.add();
+    const auto value = parse_double(digits);
+    if (!value || std::ranges::find(options, "") != options.end()) {
+      counters_.count_sample_error(value ? "malformed_component" : "malformed_value");
       continue;
     }
-    // StatsD speaks of milliseconds, Prometheus of seconds.
-    out.push_back({.type = *type,
-                   .name = std::string(name),
-                   .value = type_ == "ms" ? value_ / 1000 : value_,
-                   .is_relative = is_relative,
-                   .labels = labels_});
+    if (!std::exchange(has_read_options, true))
+      for (const std::string_view option : options) read_component(option);
+    add(name, *value / divisor_, digits.starts_with('+') || digits.starts_with('-'));
   }
+}
+
+void Sample::add(std::string_view name, double value, bool is_relative) {
+  if (!labels_.empty()) counters_.tags.add();
+  const auto type = event_type(type_);
+  if (!type) return counters_.count_sample_error("illegal_event");
+  if (repetitions_ == 0) return;
+  const auto of_line = std::span(out_).subspan(first_);
+  const auto known = std::ranges::find(of_line, *type, &Event::type);
+  Event& event =
+      known != of_line.end() ? *known : out_.emplace_back(*type, std::string(name), labels_);
+  event.measurements.push_back({value, is_relative, static_cast<uint32_t>(repetitions_)});
+  event.count += repetitions_;
 }
 
 }  // namespace
@@ -174,21 +188,15 @@ void parse_line(std::string_view line, const TagStyles& styles, SelfCounters& co
   if (is_dogstatsd && !labels.empty()) return counters.count_sample_error("mixed_tagging_styles");
   const size_t bar = rest.find('|');
   if (bar == rest.npos) return counters.count_sample_error("not_enough_parts_after_colon");
-  Sample sample(styles, counters, labels);
+  Sample sample(styles, counters, labels, out);
   const std::string_view values = rest.substr(0, bar);
   if (values.contains(':')) {  // Several values of one type, as DogStatsD 1.1 sends them.
     const std::string_view type = rest.substr(bar + 1, rest.find('|', bar + 1) - bar - 1);
     if (type != "ms" && type != "h" && type != "d")
       return counters.count_sample_error("invalid_extended_aggregate_type");
-    for (const std::string_view value : split(values, ':')) {
-      const std::string one = std::string(value) + std::string(rest.substr(bar));
-      sample.parse(name, one, out);
-    }
-  } else if (is_dogstatsd) {
-    sample.parse(name, rest, out);
-  } else {
-    for (const std::string_view part : split(rest, ':')) sample.parse(name, part, out);
   }
+  if (is_dogstatsd || values.contains(':')) return sample.parse(name, rest);
+  for (const std::string_view part : split(rest, ':')) sample.parse(name, part);
 }
 
 }  // namespace alloy::prometheus::exporter_statsd

@@ -46,9 +46,9 @@ std::vector<std::string> names_of(const MetricLabels& labels) {
 
 // Tells whether everything after this value would be lost, too: a sum never recovers from NaN or
 // infinity. A gauge that is set does, with its next value.
-bool spoils(const Event& event, double value) {
-  const bool is_set = event.type == EventType::gauge && !event.is_relative;
-  return !is_set && !std::isfinite(value);
+bool spoils(EventType type, const Measurement& measurement) {
+  const bool is_set = type == EventType::gauge && !measurement.is_relative;
+  return !is_set && !std::isfinite(measurement.value);
 }
 
 // Tells whether a series would have a label twice. A scrape with such a line fails as a whole.
@@ -60,8 +60,12 @@ bool repeats_label(const EventLabels& labels, MetricType type) {
 }  // namespace
 
 MetricStore::MetricStore(MappingConfig config, CacheOptions cache, SelfCounters& counters,
-                         Clock& clock, size_t series_max)
-    : counters_(counters), clock_(clock), series_max_(series_max), mapper_(std::move(config)) {
+                         Clock& clock, PageRoom room, size_t series_max)
+    : counters_(counters),
+      clock_(clock),
+      series_max_(series_max),
+      room_(room),
+      mapper_(std::move(config)) {
   if (cache.size_max > 0) cache_.emplace(cache.kind, cache.size_max);
   counters_.mappings.set(static_cast<double>(mapper_.size()));
 }
@@ -109,15 +113,19 @@ MetricStore::Series* MetricStore::find_or_add(const std::string& name, const Eve
     }
   }
   if (repeats_label(event.labels, type)) {
-    counters_.count_event_error("reserved_label");
+    counters_.count_event_error("reserved_label", event.count);
     return nullptr;
   }
   if (conflicts(name, type)) {
-    counters_.count_conflict(event_type_name(event.type));
+    counters_.count_conflict(event_type_name(event.type), event.count);
     return nullptr;
   }
-  if (series_ >= series_max_) {
-    counters_.count_event_error("too_many_series");
+  size_t lines = 1;
+  if (type == MetricType::histogram) lines = mapping.buckets.size() + 3;
+  if (type == MetricType::summary) lines = mapping.summary.objectives.size() + 2;
+  const PageRoom::Share share = PageRoom::share_of(name, key, lines);
+  if (series_ >= series_max_ || !room_.take(share)) {
+    counters_.count_event_error("too_many_series", event.count);
     return nullptr;
   }
   Family& family = families_[name];
@@ -126,7 +134,7 @@ MetricStore::Series* MetricStore::find_or_add(const std::string& name, const Eve
     family.help = mapping.help.empty() ? usual_help : mapping.help;
   }
   if (++family.label_names[names_of(key)] == 1) counters_.add_metric(type_name(type), 1);
-  Series series{.last_seen = now, .ttl = mapping.ttl};
+  Series series{.last_seen = now, .ttl = mapping.ttl, .share = share};
   if (type == MetricType::histogram)
     series.state = HistogramState{.bounds = mapping.buckets,
                                   .counts = std::vector<double>(mapping.buckets.size() + 1)};
@@ -140,39 +148,51 @@ void MetricStore::handle(Event& event) {
   const std::lock_guard lock(mutex_);
   MappedName mapped = map(event);
   const Mapping& mapping = mapped.mapping ? *mapped.mapping : mapper_.defaults();
-  if (mapping.is_dropped) return counters_.count_action("drop");
+  if (mapping.is_dropped) return counters_.count_action("drop", event.count);
   std::string name;
   if (mapped.mapping) {
-    if (mapped.name.empty()) return counters_.count_event_error("empty_metric_name");
+    if (mapped.name.empty()) return counters_.count_event_error("empty_metric_name", event.count);
     name = escape_metric_name(mapped.name);
     for (auto& [label, value] : mapped.labels)
       if (!mapping.honor_labels || !event.labels.contains(label))
         event.labels[label] = std::move(value);
-    counters_.count_action("map");
+    counters_.count_action("map", event.count);
   } else {
-    counters_.unmapped.add();
+    counters_.unmapped.add(event.count);
     name = escape_metric_name(event.name);
-    if (name.empty()) return counters_.count_event_error("empty_metric_name");  // ",tag=x:1|c"
+    // The line may be ",tag=x:1|c".
+    if (name.empty()) return counters_.count_event_error("empty_metric_name", event.count);
   }
-  const double value = event.value * mapping.scale.value_or(1);
-  if (event.type == EventType::counter && value < 0)
-    return counters_.count_event_error("illegal_negative_counter");
-  if (spoils(event, value)) return counters_.count_event_error("not_finite");
-  Series* series = find_or_add(name, event, mapping);
-  if (series == nullptr) return;
-  if (auto* number = std::get_if<double>(&series->state)) {
-    const bool adds = event.type == EventType::counter || event.is_relative;
-    *number = adds ? *number + value : value;
-  } else if (auto* histogram = std::get_if<HistogramState>(&series->state)) {
+  Series* series = nullptr;
+  for (Measurement measurement : event.measurements) {
+    measurement.value *= mapping.scale.value_or(1);
+    const bool is_negative = event.type == EventType::counter && measurement.value < 0;
+    if (is_negative || spoils(event.type, measurement)) {
+      counters_.count_event_error(is_negative ? "illegal_negative_counter" : "not_finite",
+                                  measurement.times);
+      event.count -= measurement.times;
+      continue;
+    }
+    if (series == nullptr) series = find_or_add(name, event, mapping);
+    if (series == nullptr) return;
+    record(*series, event.type, measurement);
+  }
+  if (series != nullptr) counters_.count_event(event_type_name(event.type), event.count);
+}
+
+void MetricStore::record(Series& series, EventType type, const Measurement& measurement) {
+  const auto [value, is_relative, times] = measurement;
+  if (auto* number = std::get_if<double>(&series.state)) {
+    *number = type == EventType::counter || is_relative ? *number + value : value;
+  } else if (auto* histogram = std::get_if<HistogramState>(&series.state)) {
     const auto bound = std::ranges::lower_bound(histogram->bounds, value);
-    histogram->counts[static_cast<size_t>(bound - histogram->bounds.begin())] += 1;
-    histogram->sum += value;
-  } else if (auto* summary = std::get_if<SummaryState>(&series->state)) {
-    summary->window.insert(value, clock_.steady());
-    summary->count += 1;
-    summary->sum += value;
+    histogram->counts[static_cast<size_t>(bound - histogram->bounds.begin())] += times;
+    histogram->sum += value * times;
+  } else if (auto* summary = std::get_if<SummaryState>(&series.state)) {
+    summary->window.insert(value, clock_.steady(), times);
+    summary->count += times;
+    summary->sum += value * times;
   }
-  counters_.count_event(event_type_name(event.type));
 }
 
 void MetricStore::remove_stale() {
@@ -196,6 +216,7 @@ void MetricStore::remove_stale(Family& family) {
       counters_.add_metric(type_name(family.type), -1);
     }
     --series_;
+    room_.give_back(series.share);
     entry = family.series.erase(entry);
   }
 }

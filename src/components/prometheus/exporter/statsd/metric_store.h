@@ -14,6 +14,7 @@
 #include "base/metrics.h"
 #include "components/prometheus/exporter/statsd/mapping_cache.h"
 #include "components/prometheus/exporter/statsd/self_metrics.h"
+#include "components/shared/page_room.h"
 
 namespace alloy::prometheus::exporter_statsd {
 
@@ -28,7 +29,7 @@ class MetricStore {
   static constexpr size_t series_default_max = 1'000'000;
 
   MetricStore(MappingConfig config, CacheOptions cache, SelfCounters& counters, Clock& clock,
-              size_t series_max = series_default_max);
+              PageRoom room, size_t series_max = series_default_max);
 
   // From any thread.
   void handle(Event& event);
@@ -49,6 +50,7 @@ class MetricStore {
   struct Series {
     SteadyTime last_seen;
     Duration ttl{};
+    PageRoom::Share share;
     std::variant<double, HistogramState, SummaryState> state = 0.0;
   };
   struct Family {
@@ -64,6 +66,7 @@ class MetricStore {
   bool conflicts(const std::string& name, MetricType type) const;
   // Null if there is no such series and can't be; that is counted.
   Series* find_or_add(const std::string& name, const Event& event, const Mapping& mapping);
+  void record(Series& series, EventType type, const Measurement& measurement);
   void remove_stale(Family& family);
   void collect_series(const std::string& name, const MetricLabels& labels, Series& series,
                       std::vector<MetricSample>& out);
@@ -73,6 +76,7 @@ class MetricStore {
   const size_t series_max_;
 
   std::mutex mutex_;  // Guards everything below.
+  PageRoom room_;
   Mapper mapper_;
   std::optional<MappingCache> cache_;
   std::map<std::string, Family> families_;

@@ -9,9 +9,16 @@ namespace alloy::prometheus::exporter_statsd {
 QuantileStream::QuantileStream(Objectives objectives, size_t buffer_max)
     : objectives_(std::move(objectives)), buffer_max_(std::max<size_t>(buffer_max, 1)) {}
 
-void QuantileStream::insert(double value) {
+void QuantileStream::insert(double value, size_t times) {
+  constexpr size_t single_times_max = 100;
+  if (times > single_times_max) {
+    // One sample marks the first of its ranks, and one the last.
+    if (!buffer_.empty()) flush();
+    buffer_.assign(2, value);
+    return flush(static_cast<double>(times - 1));
+  }
   is_buffer_sorted_ = is_buffer_sorted_ && (buffer_.empty() || buffer_.back() <= value);
-  buffer_.push_back(value);
+  buffer_.insert(buffer_.end(), times, value);
   if (buffer_.size() >= buffer_max_) flush();
 }
 
@@ -33,14 +40,14 @@ double QuantileStream::tolerance(double rank) const {
   return least;
 }
 
-void QuantileStream::flush() {
+void QuantileStream::flush(double last_width) {
   if (!is_buffer_sorted_) std::ranges::sort(buffer_);
   is_buffer_sorted_ = true;
   std::vector<Sample> merged;
   merged.reserve(samples_.size() + buffer_.size());
   double rank = 0;
   size_t next = 0;
-  for (const double value : buffer_) {
+  for (const double& value : buffer_) {
     for (; next < samples_.size() && samples_[next].value <= value; ++next) {
       rank += samples_[next].width;
       merged.push_back(samples_[next]);
@@ -48,9 +55,10 @@ void QuantileStream::flush() {
     // The lowest and the highest are known exactly.
     const bool is_edge = next == samples_.size();
     const double delta = is_edge ? 0 : std::max(0.0, std::floor(tolerance(rank)) - 1);
-    merged.push_back({value, 1, delta});
-    rank += 1;
-    count_ += 1;
+    const double width = &value == &buffer_.back() ? last_width : 1;
+    merged.push_back({value, width, delta});
+    rank += width;
+    count_ += width;
   }
   merged.insert(merged.end(), samples_.begin() + static_cast<std::ptrdiff_t>(next), samples_.end());
   samples_ = std::move(merged);
@@ -113,9 +121,9 @@ void QuantileWindow::turn(SteadyTime now) {
   if (now >= next_turn_) next_turn_ = now + part_;
 }
 
-void QuantileWindow::insert(double value, SteadyTime now) {
+void QuantileWindow::insert(double value, SteadyTime now, size_t times) {
   turn(now);
-  for (QuantileStream& stream : streams_) stream.insert(value);
+  for (QuantileStream& stream : streams_) stream.insert(value, times);
 }
 
 double QuantileWindow::query(double quantile, SteadyTime now) {

@@ -20,7 +20,7 @@ class QuantileStream {
  public:
   QuantileStream(Objectives objectives, size_t buffer_max);
 
-  void insert(double value);
+  void insert(double value, size_t times = 1);
   // NaN if there are no values.
   double query(double quantile);
   void clear();
@@ -34,7 +34,8 @@ class QuantileStream {
 
   // Returns how many ranks a sample may represent around this rank.
   double tolerance(double rank) const;
-  void flush();
+  // The last value of the buffer stands for `last_width` equal ones.
+  void flush(double last_width = 1);
   void compress();
 
   Objectives objectives_;
@@ -58,7 +59,7 @@ class QuantileWindow {
  public:
   QuantileWindow(WindowOptions options, SteadyTime now);
 
-  void insert(double value, SteadyTime now);
+  void insert(double value, SteadyTime now, size_t times = 1);
   double query(double quantile, SteadyTime now);
   const Objectives& objectives() const { return options_.objectives; }
 

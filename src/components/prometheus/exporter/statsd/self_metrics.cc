@@ -32,11 +32,11 @@ SelfCounters::SelfCounters()
       mappings(registry.gauge("statsd_exporter_loaded_mappings",
                               "The current number of configured metric mappings.")) {}
 
-void SelfCounters::count_event(std::string_view type) {
+void SelfCounters::count_event(std::string_view type, double events) {
   registry
       .counter("statsd_exporter_events_total", "The total number of StatsD events seen.",
                {{"type", std::string(type)}})
-      .add();
+      .add(events);
 }
 
 void SelfCounters::count_sample_error(std::string_view reason) {
@@ -47,27 +47,27 @@ void SelfCounters::count_sample_error(std::string_view reason) {
       .add();
 }
 
-void SelfCounters::count_conflict(std::string_view type) {
+void SelfCounters::count_conflict(std::string_view type, double events) {
   registry
       .counter("statsd_exporter_events_conflict_total",
                "The total number of StatsD events with conflicting names.",
                {{"type", std::string(type)}})
-      .add();
+      .add(events);
 }
 
-void SelfCounters::count_event_error(std::string_view reason) {
+void SelfCounters::count_event_error(std::string_view reason, double events) {
   registry
       .counter("statsd_exporter_events_error_total",
                "The total number of StatsD events discarded due to errors.",
                {{"reason", std::string(reason)}})
-      .add();
+      .add(events);
 }
 
-void SelfCounters::count_action(std::string_view action) {
+void SelfCounters::count_action(std::string_view action, double events) {
   registry
       .counter("statsd_exporter_events_actions_total",
                "The total number of StatsD events by action.", {{"action", std::string(action)}})
-      .add();
+      .add(events);
 }
 
 void SelfCounters::add_metric(std::string_view type, double count) {

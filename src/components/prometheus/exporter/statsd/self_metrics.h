@@ -9,11 +9,11 @@ class SelfCounters {
  public:
   SelfCounters();
 
-  void count_event(std::string_view type);
+  void count_event(std::string_view type, double events);
   void count_sample_error(std::string_view reason);
-  void count_conflict(std::string_view type);
-  void count_event_error(std::string_view reason);
-  void count_action(std::string_view action);
+  void count_conflict(std::string_view type, double events);
+  void count_event_error(std::string_view reason, double events);
+  void count_action(std::string_view action, double events);
   void add_metric(std::string_view type, double count);
 
   MetricRegistry registry;

@@ -73,14 +73,17 @@ Result<MappingConfig> load_mappings(const std::string& path, const Logger& logge
   return config;
 }
 
+// Datagrams are not compressed, so it takes much traffic to fill this.
+constexpr size_t statsd_room_bytes = size_t{640} << 20;
+
 // Everything that belongs to one set of arguments; what was measured goes with it.
 struct Session final : MetricsSource {
-  Session(const Arguments& a, MappingConfig mappings, Clock& clock)
+  Session(const Arguments& a, MappingConfig mappings, Clock& clock, PageRoom room)
       : arguments(a),
         store(std::move(mappings),
               {.kind = a.cache_type == "lru" ? CacheKind::lru : CacheKind::random,
                .size_max = static_cast<size_t>(std::max(a.cache_size, 0))},
-              counters, clock),
+              counters, clock, room),
         queue({.batches_max = static_cast<size_t>(std::max(a.event_queue_size, 1)),
                .flush_threshold = static_cast<size_t>(std::max(a.event_flush_threshold, 1)),
                .flush_interval = a.event_flush_interval},
@@ -128,7 +131,9 @@ Result<> Statsd::update(Arguments arguments) {
   if (arguments.cache_size != 0 && arguments.cache_type != "lru" &&
       arguments.cache_type != "random")
     return fail("unsupported cache type \"" + arguments.cache_type + "\"");
-  auto session = std::make_shared<Session>(arguments, std::move(mappings), clock());
+  auto session = std::make_shared<Session>(
+      arguments, std::move(mappings), clock(),
+      PageRoom(options().services.find<MemoryBudget>(), statsd_room_bytes));
   // The ports are opened by run(), which is too late for a reload that wants to know of failures.
   if (Rehearsal::includes(options())) {
     arguments.listen_unixgram.clear();

@@ -15,12 +15,15 @@ std::string parse(std::string_view line, const TagStyles& styles = {}) {
   Events events;
   parse_line(line, styles, counters, events);
   std::string out;
-  for (const Event& event : events) {
+  const auto show = [&](const Event& event, const Measurement& measurement) {
     if (!out.empty()) out += "; ";
     out += fmt::format("{} {}", event_type_name(event.type), event.name);
     for (const auto& [name, value] : event.labels) out += fmt::format(" {}={}", name, value);
-    out += fmt::format(" {}{}", event.is_relative ? "by " : "", event.value);
-  }
+    out += fmt::format(" {}{}", measurement.is_relative ? "by " : "", measurement.value);
+  };
+  for (const Event& event : events)
+    for (const Measurement& measurement : event.measurements)
+      for (uint32_t i = 0; i < measurement.times; ++i) show(event, measurement);
   MetricFamilies families;
   counters.registry.collect(families);
   if (const auto errors = families.find("statsd_exporter_sample_errors_total");
@@ -160,7 +163,7 @@ TEST_CASE("prometheus.exporter.statsd takes an empty map for no mappings, with a
 struct Fixture {
   explicit Fixture(std::string_view yaml = "", CacheOptions cache = {},
                    size_t series_max = MetricStore::series_default_max)
-      : store(*read_mapping_config(yaml), cache, counters, clock, series_max) {}
+      : store(*read_mapping_config(yaml), cache, counters, clock, PageRoom(nullptr), series_max) {}
 
   void take(std::string_view line) {
     Events events;
@@ -191,6 +194,14 @@ struct Fixture {
   SelfCounters counters;
   MetricStore store;
 };
+
+TEST_CASE("prometheus.exporter.statsd weighs sampled timers in their quantiles") {
+  Fixture f;
+  for (const char* line : {"t:3|h|@0.01", "t:1:1|h|@0.001", "t:2|h|@0.001", "t:9|h"}) f.take(line);
+  CHECK(f.text() ==
+        "t quantile=0.5 1\nt quantile=0.9 2\nt quantile=0.99 3\nt_sum 4309\nt_count 3101\n");
+  CHECK(f.counted("statsd_exporter_events_total") == 3101);
+}
 
 TEST_CASE("prometheus.exporter.statsd adds up counters and follows gauges") {
   Fixture f;

@@ -1,0 +1,53 @@
+// Limits the series that senders make a component show on its page of metrics. A histogram repeats
+// its labels on each line, so a series is charged for all its lines before it is made.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+
+#include "base/memory/memory_budget.h"
+#include "base/metrics.h"
+
+namespace alloy {
+
+// It is not safe for several threads.
+class PageRoom {
+ public:
+  static constexpr size_t all_series_bytes_max = size_t{256} << 20;
+  // Series with longer lines get a sixteenth of the room, so a few of them can't shut out the rest.
+  static constexpr size_t usual_line_bytes_max = 4 << 10;
+
+  struct Share {
+    size_t bytes = 0;
+    bool is_long = false;
+  };
+  static Share share_of(std::string_view name, const MetricLabels& labels, size_t lines) {
+    constexpr size_t part_bytes = 32;
+    size_t bytes = part_bytes + name.size();
+    for (const auto& [label, value] : labels) bytes += part_bytes + label.size() + value.size();
+    return {.bytes = bytes * lines, .is_long = bytes > usual_line_bytes_max};
+  }
+
+  // `memory` is null where there is no budget. A scrape needs a few times the size of its page.
+  explicit PageRoom(const MemoryBudget* memory, size_t bytes_max = all_series_bytes_max)
+      : bytes_max_(bytes_max) {
+    if (memory != nullptr && memory->limit() > 0)
+      bytes_max_ = std::min<size_t>(memory->limit() / 4, bytes_max_);
+  }
+
+  [[nodiscard]] bool take(Share share) {
+    size_t& taken = share.is_long ? long_bytes_ : usual_bytes_;
+    if (taken + share.bytes > (share.is_long ? bytes_max_ / 16 : bytes_max_)) return false;
+    taken += share.bytes;
+    return true;
+  }
+  void give_back(Share share) { (share.is_long ? long_bytes_ : usual_bytes_) -= share.bytes; }
+
+ private:
+  size_t bytes_max_;
+  size_t usual_bytes_ = 0;
+  size_t long_bytes_ = 0;
+};
+
+}  // namespace alloy
