@@ -14,6 +14,7 @@
 #include "app/storage/refused_folders.h"
 #include "app/storage_lock.h"
 #include "base/time/time_text.h"
+#include "components/shared/incoming/held_files.h"
 #include "components/shared/outgoing/storage/queue_place.h"
 
 namespace alloy::app {
@@ -132,6 +133,30 @@ bool are_queues_empty(const fs::path& storage) {
   });
 }
 
+bool has_held_lines(const fs::path& refused_folder) {
+  const auto groups = group_refused(refused_folder);
+  return groups && !groups->empty() && groups->front().last.items_name == incoming::held_items_name;
+}
+
+// Held lines have to pass the stages behind their source, so only its next start can send them.
+Result<int> return_held_lines(const StorageOptions& options, const Invocation& call) {
+  const fs::path storage = options.run.storage_path;
+  const std::string& folder = call.arguments[0];
+  TRY(const StorageLock lock, claim_folder(storage, folder));
+  if (!lock.is_held()) return fail("stop the program first: held lines go back to their source");
+  incoming::HeldFiles held(storage / options.through / "held", UINT64_MAX, nullptr);
+  held.open();
+  Result<uint64_t> added;
+  TRY(outgoing::RefusedRequests::for_each(storage / folder,
+                                          [&](const outgoing::RefusedRequest& request) {
+                                            if (added) added = held.add(request.payload);
+                                          }));
+  TRY(added);
+  TRY(remove_component_folder(storage, folder));
+  call.console.out(fmt::format("{} sends the lines at its next start.\n", options.through));
+  return 0;
+}
+
 Result<int> send_folder(StorageOptions options, const Invocation& call) {
   const fs::path storage = options.run.storage_path;
   const std::string& folder = call.arguments[0];
@@ -139,10 +164,12 @@ Result<int> send_folder(StorageOptions options, const Invocation& call) {
   if (component_name_of(options.through) != component_name_of(folder))
     return fail(fmt::format("{} can't send the data of {}: it is another kind of component",
                             options.through, folder));
-  if (folder.contains("loki.source."))
-    return fail("only the source itself can send held lines: put it back into the configuration");
   TRY(auto whole, runtime::read_config(config_path));
   TRY(auto excerpt, excerpt_for(std::move(whole), options.through));
+  if (has_refused_requests(folder) && has_held_lines(storage / folder))
+    return return_held_lines(options, call);
+  if (folder.contains("loki.source."))
+    return fail("only the source itself can send held lines: put it back into the configuration");
   TRY(const std::string own, move_to_own_storage(storage, folder, options.through));
 
   options.run.storage_path = storage / own;

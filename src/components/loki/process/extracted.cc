@@ -53,19 +53,13 @@ const ExtractedValue* Extracted::find(std::string_view name) const {
   if (const auto id = names_->find(name)) {
     return values_[*id].is_absent() ? nullptr : &values_[*id];
   }
-  const auto found =
-      std::ranges::find(others_, name, [](const auto& other) { return other.first; });
-  return found == others_.end() ? nullptr : &found->second;
+  const Other* found = others_.find(name);
+  return found == nullptr ? nullptr : &found->value;
 }
 
 void Extracted::set(std::string_view name, ExtractedValue value) {
   if (const auto id = names_->find(name)) return set(*id, value);
-  for (auto& [known, old] : others_) {
-    if (known != name) continue;
-    old = value;
-    return;
-  }
-  others_.emplace_back(name, value);
+  others_.set({.name = name, .value = value});
 }
 
 }  // namespace alloy::loki::process

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/memory/scratch.h"
+#include "components/loki/process/named_list.h"
 
 namespace alloy::loki::process {
 
@@ -109,7 +110,7 @@ class Extracted {
       values_.assign(names.size(), {});
     }
     used_.clear();
-    others_.clear();
+    others_.assign({});
   }
 
   // Absent ones are absent values.
@@ -134,10 +135,15 @@ class Extracted {
       if (values_[id].is_absent() || is_repeated(i)) continue;
       each(names_->name(id), values_[id]);
     }
-    for (const auto& [name, value] : others_) each(name, value);
+    for (const auto& [name, value] : others_.elements()) each(name, value);
   }
 
  private:
+  struct Other {
+    std::string_view name;
+    ExtractedValue value;
+  };
+
   bool is_repeated(size_t index) const {
     for (size_t i = 0; i < index; ++i) {
       if (used_[i] == used_[index]) return true;
@@ -148,7 +154,7 @@ class Extracted {
   const NameTable* names_ = nullptr;
   std::vector<ExtractedValue> values_;  // The index is the NameId.
   std::vector<NameId> used_;
-  std::vector<std::pair<std::string_view, ExtractedValue>> others_;
+  NamedList<Other> others_;
 };
 
 }  // namespace alloy::loki::process

@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <xxhash.h>
 
+#include "components/loki/process/batch_budget.h"
+
 namespace alloy::loki::process {
 namespace {
 
 constexpr size_t remembered_max = 20'000;
+constexpr size_t remembered_bytes_max = 32 << 20;
 
 }  // namespace
 
@@ -43,19 +46,6 @@ void LineLabels::erase(std::string_view name) {
 
 uint64_t LineLabels::hash() const { return hash_of(get()); }
 
-void Line::set_metadata(Label label, Scratch& scratch) {
-  const auto found = std::ranges::find(metadata, label.name, &Label::name);
-  const bool is_new = found == metadata.end();
-  auto* copy = reinterpret_cast<Label*>(
-      scratch.allocate((metadata.size() + (is_new ? 1 : 0)) * sizeof(Label), alignof(Label)));
-  Label* const end = std::uninitialized_copy(metadata.begin(), metadata.end(), copy);
-  if (is_new)
-    new (end) Label(label);
-  else
-    copy[found - metadata.begin()] = label;
-  metadata = {copy, metadata.size() + (is_new ? 1 : 0)};
-}
-
 void Line::copy_from(const Line& other, const NameTable& names) {
   labels = other.labels;
   timestamp_ns = other.timestamp_ns;
@@ -86,6 +76,7 @@ const Series* SeriesCache::find(std::span<const Label> labels, uint64_t hash) {
   entry.hash = hash;
   store_.labels_of(*entry.series, entry.labels);
   ++used_;
+  bytes_ += bytes_of(labels);
   return entry.series;
 }
 
@@ -106,6 +97,7 @@ std::span<const Label> SeriesCache::labels_of(const Series& series) {
   if (is_new) {
     store_.acquire(series);
     store_.labels_of(series, place->second);
+    bytes_ += bytes_of(place->second);
   }
   last_ = &series;
   last_labels_ = place->second;
@@ -113,7 +105,8 @@ std::span<const Label> SeriesCache::labels_of(const Series& series) {
 }
 
 void SeriesCache::trim() {
-  if (used_ > remembered_max || streams_.size() > remembered_max) clear();
+  if (used_ > remembered_max || streams_.size() > remembered_max || bytes_ > remembered_bytes_max)
+    clear();
 }
 
 void SeriesCache::clear() {
@@ -122,6 +115,7 @@ void SeriesCache::clear() {
   }
   places_.clear();
   used_ = 0;
+  bytes_ = 0;
   for (const auto& [series, labels] : streams_) store_.release(*series);
   streams_.clear();
   last_ = nullptr;

@@ -72,8 +72,6 @@ struct Line {
   std::span<const Label> parsed;
   Extracted extracted;
 
-  // Adds or replaces one; the texts have to live as long as the line.
-  void set_metadata(Label label, Scratch& scratch);
   // A copy of everything; the texts stay where they are.
   void copy_from(const Line& other, const NameTable& names);
   // All labels become extracted values as well.
@@ -94,6 +92,8 @@ class SeriesCache {
   std::span<const Label> labels_of(const Series& series);
   // Between batches: forgets everything once it has become too much.
   void trim();
+  // The size of all labels that it remembers.
+  size_t bytes() const { return bytes_; }
   SeriesStore& store() { return store_; }
 
  private:
@@ -108,6 +108,7 @@ class SeriesCache {
   SeriesStore& store_;
   std::vector<Entry> places_;  // A hash table with linear probing, which is at most half full.
   size_t used_ = 0;
+  size_t bytes_ = 0;
   // The streams that came in; the last one is asked for again and again.
   std::unordered_map<const Series*, std::vector<Label>> streams_;
   const Series* last_ = nullptr;

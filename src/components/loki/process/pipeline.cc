@@ -61,7 +61,15 @@ class Pipeline::Output final : public Stage {
 
   void process(Line& line, Run& run) override {
     const Series* series = line.labels.base();
-    if (series == nullptr) series = run.series.find(line.labels.get(), line.labels.hash());
+    if (series == nullptr) {
+      const size_t known_bytes = run.series.bytes();
+      series = run.series.find(line.labels.get(), line.labels.hash());
+      run.budget.charge(run.series.bytes() - known_bytes);
+      run.budget.charge_reading(bytes_of(line.labels.get()));
+    }
+    // Many lines may point to one text, which a writer copies for each of them.
+    run.budget.charge(sizeof(LogEntry) + line.text.size() + bytes_of(line.metadata) +
+                      bytes_of(line.parsed));
     run.out.push_back({.labels = series,
                        .timestamp_ns = line.timestamp_ns,
                        .line = line.text,
@@ -70,7 +78,8 @@ class Pipeline::Output final : public Stage {
   }
 };
 
-Pipeline::Pipeline() : output_(std::make_unique<Output>()) {}
+Pipeline::Pipeline(MetricRegistry& metrics, Logger logger)
+    : metrics_(metrics), logger_(std::move(logger)), output_(std::make_unique<Output>()) {}
 Pipeline::~Pipeline() = default;
 
 Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArguments> arguments,
@@ -78,7 +87,7 @@ Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArgument
                                                    CustomMetrics& custom_metrics, Logger logger,
                                                    SeriesStore& store, Clock& clock,
                                                    MemoryBudget* memory) {
-  std::unique_ptr<Pipeline> pipeline(new Pipeline);
+  std::unique_ptr<Pipeline> pipeline(new Pipeline(metrics, logger));
   StageContext context{.names = pipeline->names_,
                        .metrics = metrics,
                        .custom_metrics = custom_metrics,
@@ -94,7 +103,13 @@ Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArgument
 void Pipeline::process(const LogBatch& batch, Run& run) {
   Run::BorrowedLine line(run);
   for (const LogEntry& entry : batch.entries) {
+    run.budget.begin_line(entry.line.size() + bytes_of(entry.structured_metadata));
+    if (run.budget.is_exceeded()) {
+      ++run.too_costly;
+      continue;
+    }
     line->labels.reset(entry.labels, run.series.labels_of(*entry.labels));
+    run.budget.charge_reading(bytes_of(line->labels.get()));
     line->timestamp_ns = entry.timestamp_ns;
     line->text = entry.line;
     line->metadata = entry.structured_metadata;
@@ -103,6 +118,26 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
     line->extract_labels();
     first_->accept(*line, run);
   }
+  report_too_costly(run);
+}
+
+void Pipeline::flush(SteadyTime now, Run& run) {
+  chain_.flush(now, run);
+  report_too_costly(run);
+}
+
+void Pipeline::report_too_costly(Run& run) {
+  const uint64_t lines = std::exchange(run.too_costly, 0);
+  if (lines == 0) return;
+  metrics_
+      .counter("alloy_loki_process_too_costly_lines_total",
+               "Lines that were dropped because the stages made too much of them.",
+               flow::lost(flow::logs, "too_large"))
+      .add(static_cast<double>(lines));
+  logger_.error(
+      "dropped lines: the stages may make 128 MiB of a batch, plus 32 times its size; look for a "
+      "long label or value that they repeat",
+      {{"lines", lines}});
 }
 
 std::vector<StageCounts> Pipeline::counts() const {

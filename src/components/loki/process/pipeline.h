@@ -42,7 +42,7 @@ class Pipeline {
 
   // One thread at a time. Appends what comes through to the run's output.
   void process(const LogBatch& batch, Run& run);
-  void flush(SteadyTime now, Run& run) { chain_.flush(now, run); }
+  void flush(SteadyTime now, Run& run);
 
   std::optional<SteadyTime> deadline() const { return chain_.deadline(); }
   std::optional<Duration> wait_min() const { return chain_.wait_min(); }
@@ -51,8 +51,11 @@ class Pipeline {
 
  private:
   class Output;
-  Pipeline();
+  Pipeline(MetricRegistry& metrics, Logger logger);
+  void report_too_costly(Run& run);
 
+  MetricRegistry& metrics_;
+  const Logger logger_;
   NameTable names_;
   StageChain chain_;
   std::unique_ptr<Output> output_;

@@ -88,9 +88,11 @@ class Process final : public ComponentWith<Arguments, Exports> {
 Process::Process(Options options)
     : ComponentWith(std::move(options)),
       store_(this->options().services.get<SeriesStore>()),
-      custom_metrics_(this->options().metrics, clock()),
+      custom_metrics_(this->options().metrics, clock(), logger(),
+                      this->options().services.find<MemoryBudget>()),
       processor_(std::make_shared<Processor>(
-          store_, clock(), this->options().global_id() + ".receiver", LiveLogs(this->options()))) {
+          store_, clock(), this->options().global_id() + ".receiver", LiveLogs(this->options()),
+          this->options().services.find<incoming::HeldWatch>())) {
   processor_->set_wake([wake = wake_] { wake->notify(); });
 }
 

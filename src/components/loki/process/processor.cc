@@ -24,23 +24,32 @@ DeliveryPointer joined(const DeliveryPointer& batch, std::vector<DeliveryPointer
 
 }  // namespace
 
-Processor::Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live)
-    : LogsRelay(std::move(name)), store_(store), clock_(clock), live_(std::move(live)) {}
+Processor::Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live,
+                     incoming::HeldWatch* watch)
+    : LogsRelay(std::move(name)),
+      store_(store),
+      clock_(clock),
+      live_(std::move(live)),
+      watch_(watch) {}
 
 Processor::~Processor() = default;
 
 void Processor::configure(std::unique_ptr<Pipeline> pipeline,
                           std::vector<LogsReceiverPointer> forward_to) {
-  const std::lock_guard lock(mutex_);
-  if (pipeline != nullptr) {
-    // What nobody takes now is offered again.
-    if (installed_ != nullptr)
-      if (auto refused = flush_all(*installed_)) remember(std::move(refused));
-    installed_ = std::make_shared<Installed>();
-    installed_->pipeline = std::move(pipeline);
-    announced_flush_.reset();
-  }
-  fanout().set_receivers(std::move(forward_to));
+  // Watched work takes turns, so the watch has to come before the lock.
+  incoming::HeldWatch::run(watch_, [&] {
+    const std::lock_guard lock(mutex_);
+    if (pipeline != nullptr) {
+      // What nobody takes now is offered again.
+      if (installed_ != nullptr)
+        if (auto refused = flush_all(*installed_)) remember(std::move(refused));
+      installed_ = std::make_shared<Installed>();
+      installed_->pipeline = std::move(pipeline);
+      announced_flush_.reset();
+    }
+    fanout().set_receivers(std::move(forward_to));
+    return true;
+  });
 }
 
 std::unique_ptr<Run> Processor::take_run(Installed& installed) {
@@ -50,7 +59,7 @@ std::unique_ptr<Run> Processor::take_run(Installed& installed) {
   return run;
 }
 
-Result<> Processor::take(const LogBatch& batch) {
+Result<> Processor::process(const LogBatch& batch) {
   if (batch.delivery != nullptr) {
     std::unique_ptr<Refused> refused;
     {
@@ -153,7 +162,7 @@ void Processor::forget_abandoned() {
   refused_many_ = std::max(2 * refused_.size(), refused_few);
 }
 
-Result<> Processor::flush() {
+Result<> Processor::release_due() {
   std::vector<std::unique_ptr<Refused>> earlier;
   {
     const std::lock_guard lock(refused_mutex_);

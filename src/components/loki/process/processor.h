@@ -10,6 +10,7 @@
 
 #include "components/loki/process/pipeline.h"
 #include "components/loki/shared/live_logs.h"
+#include "components/shared/incoming/held_watch.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
 
@@ -17,7 +18,8 @@ namespace alloy::loki::process {
 
 class Processor final : public LogsRelay {
  public:
-  Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live);
+  Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live,
+            incoming::HeldWatch* watch);
   ~Processor() override;
 
   // A null pipeline leaves the present one. What the old one still holds back goes to the old
@@ -25,7 +27,9 @@ class Processor final : public LogsRelay {
   void configure(std::unique_ptr<Pipeline> pipeline, std::vector<LogsReceiverPointer> forward_to);
   // Passes on lines whose time has come. Errors are those of the receivers, which get the lines
   // again the next time.
-  Result<> flush();
+  Result<> flush() {
+    return incoming::HeldWatch::run(watch_, [&] { return release_due(); });
+  }
   // Returns the time at which flush() has something to do, or none before more lines have come.
   std::optional<SteadyTime> next_flush();
   // Called, under a lock, when there is something to flush that wasn't there before.
@@ -51,7 +55,11 @@ class Processor final : public LogsRelay {
     SeriesStore& store_of_labels;
   };
 
-  Result<> take(const LogBatch& batch) override;
+  Result<> take(const LogBatch& batch) override {
+    return incoming::HeldWatch::run(watch_, [&] { return process(batch); });
+  }
+  Result<> process(const LogBatch& batch);
+  Result<> release_due();
   std::unique_ptr<Run> take_run(Installed& installed);
   Result<> send(Run& run, const LogBatch& batch);
   Result<> send_again(Refused& refused);
@@ -65,6 +73,7 @@ class Processor final : public LogsRelay {
   SeriesStore& store_;
   Clock& clock_;
   const LiveLogs live_;
+  incoming::HeldWatch* const watch_;  // It may be null.
   std::function<void()> wake_;
 
   mutable std::mutex mutex_;  // Guards everything below; held while the pipeline works.

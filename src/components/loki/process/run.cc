@@ -4,50 +4,60 @@
 namespace alloy::loki::process {
 namespace {
 
-void keep(std::span<const Label> labels, Scratch& memory, std::vector<Label>& into) {
-  for (const Label& label : labels) {
-    into.push_back({.name = memory.keep(label.name), .value = memory.keep(label.value)});
-  }
+constexpr size_t own_text_bytes_max = 1024;
+
+std::vector<Label> copy_of(std::span<const Label> labels, auto keep) {
+  std::vector<Label> copies;
+  copies.reserve(labels.size());
+  for (const Label& label : labels) copies.push_back({keep(label.name), keep(label.value)});
+  return copies;
 }
 
-std::span<const Label> keep(std::span<const Label> labels, Scratch& memory) {
-  std::vector<Label> copies;
-  keep(labels, memory, copies);
-  return memory.keep(std::span<const Label>(copies));
+ExtractedValue copy_of(const ExtractedValue& value, auto keep) {
+  return value.is_text() ? ExtractedValue::text(keep(value.raw_text())) : value;
 }
 
 }  // namespace
 
-HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery)
+HeldLine::HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run)
     : text_(line.text), memory_(512), timestamp_ns_(line.timestamp_ns), delivery_(delivery) {
-  keep(line.labels.get(), memory_, labels_);
-  keep(line.metadata, memory_, metadata_);
-  keep(line.parsed, memory_, parsed_);
-  line.extracted.for_each([&](std::string_view name, ExtractedValue value) {
-    if (value.is_text()) value = ExtractedValue::text(memory_.keep(value.raw_text()));
-    extracted_.emplace_back(memory_.keep(name), value);
+  const auto keep = [&](std::string_view text) -> std::string_view {
+    run.budget.charge(sizeof(text));
+    if (text.size() <= own_text_bytes_max) return memory_.keep(text);
+    auto& shared = run.long_texts_[{text.data(), text.size()}];
+    if (shared == nullptr) {
+      run.budget.charge(text.size());
+      shared = std::make_shared<const std::string>(text);
+    }
+    return *long_texts_.emplace_back(shared);
+  };
+  labels_ = copy_of(line.labels.get(), keep);
+  metadata_ = copy_of(line.metadata, keep);
+  parsed_ = copy_of(line.parsed, keep);
+  line.extracted.for_each([&](std::string_view name, const ExtractedValue& value) {
+    extracted_.emplace_back(keep(name), copy_of(value, keep));
   });
+  run.budget.charge(bytes());
 }
 
 void HeldLine::copy_to(Line& line, const NameTable& names, Run& run) const {
+  for (const auto& text : long_texts_) run.long_texts_[{text->data(), text->size()}] = text;
   Scratch& scratch = run.scratch;
-  std::vector<Label> labels;
-  keep(labels_, scratch, labels);
-  line.labels.assign(labels);
+  const auto keep = [&](std::string_view text) {
+    return text.size() <= own_text_bytes_max ? scratch.keep(text) : text;
+  };
+  line.labels.assign(copy_of(labels_, keep));
   line.timestamp_ns = timestamp_ns_;
   line.text = scratch.keep(text_);
-  line.metadata = keep(std::span<const Label>(metadata_), scratch);
-  line.parsed = keep(std::span<const Label>(parsed_), scratch);
+  line.metadata = scratch.keep<Label>(copy_of(metadata_, keep));
+  line.parsed = scratch.keep<Label>(copy_of(parsed_, keep));
   line.extracted.clear(names);
-  for (const auto& [name, value] : extracted_) {
-    const bool is_text = value.is_text();
-    line.extracted.set(scratch.keep(name),
-                       is_text ? ExtractedValue::text(scratch.keep(value.raw_text())) : value);
-  }
+  for (const auto& [name, value] : extracted_) line.extracted.set(keep(name), copy_of(value, keep));
 }
 
 void HeldLine::restore(Line& line, const NameTable& names, Run& run) {
-  copy_to(line, names, run);
+  // Otherwise the next stage drops the line without a look at it.
+  if (!run.budget.is_exceeded()) copy_to(line, names, run);
   if (delivery_ != nullptr) run.released.push_back(std::move(delivery_));
 }
 

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
 #include "base/clock.h"
+#include "components/loki/process/batch_budget.h"
 #include "components/loki/process/line.h"
 #include "signals/delivery.h"
 
@@ -22,6 +24,9 @@ class Run {
     out.clear();
     released.clear();
     scratch.reset();
+    budget.begin_batch();
+    too_costly = 0;
+    long_texts_.clear();
     series.trim();
     delivery = std::move(of_batch);
     wall_ns_ = 0;
@@ -34,6 +39,12 @@ class Run {
   }
   SteadyTime steady() const { return clock_.steady(); }
   Clock& clock() { return clock_; }
+
+  // Returns a value as text. Many lines can share a long one, so each use of it is charged.
+  std::optional<std::string_view> read(const ExtractedValue& value) {
+    if (value.is_text()) budget.charge_reading(value.raw_text().size());
+    return value.as_text(scratch);
+  }
 
   // Another line, for stages that make lines; gives it back when it is destroyed.
   class BorrowedLine {
@@ -54,12 +65,18 @@ class Run {
   };
 
   Scratch scratch;
+  BatchBudget budget{scratch};
+  uint64_t too_costly = 0;  // The lines that were dropped because of the budget.
   SeriesCache series;
   std::vector<LogEntry> out;              // The lines that have come through.
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
 
  private:
+  friend class HeldLine;
+
+  // Lines that are held share the copy of a long text. The key is where the text is in this batch.
+  std::map<std::pair<const char*, size_t>, std::shared_ptr<const std::string>> long_texts_;
   Clock& clock_;
   int64_t wall_ns_ = 0;
   std::vector<std::unique_ptr<Line>> lines_;
@@ -69,8 +86,9 @@ class Run {
 // A line that a stage keeps beyond its batch, with a copy of everything.
 class HeldLine {
  public:
-  HeldLine(const Line& line, const DeliveryPointer& delivery);
+  HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run);
 
+  size_t bytes() const { return text_.size() + memory_.bytes(); }
   // Copies it into `line`, its texts into the memory of the run, and hands over its delivery.
   void restore(Line& line, const NameTable& names, Run& run);
 
@@ -79,6 +97,7 @@ class HeldLine {
 
   std::string text_;
   Scratch memory_;
+  std::vector<std::shared_ptr<const std::string>> long_texts_;
   std::vector<Label> labels_;
   int64_t timestamp_ns_ = 0;
   std::vector<Label> metadata_;

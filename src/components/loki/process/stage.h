@@ -58,7 +58,9 @@ class Stage {
 
   void accept(Line& line, Run& run) {
     ++in_;
-    process(line, run);
+    if (!run.budget.is_exceeded()) return process(line, run);
+    ++run.too_costly;
+    note_drop("the stages before it made too much of the line");
   }
   void set_next(Stage& next) { next_ = &next; }
 
@@ -130,10 +132,8 @@ class Source {
   bool is_line() const { return !id_.has_value(); }
   NameId id() const { return *id_; }
   // None if the value doesn't exist, or is no text.
-  std::optional<std::string_view> text(const Line& line, Scratch& scratch) const {
-    if (!id_) return line.text;
-    const ExtractedValue& value = line.extracted[*id_];
-    return value.is_absent() ? std::nullopt : value.as_text(scratch);
+  std::optional<std::string_view> text(const Line& line, Run& run) const {
+    return id_ ? run.read(line.extracted[*id_]) : line.text;
   }
 
  private:

@@ -5,6 +5,12 @@ namespace {
 
 constexpr uint64_t disk_bytes_max = uint64_t{1} << 30;
 
+Counter& dropped_held_batches(MetricRegistry& metrics, std::string reason) {
+  return metrics.counter("alloy_held_log_batches_dropped_total",
+                         "Batches of lines that waited on disk for others and were lost.",
+                         flow::lost(flow::logs), {{"reason", std::move(reason)}});
+}
+
 }  // namespace
 
 // Some entries on their way to the receivers.
@@ -33,20 +39,29 @@ class Forwarder::Entries final : public incoming::OwnedBatch {
 std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
   auto* store = options.services.find<SeriesStore>();
   ASSERT(store != nullptr);
-  return std::make_shared<Forwarder>(options.clock, options.executor, options.logger,
-                                     options.metrics, *store, options.data_path + "/held",
-                                     disk_bytes_max, options.services.find<outgoing::StoredData>());
+  auto* stored = options.services.find<outgoing::StoredData>();
+  auto forwarder =
+      std::make_shared<Forwarder>(options.clock, options.executor, options.logger, options.metrics,
+                                  *store, options.data_path + "/held", disk_bytes_max, stored);
+  const std::string id = options.global_id();
+  const auto set_aside = [stored, id, &metrics = options.metrics](std::string packed) -> Result<> {
+    TRY(stored->refused().add(id, {.answer = "the program has ended twice while it worked on them",
+                                   .items_name = std::string(incoming::held_items_name),
+                                   .info = {.counts = {1}},
+                                   .payload = std::move(packed)}));
+    dropped_held_batches(metrics, "harmful").add();
+    return stored->refused().sync(id);
+  };
+  forwarder->set_watching({options.services.find<incoming::HeldWatch>(), id, set_aside});
+  return forwarder;
 }
 
 Forwarder::Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
                      SeriesStore& store, std::string folder, uint64_t held_bytes_max,
                      outgoing::StoredData* stored)
-    : incoming::Forwarder(
-          clock, executor, std::move(logger),
-          metrics.counter("alloy_held_log_batches_dropped_total",
-                          "Batches of lines that waited on disk for others and were lost.",
-                          flow::lost(flow::logs), {{"reason", "unreadable"}}),
-          std::move(folder), held_bytes_max, stored),
+    : incoming::Forwarder(clock, executor, std::move(logger),
+                          dropped_held_batches(metrics, "unreadable"), std::move(folder),
+                          held_bytes_max, stored),
       store_(store) {}
 
 Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,

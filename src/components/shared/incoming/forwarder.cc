@@ -16,6 +16,7 @@ constexpr Duration answer_time = 50ms;
 // An attempt to pass on a batch.
 struct Forwarder::Attempt {
   std::weak_ptr<Delivery> delivery;
+  std::shared_ptr<void> in_hand;  // See HeldWatch.
   Event settled;
   std::mutex mutex;  // Guards everything below.
   std::optional<Delivery::Outcome> outcome;
@@ -133,25 +134,51 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   }
 }
 
+std::set<uint64_t> Forwarder::open_held() {
+  std::set<uint64_t> numbers = held_.open();
+  HeldWatch* const watch = watching_.watch;
+  if (numbers.empty() || watch == nullptr || !watch->must_set_aside(watching_.component_id))
+    return numbers;
+  const auto in_hand = watch->take_in_hand();
+  logger_.error("held lines have ended the program twice; they are kept with the refused requests",
+                {{"batches", numbers.size()}});
+  // What that store has no room for stays here, and waits for the next start.
+  uint64_t bytes = 0;
+  for (const uint64_t number : numbers) {
+    if (bytes > outgoing::RefusedRequests::bytes_max / 2) break;
+    auto packed = held_.read(number);
+    if (!packed) continue;
+    bytes += packed->size();
+    if (const Result<> kept = watching_.set_aside(*std::move(packed)))
+      held_.remove(number);
+    else
+      logger_.warn("can't keep a refused request", {{"err", kept.error()}});
+  }
+  return {};
+}
+
 Result<OwnedBatchPointer> Forwarder::read_held(uint64_t number) {
   TRY(std::string packed, held_.read(number));
   return open(std::move(packed));
 }
 
 Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop) {
-  const auto owned_batch = co_await run_blocking(
-      self->executor_.blocking(), [self, number] { return self->read_held(number); });
+  const auto attempt = std::make_shared<Attempt>();
+  HeldWatch* const watch = self->watching_.watch;
+  if (watch != nullptr) attempt->in_hand = watch->take_in_hand();
+  const auto owned_batch = co_await run_blocking(self->executor_.blocking(), [self, watch, number] {
+    return HeldWatch::run(watch, [&] { return self->read_held(number); });
+  });
   if (!owned_batch) {
     self->unreadable_.add();
     self->logger_.error("left out a batch of an earlier run", {{"err", owned_batch.error()}});
     self->held_.remove(number);
     co_return;
   }
-  const auto attempt = std::make_shared<Attempt>();
   attempt->number = number;
   const DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(pause_min, pause_max);
-  while (!(*owned_batch)->hand_on(delivery)) {
+  while (!HeldWatch::run(watch, [&] { return (*owned_batch)->hand_on(delivery); })) {
     if (stop.stop_requested()) {
       delivery->fail();
       co_return;
@@ -167,7 +194,7 @@ std::set<uint64_t> Forwarder::take_lost() {
 
 Task<> Forwarder::run(std::shared_ptr<Forwarder> self, StopToken stop) {
   auto numbers =
-      co_await run_blocking(self->executor_.blocking(), [self] { return self->held_.open(); });
+      co_await run_blocking(self->executor_.blocking(), [self] { return self->open_held(); });
   while (true) {
     for (const uint64_t number : numbers) {
       if (stop.stop_requested()) break;

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "components/shared/incoming/held_files.h"
+#include "components/shared/incoming/held_watch.h"
 #include "signals/delivery.h"
 
 namespace alloy::incoming {
@@ -62,6 +63,14 @@ class Forwarder {
 
   Clock& clock() const { return clock_; }
 
+  // `set_aside` gets the batches of an earlier process if they have ended the program twice.
+  struct Watching {
+    HeldWatch* watch = nullptr;
+    std::string component_id;
+    std::function<Result<>(std::string packed)> set_aside;
+  };
+  void set_watching(Watching watching) { watching_ = std::move(watching); }
+
  private:
   struct Attempt;
 
@@ -72,6 +81,7 @@ class Forwarder {
   static Task<bool> hold(std::shared_ptr<Forwarder> self, std::shared_ptr<Attempt> attempt,
                          OwnedBatchPointer owned_batch);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
+  std::set<uint64_t> open_held();
   Result<OwnedBatchPointer> read_held(uint64_t number);
   void settle_held(uint64_t number, Delivery::Outcome outcome);
   std::set<uint64_t> take_lost();
@@ -83,6 +93,7 @@ class Forwarder {
   const Logger logger_;
   Counter& unreadable_;
   HeldFiles held_;
+  Watching watching_;
   Event has_lost_;
 
   std::atomic<bool> has_begun_ = false;

@@ -14,6 +14,9 @@
 
 namespace alloy::incoming {
 
+// Marks held batches among the refused requests.
+inline constexpr std::string_view held_items_name = "batches of held lines";
+
 // Everything blocks; remove() only while a file is deleted, so that any thread may call it.
 class HeldFiles {
  public:

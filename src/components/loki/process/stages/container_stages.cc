@@ -104,7 +104,7 @@ class CriStage final : public JoiningStage {
     if (parsed->is_partial) make_room(run);
     Joiner::Group& group = joiner().open(key);
     // Everything but the text is the last part's.
-    group.head = std::make_unique<HeldLine>(line, nullptr);
+    group.head = std::make_unique<HeldLine>(line, nullptr, run);
     const std::string_view text = truncated(line.text, group.bytes());
     // A part that is cut off whole has nothing to wait for.
     const bool is_cut_off = text.empty() && group.parts() > 0;
@@ -172,7 +172,7 @@ class DockerStage final : public JoiningStage {
     const uint64_t key = line.labels.hash();
     if (!is_partial && joiner().find(key) == nullptr) return pass(line, run);
     Joiner::Group& group = joiner().open(key);
-    if (group.parts() == 0) group.head = std::make_unique<HeldLine>(line, nullptr);
+    if (group.parts() == 0) group.head = std::make_unique<HeldLine>(line, nullptr, run);
     append(group, {.text = line.text, .delivery = run.delivery}, run);
     if (!is_partial) release(group, run);
     if (group.parts() == 0) joiner().close(key);
@@ -216,13 +216,20 @@ class SplitJsonStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    const auto text = source_.text(line, run.scratch);
+    const auto text = source_.text(line, run);
     const auto elements = text ? split_json_array(*text) : std::nullopt;
     if (!elements) return pass_unmatched(line, run, text);
+    // The array is often among the extracted values, but a copy only points to their texts.
+    size_t copy_bytes = bytes_of(line.labels.get()) + bytes_of(line.metadata);
+    line.extracted.for_each([&](std::string_view name, const ExtractedValue&) {
+      copy_bytes += sizeof(Label) + name.size();
+    });
     for (size_t i = 0; i < elements->size(); ++i) {
-      if (i + 1 == elements->size()) {
+      run.budget.charge_reading(copy_bytes);
+      if (i + 1 == elements->size() || run.budget.is_exceeded()) {
         line.text = (*elements)[i];
-        return pass(line, run);
+        pass(line, run);
+        continue;
       }
       Run::BorrowedLine copy(run);
       copy->copy_from(line, names_);

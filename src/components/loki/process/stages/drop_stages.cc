@@ -66,7 +66,7 @@ class DropStage final : public Stage {
     if (sources_.size() == 1) {
       const ExtractedValue& value = line.extracted[sources_[0]];
       if (value.is_absent()) return accepts("");
-      const auto text = value.as_text(run.scratch);
+      const auto text = run.read(value);
       return text && accepts(*text);
     }
     std::string joined;
@@ -74,7 +74,7 @@ class DropStage final : public Stage {
     for (const NameId id : sources_) {
       const ExtractedValue& value = line.extracted[id];
       if (value.is_absent()) continue;
-      const auto text = value.as_text(run.scratch);
+      const auto text = run.read(value);
       if (!text) return false;
       if (!is_first) joined += separator_;
       joined += *text;

@@ -48,7 +48,7 @@ class EventLogMessageStage final : public Stage {
     if (line.extracted[source_.id()].is_absent()) {
       note_unmatched(line);
     } else {
-      const auto text = source_.text(line, run.scratch);
+      const auto text = source_.text(line, run);
       if (!text) return note_drop("the source is no text");
       for (const std::string_view part : split_text(*text, line_end, -1)) take(part, line, run);
     }
@@ -82,7 +82,7 @@ class WindowsEventStage final : public Stage {
     if (line.extracted[source_.id()].is_absent()) {
       note_unmatched(line);
     } else {
-      const auto text = source_.text(line, run.scratch);
+      const auto text = source_.text(line, run);
       if (!text) return note_drop("the source is no text");
       // Sections are separated by an empty line; the first one describes the event.
       const auto sections = split_text(*text, "\r\n\r\n", -1);
@@ -95,7 +95,7 @@ class WindowsEventStage final : public Stage {
   void take_section(std::string_view section, Line& line, Run& run) const {
     const auto lines = split_text(section, line_end, -1);
     std::string prefix;
-    for (size_t i = 0; i < lines.size();) {
+    for (size_t i = 0; i < lines.size() && !run.budget.is_exceeded();) {
       const bool is_first = i == 0;
       const std::string_view part = lines[i++];
       const size_t colon = part.find(':');
@@ -112,6 +112,7 @@ class WindowsEventStage final : public Stage {
         value += ",";
         value += lines[i++];
       }
+      run.budget.charge(prefix.size());
       put(prefix.empty() ? name : prefix + "_" + name, value, line, run);
     }
   }

@@ -40,7 +40,7 @@ class GeoipStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    if (const auto address = line.extracted[source_].as_text(run.scratch)) {
+    if (const auto address = run.read(line.extracted[source_])) {
       look_up(*address, line, run.scratch);
     } else {
       note_unmatched(line);

@@ -26,11 +26,12 @@ void JoiningStage::append(Joiner::Group& group, Joiner::Part part, Run& run) {
 void JoiningStage::release(Joiner::Group& group, Run& run) {
   if (group.parts() == 0) return;
   JoinedText joined = joiner_.take(group);
+  run.budget.begin_line(joined.text.size());
   Run::BorrowedLine line(run);
   group.head->restore(*line, names_, run);
   line->text = run.scratch.keep(joined.text);
   for (DeliveryPointer& delivery : joined.deliveries) run.released.push_back(std::move(delivery));
-  complete(*line);
+  if (!run.budget.is_exceeded()) complete(*line);
   pass(*line, run);
 }
 

@@ -51,7 +51,7 @@ class JsonStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    const auto text = source_.text(line, run.scratch);
+    const auto text = source_.text(line, run);
     const bool is_fine = !text || (is_selection_ ? select(*text, line, run.scratch)
                                                  : evaluate(*text, line, run.scratch));
     if (!text || !is_fine) note_unmatched(line, text);

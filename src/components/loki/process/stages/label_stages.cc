@@ -45,7 +45,7 @@ class LabelsStage final : public Stage {
 
   std::optional<std::string_view> value_of(const Assignment& assignment, const Line& line,
                                            Run& run) const {
-    if (!from_metadata_) return line.extracted[assignment.id].as_text(run.scratch);
+    if (!from_metadata_) return run.read(line.extracted[assignment.id]);
     const auto found = std::ranges::find(line.metadata, assignment.source, &Label::name);
     return found == line.metadata.end() ? std::nullopt : std::optional(found->value);
   }
@@ -108,7 +108,7 @@ class TenantStage final : public Stage {
   void process(Line& line, Run& run) override {
     std::string_view tenant = arguments_.value;
     if (id_)
-      tenant = line.extracted[*id_].as_text(run.scratch).value_or("");
+      tenant = run.read(line.extracted[*id_]).value_or("");
     else if (!arguments_.label.empty())
       tenant = line.labels.value(arguments_.label);
     if (tenant.empty()) return pass_unmatched(line, run);

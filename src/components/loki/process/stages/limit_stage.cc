@@ -4,6 +4,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "base/formats/unicode.h"
 #include "components/loki/process/stages/drop_stages.h"
 
 namespace alloy::loki::process {
@@ -13,6 +14,7 @@ constexpr std::string_view drop_reason = "ratelimit_drop_stage";
 constexpr int64_t distinct_labels_min = 10'000;
 // The number of lines that may wait before the sources have to.
 constexpr size_t held_max = 4096;
+constexpr size_t shown_value_bytes_max = 2048;
 
 class TokenBucket {
  public:
@@ -66,7 +68,7 @@ class DroppingLimitStage final : public Stage {
     const Label* label = line.labels.find(arguments_.by_label_name);
     if (label == nullptr || bucket_of(label->value).take(run.steady())) return pass(line, run);
     drop_line();
-    const std::string value(label->value);
+    const std::string value = valid_utf8(label->value.substr(0, shown_value_bytes_max));
     counted_.insert(value);
     metrics_
         .counter("loki_process_dropped_lines_by_label_total",
@@ -82,7 +84,7 @@ class DroppingLimitStage final : public Stage {
 
   // The values that were seen last: those of the present generation and of the one before.
   TokenBucket& bucket_of(std::string_view value) {
-    std::string key(value);
+    const size_t key = std::hash<std::string_view>()(value);
     if (const auto found = present_.find(key); found != present_.end()) return found->second;
     const auto before = earlier_.find(key);
     const TokenBucket bucket =
@@ -96,13 +98,13 @@ class DroppingLimitStage final : public Stage {
       }
       counted_.clear();
     }
-    return present_.emplace(std::move(key), bucket).first->second;
+    return present_.emplace(key, bucket).first->second;
   }
 
   const LimitArguments arguments_;
   TokenBucket bucket_;
-  std::unordered_map<std::string, TokenBucket> present_;
-  std::unordered_map<std::string, TokenBucket> earlier_;
+  std::unordered_map<size_t, TokenBucket> present_;
+  std::unordered_map<size_t, TokenBucket> earlier_;
   std::unordered_set<std::string> counted_;  // The values that have a counter.
   MetricRegistry& metrics_;
   Counter* counter_ = nullptr;
@@ -125,6 +127,7 @@ class WaitingLimitStage final : public Stage {
   void flush(SteadyTime now, Run& run) override {
     const bool is_end = now == SteadyTime::max();
     while (!held_.empty() && (is_end || bucket_.take(now))) {
+      run.budget.begin_line(held_.front().bytes());
       Run::BorrowedLine line(run);
       held_.front().restore(*line, context_names_, run);
       held_.pop_front();
@@ -138,7 +141,7 @@ class WaitingLimitStage final : public Stage {
     const SteadyTime now = run.steady();
     if (held_.empty() && bucket_.take(now)) return pass(line, run);
     if (held_.empty()) next_ = bucket_.next(now);
-    held_.emplace_back(line, run.delivery);
+    held_.emplace_back(line, run.delivery, run);
   }
 
   TokenBucket bucket_;

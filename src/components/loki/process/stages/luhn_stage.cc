@@ -42,6 +42,9 @@ class LuhnStage final : public Stage {
     std::string_view trailing;  // The last delimiter, if it stands at the end.
   };
 
+  // The matches of `skip_regex` in a line, which are only searched when they are needed.
+  using Matches = std::optional<std::vector<std::string_view>>;
+
   void process(Line& line, Run& run) override {
     std::string_view text = line.text;
     if (!source_.is_line()) {
@@ -61,6 +64,7 @@ class LuhnStage final : public Stage {
     std::string out;
     out.reserve(text.size());
     Number number;
+    Matches skipped;
     for (std::string_view rest = text; !rest.empty();) {
       const char* place = rest.data();
       const char32_t code = next_code_point(rest);
@@ -74,22 +78,22 @@ class LuhnStage final : public Stage {
         number.end = rest.data();
         number.trailing = character;
       } else {
-        finish(number, text, out);
+        finish(number, text, skipped, out);
         if (code == 0xfffd)
           out += "\xef\xbf\xbd";
         else
           out += character;
       }
     }
-    finish(number, text, out);
+    finish(number, text, skipped, out);
     return out;
   }
 
-  void finish(Number& number, std::string_view text, std::string& out) const {
+  void finish(Number& number, std::string_view text, Matches& skipped, std::string& out) const {
     if (number.start == nullptr) return;
     const auto size = static_cast<int64_t>(number.digits.size());
     const bool is_number = size >= arguments_.min_length && parse_integer(number.digits);
-    if (is_number && passes_luhn(number.digits) && !is_skipped(number, text)) {
+    if (is_number && passes_luhn(number.digits) && !is_skipped(number, text, skipped)) {
       out += arguments_.replacement;
       out += number.trailing;
     } else {
@@ -98,14 +102,17 @@ class LuhnStage final : public Stage {
     number = {};
   }
 
-  bool is_skipped(const Number& number, std::string_view text) const {
+  bool is_skipped(const Number& number, std::string_view text, Matches& matches) const {
     if (!skipped_) return false;
-    bool found = false;
-    skipped_->for_each_match(text, -1, [&](std::span<const std::string_view> groups) {
-      const char* start = groups[0].data();
-      found |= start <= number.start && number.digits_end <= start + groups[0].size();
+    if (!matches) {
+      auto& all = matches.emplace();
+      skipped_->for_each_match(
+          text, -1, [&](std::span<const std::string_view> groups) { all.push_back(groups[0]); });
+    }
+    const auto match = std::ranges::partition_point(*matches, [&](std::string_view each) {
+      return each.data() + each.size() < number.digits_end;
     });
-    return found;
+    return match != matches->end() && match->data() <= number.start;
   }
 
   LuhnArguments arguments_;

@@ -24,37 +24,39 @@ class StructuredMetadataStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    metadata_.assign(line.metadata);
     for (const MetadataAssignment& assignment : assignments_) {
-      set(line, run, assignment.name, line.extracted[assignment.id]);
+      set(run, assignment.name, line.extracted[assignment.id]);
     }
     if (expression_) {
       line.extracted.for_each([&](std::string_view name, const ExtractedValue& value) {
-        if (expression_->matches(name)) set(line, run, name, value);
+        if (expression_->matches(name)) set(run, name, value);
       });
     }
-    move_labels(line, run);
+    move_labels(line);
+    line.metadata = run.scratch.keep(metadata_.elements());
     pass(line, run);
   }
 
-  static void set(Line& line, Run& run, std::string_view name, const ExtractedValue& value) {
-    const auto text = value.as_text(run.scratch);
+  void set(Run& run, std::string_view name, const ExtractedValue& value) {
+    const auto text = run.read(value);
     if (!text || !is_utf8(*text)) return;
-    line.set_metadata({.name = name, .value = *text}, run.scratch);
+    metadata_.set({.name = name, .value = *text});
   }
 
   // Labels become metadata instead.
-  void move_labels(Line& line, Run& run) const {
+  void move_labels(Line& line) {
     for (const MetadataAssignment& assignment : assignments_) {
       const Label* label = line.labels.find(assignment.source);
       if (label == nullptr) continue;
-      line.set_metadata({.name = assignment.name, .value = label->value}, run.scratch);
+      metadata_.set({.name = assignment.name, .value = label->value});
     }
     for (const MetadataAssignment& assignment : assignments_) line.labels.erase(assignment.source);
     if (!expression_) return;
     bool is_any = false;
     for (const Label& label : line.labels.get()) {
       if (!expression_->matches(label.name)) continue;
-      line.set_metadata(label, run.scratch);
+      metadata_.set(label);
       is_any = true;
     }
     if (!is_any) return;
@@ -63,6 +65,7 @@ class StructuredMetadataStage final : public Stage {
 
   const std::vector<MetadataAssignment> assignments_;
   const std::optional<SearchExpression> expression_;
+  NamedList<Label> metadata_;  // Belongs to the current line.
 };
 
 class StructuredMetadataDropStage final : public Stage {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <list>
 #include <map>
 #include <utility>
 
@@ -30,81 +31,6 @@ std::string shown_name(std::string_view name) {
   return shown;
 }
 
-std::string bound_text(double bound) {
-  return bound == std::numeric_limits<double>::infinity() ? "+Inf" : format_double(bound);
-}
-
-}  // namespace
-
-CustomMetric::Series& CustomMetric::series(const LineLabels& labels, int64_t now_seconds) {
-  Series& series = series_[labels.hash()];
-  if (series.changed_at == 0) {
-    for (const Label& label : labels.get()) {
-      if (!is_label_name(label.name) || label.name.starts_with("__")) continue;
-      series.labels.emplace_back(shown_name(label.name), label.value);
-    }
-    series.counts.resize(type_ == MetricType::histogram ? bounds_.size() + 1 : 0);
-  }
-  series.changed_at = now_seconds;
-  return series;
-}
-
-void CustomMetric::add(const LineLabels& labels, double by, int64_t now_seconds) {
-  const std::lock_guard lock(mutex_);
-  series(labels, now_seconds).value += by;
-}
-
-void CustomMetric::set(const LineLabels& labels, double value, int64_t now_seconds) {
-  const std::lock_guard lock(mutex_);
-  series(labels, now_seconds).value = value;
-}
-
-void CustomMetric::observe(const LineLabels& labels, double value, int64_t now_seconds) {
-  const std::lock_guard lock(mutex_);
-  Series& observed = series(labels, now_seconds);
-  observed.value += value;
-  // NaN belongs to the last bucket, which has no bound.
-  const auto bucket = std::isnan(value)
-                          ? std::ssize(bounds_)
-                          : std::ranges::lower_bound(bounds_, value) - bounds_.begin();
-  ++observed.counts[static_cast<size_t>(bucket)];
-}
-
-void CustomMetric::collect(MetricFamilies& out, int64_t now_seconds) {
-  const std::lock_guard lock(mutex_);
-  if (series_.empty()) return;
-  MetricFamily& family = out[name_];
-  family.name = name_;
-  family.help = help_;
-  family.type = type_;
-  for (const auto& [hash, series] : series_) {
-    if (type_ != MetricType::histogram) {
-      family.samples.push_back({.name = name_, .labels = series.labels, .value = series.value});
-      continue;
-    }
-    uint64_t count = 0;
-    for (size_t i = 0; i < series.counts.size(); ++i) {
-      count += series.counts[i];
-      MetricLabels labels = series.labels;
-      const double bound =
-          i < bounds_.size() ? bounds_[i] : std::numeric_limits<double>::infinity();
-      labels.emplace_back("le", bound_text(bound));
-      family.samples.push_back({.name = name_ + "_bucket",
-                                .labels = std::move(labels),
-                                .value = static_cast<double>(count)});
-    }
-    family.samples.push_back(
-        {.name = name_ + "_sum", .labels = series.labels, .value = series.value});
-    family.samples.push_back(
-        {.name = name_ + "_count", .labels = series.labels, .value = static_cast<double>(count)});
-  }
-  std::erase_if(series_, [&](const auto& entry) {
-    return now_seconds - entry.second.changed_at >= idle_seconds_max_;
-  });
-}
-
-namespace {
-
 // Lines whose labels differ only in what isn't shown, and stages that count under one name, make
 // one series: their sum. A scraper would keep one of the values otherwise.
 void join_equal_series(MetricFamily& family) {
@@ -123,22 +49,122 @@ void join_equal_series(MetricFamily& family) {
   family.samples = std::move(samples);
 }
 
+void show(const CustomMetrics::Metric& metric, MetricFamily& family) {
+  const std::string& name = family.name = metric.name;
+  family.help = metric.help;
+  family.type = metric.type;
+  for (const auto& [hash, series] : metric.series) {
+    if (metric.type != MetricType::histogram) {
+      family.samples.push_back({name, series.labels, series.value});
+      continue;
+    }
+    double count = 0;
+    for (size_t i = 0; i < series.counts.size(); ++i) {
+      count += static_cast<double>(series.counts[i]);
+      MetricLabels labels;
+      labels.reserve(series.labels.size() + 1);
+      labels = series.labels;
+      labels.emplace_back("le",
+                          i < metric.bounds.size() ? format_double(metric.bounds[i]) : "+Inf");
+      family.samples.push_back({name + "_bucket", std::move(labels), count});
+    }
+    family.samples.push_back({name + "_sum", series.labels, series.value});
+    family.samples.push_back({name + "_count", series.labels, count});
+  }
+}
+
 }  // namespace
 
-CustomMetrics::CustomMetrics(MetricRegistry& registry, Clock& clock) {
-  registry.collector([state = state_, &clock](MetricFamilies& out) {
-    const std::lock_guard lock(state->mutex);
-    std::erase_if(state->metrics, [](const auto& metric) { return metric.expired(); });
-    for (const auto& metric : state->metrics) {
-      if (const auto present = metric.lock()) present->collect(out, seconds_of(clock));
+struct CustomMetrics::State {
+  explicit State(const MemoryBudget* memory) : room(memory) {}
+
+  // Returns null if the page has no room for it.
+  Series* find_or_add(Metric& metric, const LineLabels& labels, int64_t now) REQUIRES(mutex) {
+    const uint64_t key = labels.hash();
+    if (const auto found = metric.series.find(key); found != metric.series.end())
+      return &found->second;
+    Series series;
+    for (const Label& label : labels.get()) {
+      if (!is_label_name(label.name) || label.name.starts_with("__")) continue;
+      series.labels.emplace_back(shown_name(label.name), label.value);
     }
+    const bool is_histogram = metric.type == MetricType::histogram;
+    series.counts.resize(is_histogram ? metric.bounds.size() + 1 : 0);
+    series.share =
+        PageRoom::share_of(metric.name, series.labels, is_histogram ? series.counts.size() + 2 : 1);
+    if (!room.take(series.share)) {
+      if (now == swept_at) return nullptr;
+      forget_idle(now);
+      if (!room.take(series.share)) return nullptr;
+    }
+    return &metric.series.emplace(key, std::move(series)).first->second;
+  }
+
+  void forget_idle(int64_t now) REQUIRES(mutex) {
+    swept_at = now;
+    for (Metric& metric : metrics) {
+      for (auto entry = metric.series.begin(); entry != metric.series.end();) {
+        const bool is_idle = now - entry->second.changed_at >= metric.idle_seconds_max;
+        if (is_idle) room.give_back(entry->second.share);
+        entry = is_idle ? metric.series.erase(entry) : std::next(entry);
+      }
+    }
+  }
+
+  Mutex mutex;
+  std::list<Metric> metrics GUARDED_BY(mutex);
+  PageRoom room GUARDED_BY(mutex);
+  int64_t swept_at GUARDED_BY(mutex) = 0;
+  int64_t warned_at GUARDED_BY(mutex) = 0;
+};
+
+CustomMetrics::CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger,
+                             const MemoryBudget* memory)
+    : registry_(registry), logger_(std::move(logger)), state_(std::make_shared<State>(memory)) {
+  registry.collector([state = state_, &clock](MetricFamilies& out) {
+    MutexLock lock(state->mutex);
+    for (const Metric& metric : state->metrics)
+      if (!metric.series.empty()) show(metric, out[metric.name]);
+    state->forget_idle(seconds_of(clock));
+    lock.unlock();
     for (auto& [name, family] : out) join_equal_series(family);
   });
 }
 
-void CustomMetrics::add(const std::shared_ptr<CustomMetric>& metric) {
-  const std::lock_guard lock(state_->mutex);
-  state_->metrics.push_back(metric);
+std::shared_ptr<CustomMetrics::Metric> CustomMetrics::add(Metric metric) {
+  const MutexLock lock(state_->mutex);
+  const auto place = state_->metrics.insert(state_->metrics.end(), std::move(metric));
+  return {&*place, [state = state_, place](Metric*) {
+            const MutexLock removing(state->mutex);
+            for (const auto& [hash, series] : place->series) state->room.give_back(series.share);
+            state->metrics.erase(place);
+          }};
+}
+
+void CustomMetrics::change(Metric& metric, const LineLabels& labels, Change change, double value,
+                           int64_t now_seconds) {
+  MutexLock lock(state_->mutex);
+  if (Series* series = state_->find_or_add(metric, labels, now_seconds)) {
+    series->changed_at = now_seconds;
+    series->value = change == Change::set ? value : series->value + value;
+    if (change != Change::observe) return;
+    // NaN belongs to the last bucket, which has no bound.
+    const auto& bounds = metric.bounds;
+    const auto bound = std::isnan(value) ? bounds.end() : std::ranges::lower_bound(bounds, value);
+    ++series->counts[bound - bounds.begin()];
+    return;
+  }
+  const bool is_news = std::exchange(state_->warned_at, now_seconds) / 60 != now_seconds / 60;
+  lock.unlock();
+  if (is_news) {
+    logger_.warn("stage.metrics has no room for new series: there are too many, or labels are long",
+                 {{"metric", metric.name}});
+  }
+  registry_
+      .counter("alloy_loki_process_unrecorded_values_total",
+               "Values that stage.metrics left out because it had no room for their series.",
+               flow::lost(flow::metrics, "too_many_series"))
+      .add();
 }
 
 namespace {
@@ -147,7 +173,7 @@ enum class Action : unsigned char { increase, decrease, count, add, subtract, se
 
 struct MetricPlan {
   std::string name;
-  std::shared_ptr<CustomMetric> metric;
+  std::shared_ptr<CustomMetrics::Metric> metric;
   NameId source;
   std::string wanted;  // Empty: any value.
   Action action = Action::increase;
@@ -157,8 +183,8 @@ struct MetricPlan {
 
 class MetricsStage final : public Stage {
  public:
-  explicit MetricsStage(std::vector<MetricPlan> plans)
-      : Stage("metrics"), plans_(std::move(plans)) {}
+  MetricsStage(std::vector<MetricPlan> plans, CustomMetrics& metrics)
+      : Stage("metrics"), plans_(std::move(plans)), metrics_(metrics) {}
 
  private:
   void process(Line& line, Run& run) override {
@@ -166,8 +192,11 @@ class MetricsStage final : public Stage {
     pass(line, run);
   }
 
-  static void record(const MetricPlan& plan, const Line& line, Run& run) {
-    const int64_t now = run.wall_ns() / 1'000'000'000;
+  void record(const MetricPlan& plan, const Line& line, Run& run) {
+    using enum CustomMetrics::Change;
+    const auto change = [&](CustomMetrics::Change how, double number) {
+      metrics_.change(*plan.metric, line.labels, how, number, run.wall_ns() / 1'000'000'000);
+    };
     ExtractedValue value = line.extracted[plan.source];
     if (plan.matches_all) {
       value = plan.counts_bytes ? ExtractedValue::integer(static_cast<int64_t>(line.text.size()))
@@ -175,30 +204,31 @@ class MetricsStage final : public Stage {
     } else if (value.is_absent()) {
       return;
     }
-    if (!plan.wanted.empty()) {
-      const auto text = value.as_text(run.scratch);
-      if (!text || *text != plan.wanted) return;
+    if (value.is_text() || !plan.wanted.empty()) {
+      const auto text = run.read(value);
+      if (!plan.wanted.empty() && text != plan.wanted) return;
     }
-    if (plan.action == Action::increase) return plan.metric->add(line.labels, 1, now);
-    if (plan.action == Action::decrease) return plan.metric->add(line.labels, -1, now);
+    if (plan.action == Action::increase) return change(add, 1);
+    if (plan.action == Action::decrease) return change(add, -1);
     const auto number = value.as_number();
     if (!number) return;
     switch (plan.action) {
       case Action::count:
-        if (*number >= 0) plan.metric->add(line.labels, *number, now);
+        if (*number >= 0) change(add, *number);
         return;
       case Action::add:
-        return plan.metric->add(line.labels, *number, now);
+        return change(add, *number);
       case Action::subtract:
-        return plan.metric->add(line.labels, -*number, now);
+        return change(add, -*number);
       case Action::set:
-        return plan.metric->set(line.labels, *number, now);
+        return change(set, *number);
       default:
-        return plan.metric->observe(line.labels, *number, now);
+        return change(observe, *number);
     }
   }
 
   const std::vector<MetricPlan> plans_;
+  CustomMetrics& metrics_;
 };
 
 Action action_of(std::string_view action) {
@@ -212,10 +242,12 @@ Action action_of(std::string_view action) {
 MetricPlan plan_of(const CommonMetricArguments& common, MetricType type,
                    std::vector<double> buckets, StageContext& context) {
   const std::string prefix = common.prefix.empty() ? std::string(prefix_default) : common.prefix;
-  auto metric = std::make_shared<CustomMetric>(
-      shown_name(prefix + common.name), common.description, type, std::move(buckets),
-      std::chrono::duration_cast<std::chrono::seconds>(common.max_idle_duration).count());
-  context.custom_metrics.add(metric);
+  auto metric = context.custom_metrics.add(
+      {.name = shown_name(prefix + common.name),
+       .help = common.description,
+       .type = type,
+       .bounds = std::move(buckets),
+       .idle_seconds_max = common.max_idle_duration / std::chrono::seconds(1)});
   return {.name = common.name,
           .metric = std::move(metric),
           .source = context.names.add(common.source),
@@ -288,7 +320,7 @@ Result<StagePointer> make_stage(const MetricsArguments& arguments, StageContext&
       plans.back().action = Action::observe;
     }
   }
-  return std::make_unique<MetricsStage>(std::move(plans));
+  return std::make_unique<MetricsStage>(std::move(plans), context.custom_metrics);
 }
 
 }  // namespace alloy::loki::process

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "base/metrics.h"
+#include "base/mutex.h"
 #include "components/loki/process/stage.h"
+#include "components/shared/page_room.h"
 #include "schema/fields.h"
 
 namespace alloy::loki::process {
@@ -103,55 +105,42 @@ struct MetricsArguments {
   }
 };
 
-// One metric and its series, which vanish when they are not changed for a while.
-class CustomMetric {
+// All custom metrics of a component, also while its stages change. Their series vanish when they
+// are not changed for a while.
+class CustomMetrics {
  public:
-  CustomMetric(std::string name, std::string help, MetricType type, std::vector<double> bounds,
-               int64_t idle_seconds_max)
-      : name_(std::move(name)),
-        help_(std::move(help)),
-        type_(type),
-        bounds_(std::move(bounds)),
-        idle_seconds_max_(idle_seconds_max) {}
-
-  // Adds to the series with the labels of a line. Labels that begin with __ are ignored.
-  void add(const LineLabels& labels, double by, int64_t now_seconds);
-  void set(const LineLabels& labels, double value, int64_t now_seconds);
-  void observe(const LineLabels& labels, double value, int64_t now_seconds);
-  // Shows the series, and then forgets those that are idle.
-  void collect(MetricFamilies& out, int64_t now_seconds);
-
- private:
   struct Series {
     MetricLabels labels;
+    PageRoom::Share share;
     double value = 0;  // The sum, for histograms.
     std::vector<uint64_t> counts;
     int64_t changed_at = 0;
   };
-  // With the lock held.
-  Series& series(const LineLabels& labels, int64_t now_seconds);
+  struct Metric {
+    std::string name;
+    std::string help;
+    MetricType type = MetricType::counter;
+    std::vector<double> bounds;
+    int64_t idle_seconds_max = 0;
+    std::map<uint64_t, Series> series = {};  // The key is the hash of the labels.
+  };
+  enum class Change : unsigned char { add, set, observe };
 
-  const std::string name_;
-  const std::string help_;
-  const MetricType type_;
-  const std::vector<double> bounds_;
-  const int64_t idle_seconds_max_;
-  std::mutex mutex_;                   // Guards everything below.
-  std::map<uint64_t, Series> series_;  // The key is the hash of the labels.
-};
+  // `memory` is null where there is no budget.
+  CustomMetrics(MetricRegistry& registry, Clock& clock, Logger logger, const MemoryBudget* memory);
 
-// All custom metrics of a component, also while its stages change.
-class CustomMetrics {
- public:
-  CustomMetrics(MetricRegistry& registry, Clock& clock);
-  void add(const std::shared_ptr<CustomMetric>& metric);
+  // The metric is shown for as long as the caller keeps it.
+  std::shared_ptr<Metric> add(Metric metric);
+  // Changes the series with the labels of a line. Labels that begin with __ are ignored.
+  void change(Metric& metric, const LineLabels& labels, Change change, double value,
+              int64_t now_seconds);
 
  private:
-  struct State {
-    std::mutex mutex;  // Guards everything below.
-    std::vector<std::weak_ptr<CustomMetric>> metrics;
-  };
-  std::shared_ptr<State> state_ = std::make_shared<State>();
+  struct State;
+
+  MetricRegistry& registry_;
+  const Logger logger_;
+  const std::shared_ptr<State> state_;
 };
 
 Result<StagePointer> make_stage(const MetricsArguments& arguments, StageContext& context);

@@ -33,7 +33,7 @@ class MultilineStage final : public JoiningStage {
     // Lines before the first block pass as they are.
     if (block == nullptr) return pass(line, run);
     if (is_first || joiner().is_due(*block, run.steady())) release(*block, run);
-    if (is_first) block->head = std::make_unique<HeldLine>(line, nullptr);
+    if (is_first) block->head = std::make_unique<HeldLine>(line, nullptr, run);
     std::string_view text = line.text;
     if (arguments_.trim_newlines) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
     append(*block, {.text = text, .separator = "\n", .delivery = run.delivery}, run);

@@ -37,7 +37,7 @@ class OutputStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    const auto text = line.extracted[source_].as_text(run.scratch);
+    const auto text = run.read(line.extracted[source_]);
     if (!text) return pass_unmatched(line, run);
     line.text = *text;
     pass(line, run);
@@ -60,7 +60,7 @@ class PackStage final : public Stage {
   void process(Line& line, Run& run) override {
     std::string packed = "{";
     for (size_t i = 0; i < ids_.size(); ++i) {
-      const auto value = line.extracted[ids_[i]].as_text(run.scratch);
+      const auto value = run.read(line.extracted[ids_[i]]);
       if (!value) continue;
       append_json_text(arguments_.labels[i], packed, true, JsonDialect::json_iterator);
       packed += ':';

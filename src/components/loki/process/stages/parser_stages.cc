@@ -35,12 +35,12 @@ class LogfmtStage final : public Stage {
 
   void process(Line& line, Run& run) override {
     bool has_found = false;
-    if (const auto text = source_.text(line, run.scratch)) {
+    if (const auto text = source_.text(line, run)) {
       LogfmtReader reader(*text, run.scratch);
       LogfmtReader::Pair pair;
       while (reader.next(pair)) has_found |= take(pair, line);
     }
-    if (!has_found) note_unmatched(line, source_.text(line, run.scratch));
+    if (!has_found) note_unmatched(line, source_.text(line, run));
     pass(line, run);
   }
 
@@ -79,7 +79,7 @@ class RegexStage final : public Stage {
   };
 
   void process(Line& line, Run& run) override {
-    const auto text = source_.text(line, run.scratch);
+    const auto text = source_.text(line, run);
     if (text && expression_.search(*text, groups_)) {
       for (const auto& [group, id] : named_) {
         line.extracted.set(id, ExtractedValue::text(groups_[group]));
@@ -113,7 +113,7 @@ class PatternStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    const auto text = source_.text(line, run.scratch);
+    const auto text = source_.text(line, run);
     const size_t found = text ? pattern_.match(*text, captures_) : 0;
     if (found == 0) note_unmatched(line, text);
     for (size_t i = 0; i < found; ++i) {

@@ -64,7 +64,7 @@ class TemplateStage final : public Stage {
   void process(Line& line, Run& run) override {
     LineData data(line, run.scratch);
     data.set_entry(line.text);
-    data.set_value(line.extracted[source_].as_text(run.scratch));
+    data.set_value(run.read(line.extracted[source_]));
     text_.clear();
     // One that fails leaves what was there.
     if (const auto made = template_.execute(data, text_, allowance_); !made) {
@@ -106,7 +106,7 @@ class ReplaceStage final : public Stage {
   using Replaced = std::map<std::string_view, std::string_view>;
 
   void process(Line& line, Run& run) override {
-    const auto text = source_.text(line, run.scratch);
+    const auto text = source_.text(line, run);
     Replaced replaced;
     std::vector<std::string_view> first;
     std::string result;
@@ -135,6 +135,7 @@ class ReplaceStage final : public Stage {
     expression_.for_each_match(text, -1, [&](std::span<const std::string_view> groups) {
       if (first.empty()) first.assign(groups.begin(), groups.end());
       for (const std::string_view group : groups.subspan(1)) {
+        is_fine = is_fine && !run.budget.is_exceeded();
         if (group.data() == nullptr || !is_fine) continue;
         made.clear();
         data.set_value(group);

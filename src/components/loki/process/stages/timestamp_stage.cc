@@ -156,7 +156,7 @@ class TimestampStage final : public Stage {
   };
 
   void process(Line& line, Run& run) override {
-    const auto text = line.extracted[source_].as_text(run.scratch);
+    const auto text = run.read(line.extracted[source_]);
     bool is_guessed = false;
     const auto time = text ? parse(*text, is_guessed) : std::nullopt;
     if (!time || is_guessed) note_unmatched(line, text);

@@ -81,11 +81,10 @@ class TruncateStage final : public Stage {
   }
 
   void cut_metadata(const TruncateRule& rule, Line& line, Run& run) {
-    for (Label label : line.metadata) {
-      if (is_meant(rule, label.name) && cut(rule, label.value, run)) {
-        line.set_metadata(label, run.scratch);
-      }
-    }
+    const std::span<Label> copy = run.scratch.keep(line.metadata);
+    for (Label& label : copy)
+      if (is_meant(rule, label.name)) cut(rule, label.value, run);
+    line.metadata = copy;
   }
 
   void cut_extracted(const TruncateRule& rule, Line& line, Run& run) {

@@ -1,0 +1,57 @@
+// Limits what the stages make of one batch. They may copy a long label for each line, match or
+// element of an array, so the size of a batch says little about its cost.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <span>
+
+#include "base/memory/scratch.h"
+#include "signals/log_batch.h"
+
+namespace alloy::loki::process {
+
+// Everything in the scratch memory counts by itself. No stage gets a line that is beyond the
+// budget, so only loops within a stage have to ask.
+class BatchBudget {
+ public:
+  static constexpr size_t batch_bytes_base = size_t{128} << 20;
+  static constexpr size_t growth_max = 32;
+
+  explicit BatchBudget(const Scratch& scratch) : scratch_(scratch) {}
+
+  void begin_batch() {
+    charged_ = 0;
+    batch_end_ = line_end_ = taken() + batch_bytes_base;
+  }
+  // A line brings its own share, and gets less than half of the rest. Lines that are too costly
+  // therefore leave enough for the others, unless there are about a hundred of them.
+  void begin_line(size_t bytes) {
+    const size_t left = batch_end_ - std::min(batch_end_, taken());
+    batch_end_ += growth_max * (bytes + empty_line_bytes);
+    const size_t spare = left - std::min(left, reserve_bytes);
+    line_end_ = batch_end_ - left + std::max(spare / 2, std::min(left, reserve_bytes / 128));
+  }
+  void charge(size_t bytes) { charged_ += bytes; }
+  // Text that is only compared or hashed takes time, but no memory.
+  void charge_reading(size_t bytes) { charged_ += bytes / 8; }
+  bool is_exceeded() const { return taken() > line_end_; }
+
+ private:
+  static constexpr size_t empty_line_bytes = 16;
+  static constexpr size_t reserve_bytes = batch_bytes_base / 4;
+  size_t taken() const { return scratch_.bytes() + charged_; }
+
+  const Scratch& scratch_;
+  size_t charged_ = 0;
+  size_t batch_end_ = 0;
+  size_t line_end_ = 0;
+};
+
+inline size_t bytes_of(std::span<const Label> labels) {
+  size_t bytes = labels.size_bytes();
+  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
+  return bytes;
+}
+
+}  // namespace alloy::loki::process
