@@ -61,6 +61,14 @@ class Manual(Story):
             with self.subTest(page.name):
                 self.assertEqual(re.findall(r"(?<!\\)<[a-z/][^<>\n]*>|(?<!\w)__\w+__", prose), [])
 
+    def test_no_example_escapes_these_tests_by_a_damaged_fence(self):
+        for page in (TOP / "docs").rglob("*.md"):
+            self.assertEqual(re.findall(r"^```\w+ .*", page.read_text(), re.M), [], page.name)
+
+    def test_the_page_of_recipes_names_every_example(self):
+        named = set(re.findall(r"\]\(\.\./examples/(\w+)\.alloy\)", (TOP / "docs/recipes.md").read_text()))
+        self.assertEqual(named, {path.stem.removesuffix("_test") for path in (TOP / "examples").glob("*.alloy")})
+
     def validate(self, path, *flags):
         command = [ALLOY, "validate", "--stability.level=experimental",
                    "--feature.community-components.enabled", *flags, path]
