@@ -52,7 +52,7 @@ release: build-deps ## Build the optimised program, build/release/bin/alloy (COM
 	@cmake --build $(RELEASE) --target alloy -j $(JOBS)
 	@ctest --test-dir $(RELEASE) -Q -R '^hardening$$'
 
-test: deps ## Run every test: end to end with the optimised program, the others under sanitizers
+test: deps ## Run the end-to-end tests with the optimised program, and the unit tests under sanitizers
 	@scripts/test $(JOBS)
 
 unit: deps ## Build and run only the unit tests, without sanitizers
