@@ -43,6 +43,16 @@ void Layout::end_cell(bool is_soft) {
   cell_start_ = static_cast<uint32_t>(pending_.size());
 }
 
+size_t Layout::take_blanks(size_t count) {
+  count = std::min(count, blanks_left_);
+  blanks_left_ -= count;
+  return count;
+}
+
+void Layout::indent(uint32_t tabs) {
+  for (size_t left = take_blanks(tabs); left > 0; --left) tab();
+}
+
 void Layout::finish_line() {
   const auto size = static_cast<uint32_t>(pending_.size());
   if (verbatim_end_ == size && size > cell_start_) lines_.back().keeps_trailing_blanks = true;
@@ -65,7 +75,7 @@ void Layout::end_run() {
   flush();
 }
 
-std::string Layout::finish() && {
+std::string Layout::finish() {
   end_run();
   out_.pop_back();
   return std::move(out_);
@@ -73,7 +83,7 @@ std::string Layout::finish() && {
 
 // Writes all lines but the last, which has just begun.
 void Layout::flush() {
-  arrange(0, lines_.size() - 1);
+  arrange();
   pending_.clear();
   cells_.clear();
   lines_.resize(1);
@@ -90,25 +100,20 @@ const Layout::Cell& Layout::cell(size_t line, size_t column) const {
   return cells_[lines_[line].first_cell + column];
 }
 
-// Writes the lines from first to before last. widths_ are those of the columns they share; this
-// finds the runs of the next column within them, and then recursively of those to its right.
-void Layout::arrange(size_t first, size_t last) {
-  const size_t column = widths_.size();
-  size_t line = first;
-  while (line < last) {
-    if (cell_count(line) <= column) {
-      write_line(line++);
-      continue;
-    }
-    const size_t run = line;
-    widths_.push_back(column_width(line, last, column));
-    arrange(run, line);
-    widths_.pop_back();
+// A line shares the columns of the line above it, as far as both have cells.
+void Layout::arrange() {
+  const size_t last = lines_.size() - 1;
+  widths_.clear();
+  for (size_t line = 0; line < last; ++line) {
+    widths_.resize(std::min<size_t>(widths_.size(), cell_count(line)));
+    while (widths_.size() < cell_count(line))
+      widths_.push_back(column_width(line, last, widths_.size()));
+    write_line(line);
   }
 }
 
-// The width of the column in the run of lines from `line` on, which is moved behind the run.
-uint32_t Layout::column_width(size_t& line, size_t last, size_t column) const {
+// The width of the column in the run of lines from `line` on.
+uint32_t Layout::column_width(size_t line, size_t last, size_t column) const {
   uint32_t width = 0;
   bool vanishes = true;
   for (; line < last && cell_count(line) > column; ++line) {
@@ -133,9 +138,9 @@ void Layout::write_line(size_t index) {
     const uint32_t width = widths_[column];
     if (is_leading) {
       const uint32_t tabs = (width + layout_tab_width - 1) / layout_tab_width;
-      tabs == 1 ? out_.push_back('\t') : void(out_.append(tabs, '\t'));
+      tabs == 1 ? out_.push_back('\t') : void(out_.append(take_blanks(tabs), '\t'));
     } else {
-      out_.append(width - std::min(width, found.width), ' ');
+      out_.append(take_blanks(width - std::min(width, found.width)), ' ');
     }
   }
   out_ += text.substr(at);

@@ -15,6 +15,9 @@ class Layout {
  public:
   // Makes room for a text of about this size.
   void reserve(size_t bytes);
+  // Depth or one long name adds blanks to any number of lines. Those beyond a limit are left out.
+  void allow_blanks(size_t count) { blanks_left_ += count; }
+  bool lacks_blanks() const { return blanks_left_ == 0; }
 
   // Text without line ends and tabs.
   void text(std::string_view text) { pending_ += text; }
@@ -27,12 +30,13 @@ class Layout {
   void tab() { end_cell(/*is_soft=*/false); }
   // The same for a column that vanishes if all its cells are empty.
   void soft_tab() { end_cell(/*is_soft=*/true); }
+  void indent(uint32_t tabs);
   void end_line();
   // Ends the line and every column.
   void end_run();
 
   // The text so far. To be called last.
-  std::string finish() &&;
+  std::string finish();
 
  private:
   struct Cell {
@@ -47,14 +51,16 @@ class Layout {
   };
 
   void end_cell(bool is_soft);
+  size_t take_blanks(size_t count);
   void finish_line();
   void flush();
   uint32_t cell_count(size_t line) const;
   const Cell& cell(size_t line, size_t column) const;
-  void arrange(size_t first, size_t last);
-  uint32_t column_width(size_t& line, size_t last, size_t column) const;
+  void arrange();
+  uint32_t column_width(size_t line, size_t last, size_t column) const;
   void write_line(size_t index);
 
+  size_t blanks_left_ = 8 << 20;
   std::string out_;
   // The lines whose columns may still grow: texts without tabs and line ends, cells, and lines.
   std::string pending_;
@@ -62,7 +68,7 @@ class Layout {
   std::vector<Line> lines_{{0, 0, false}};
   uint32_t cell_start_ = 0;
   uint32_t verbatim_end_ = 0;
-  std::vector<uint32_t> widths_;  // The widths of the columns to the left of the current one.
+  std::vector<uint32_t> widths_;  // The widths of the columns of the current line.
 };
 
 }  // namespace alloy::syntax

@@ -32,17 +32,18 @@ class Printer {
     } else {
       print(file.body());
     }
-    return std::move(writer_).finish();
+    return writer_.finish();
   }
 
   // Tells whether printing the result again may change it. This happens if there are comments
   // inside statements, whose position is estimated (see TokenWriter), or if several lines were
   // combined into one.
   bool may_be_unstable() const { return may_be_unstable_ || writer_.may_have_moved_comments(); }
+  bool lacks_blanks() const { return writer_.lacks_blanks(); }
 
   std::string print_expression(const Expression& expression) && {
     print(expression);
-    return std::move(writer_).finish();
+    return writer_.finish();
   }
 
  private:
@@ -397,7 +398,15 @@ std::string print(const Expression& expression) { return Printer().print_express
 Diagnosed<std::string> format(SourcePointer source) {
   auto file = parse_file(std::move(source));
   if (!file) return std::unexpected(std::move(file).error());
-  std::string text = print(**file);
+  Printer printer(**file, Places::estimated);
+  std::string text = printer.print_file(**file);
+  if (printer.lacks_blanks()) {
+    const Position first = {.line = 1, .column = 1};
+    return std::unexpected(Diagnostics(
+        {.range = {std::string((*file)->name()), first, first},
+         .message = "indenting and aligning this file takes more than 8 MiB and twice its size"}));
+  }
+  if (printer.may_be_unstable()) text = print_stably(**file);
   text += '\n';
   return text;
 }

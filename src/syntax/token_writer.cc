@@ -20,6 +20,8 @@ TokenWriter::TokenWriter(const File& file, Places places)
     : comments_(file.comments()), places_(places), source_(file.source()->text), locator_(source_) {
   const size_t size = file.source()->text.size();
   layout_.reserve(size + size / 4);
+  // Blanks don't count, so that printing a result again allows no more.
+  layout_.allow_blanks(2 * std::ranges::count_if(source_, [](unsigned char c) { return c > ' '; }));
 }
 
 void TokenWriter::space(Space space) {
@@ -64,14 +66,14 @@ void TokenWriter::dotted_name(std::string_view name) {
   identifier(name);
 }
 
-std::string TokenWriter::finish() && {
+std::string TokenWriter::finish() {
   if (!comments_.empty()) {
     is_place_known_ = true;
     check_places({source_.size(), 0});
     write_comments({std::numeric_limits<uint64_t>::max(), std::numeric_limits<uint32_t>::max()},
                    /*at_end=*/true);
   }
-  return std::move(layout_).finish();
+  return layout_.finish();
 }
 
 bool TokenWriter::comment_is_before(Place next) const {
@@ -196,7 +198,7 @@ void TokenWriter::write_space(Space space, uint32_t count) {
 
 void TokenWriter::indent_line() {
   if (!at_line_start_) return;
-  for (uint32_t i = 0; i < indent_; ++i) layout_.tab();
+  layout_.indent(indent_);
   place_.offset += indent_;
   at_line_start_ = false;
 }

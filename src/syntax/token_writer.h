@@ -64,7 +64,8 @@ class TokenWriter {
   uint32_t lines() const { return lines_; }
 
   // Writes the remaining comments, and gives the text.
-  std::string finish() &&;
+  std::string finish();
+  bool lacks_blanks() const { return layout_.lacks_blanks(); }
 
  private:
   struct Place {
