@@ -108,6 +108,11 @@ bool take_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_
          budget.take_steps(search_visits(pattern, text_bytes) / usual_visits_per_step);
 }
 
+bool may_search_long(const re2::RE2& pattern, size_t text_bytes) {
+  constexpr uint64_t short_visits = 10'000'000;
+  return search_visits(pattern, text_bytes) > short_visits;
+}
+
 bool allows_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes) {
   constexpr uint64_t visits_per_step = 64;
   const uint64_t steps = search_visits(pattern, text_bytes) / visits_per_step;

@@ -10,6 +10,7 @@
 #include "text/patterns/compile_pattern.h"
 #include "values/stdlib/json_decode.h"
 #include "values/stdlib/library.h"
+#include "values/stdlib/matches.h"
 
 namespace alloy::stdlib {
 namespace {
@@ -155,11 +156,9 @@ std::optional<Value> length_of(const Value& value) {
 
 bool matches(const std::string& text, const std::string& expression, EvaluationBudget& budget) {
   const auto pattern = find_or_compile_pattern(expression, budget);
-  if (pattern == nullptr || !pattern->ok() || !take_search(budget, *pattern, text.size()))
-    return false;
+  if (pattern == nullptr || !pattern->ok()) return false;
   const MatchableText matchable(text);
-  const re2::StringPiece searched(matchable.view().data(), matchable.view().size());
-  return RE2::PartialMatch(searched, *pattern);
+  return Matches(pattern, matchable.view(), Matches::Wanted::existence, budget).next();
 }
 
 // Whole numbers stay whole, also when they are divided.

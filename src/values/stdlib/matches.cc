@@ -1,0 +1,143 @@
+#include "values/stdlib/matches.h"
+
+#include <ctime>
+#include <future>
+#include <semaphore>
+
+#include <re2/re2.h>
+
+#include "base/system/thread.h"
+#include "base/text.h"
+#include "text/patterns/compile_pattern.h"
+
+namespace alloy::stdlib {
+namespace {
+
+constexpr Duration time_between_looks = 20ms;
+
+Duration time_of_thread() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+}  // namespace
+
+struct Matches::Search {
+  Pattern pattern;
+  Wanted wanted;
+  size_t groups;
+  std::string_view text;  // The caller owns it, or else `copy`.
+  std::string copy = {};  // Only a search that runs aside has one.
+  size_t from = 0;
+  size_t last_end = SIZE_MAX;
+
+  // These are the results of a round.
+  size_t count = 0;
+  std::vector<re2::StringPiece> found = {};
+  Duration further_time{};
+
+  bool has_ended() const { return from > text.size(); }
+
+  void find_one() {
+    found.resize((count + 1) * groups);
+    re2::StringPiece* const match = found.data() + (count * groups);
+    const size_t start = std::exchange(from, SIZE_MAX);
+    if (!pattern->Match({text.data(), text.size()}, start, text.size(), RE2::UNANCHORED, match,
+                        static_cast<int>(groups)))
+      return;
+    ++count;
+    if (wanted != Wanted::all) return;
+    const auto begin = static_cast<size_t>(match->data() - text.data());
+    from = begin + match->size();
+    const bool touches_last = std::exchange(last_end, from) == begin;
+    if (!match->empty()) return;
+    std::string_view rest = text.substr(from);
+    if (!rest.empty()) next_code_point(rest);
+    from = std::max(from + 1, text.size() - rest.size());
+    // An empty match directly behind another match doesn't count.
+    if (touches_last) --count;
+  }
+
+  // Each match may look at the whole rest of the text, and only the time tells whether it has.
+  void run_round() {
+    constexpr size_t found_max = 4096;
+    constexpr size_t short_bytes = 256;
+    count = 0;
+    // One pass has been paid for.
+    if (from == 0 || text.size() <= short_bytes) return find_one();
+    const Duration before = time_of_thread();
+    const auto end = std::chrono::steady_clock::now() + time_between_looks;
+    while (!has_ended() && count * groups < found_max && std::chrono::steady_clock::now() < end)
+      find_one();
+    further_time = time_of_thread() - before;
+  }
+};
+
+Matches::Matches(Pattern pattern, std::string_view text, Wanted wanted, EvaluationBudget& budget)
+    : search_(std::make_shared<Search>(std::move(pattern), wanted, 0, text)), budget_(budget) {
+  const RE2& compiled = *search_->pattern;
+  if (wanted != Wanted::existence) search_->groups = compiled.NumberOfCapturingGroups() + 1;
+  if (take_search(budget, compiled, text.size()) && may_search_long(compiled, text.size()))
+    search_->text = search_->copy = text;
+}
+
+bool Matches::next() {
+  constexpr Duration time_per_step = std::chrono::nanoseconds(500);
+  if (!budget_.take_steps(search_->groups > 0 ? 4 + search_->groups : 0)) return false;
+  while (taken_ == search_->count) {
+    if (search_->has_ended()) return false;
+    taken_ = 0;
+    if (search_->copy.empty()) {
+      search_->run_round();
+    } else if (!search_aside()) {
+      return false;
+    }
+    if (!budget_.take_steps(search_->further_time / time_per_step) ||
+        !allows_search(budget_, *search_->pattern,
+                       search_->text.size() - std::min(search_->from, search_->text.size())))
+      return false;
+  }
+  ++taken_;
+  return true;
+}
+
+// Returns false if the budget ends first. The search then belongs to its thread.
+bool Matches::search_aside() {
+  // Clients that leave must neither pile up threads nor make a load wait for one.
+  static std::counting_semaphore<> places(4);
+  if (!places.try_acquire()) {
+    search_->run_round();
+    return true;
+  }
+  std::packaged_task<void()> round([search = search_] { search->run_round(); });
+  std::future<void> done = round.get_future();
+  auto thread = start_thread([round = std::move(round)]() mutable {
+    round();
+    places.release();
+  });
+  if (!thread) {
+    places.release();
+    search_->run_round();
+    return true;
+  }
+  while (done.wait_for(time_between_looks) == std::future_status::timeout) {
+    if (budget_.look()) continue;
+    thread->detach();
+    return false;
+  }
+  thread->join();
+  done.get();  // A failed allocation reaches the caller, as it would without the thread.
+  return true;
+}
+
+size_t Matches::begin() const {
+  return static_cast<size_t>(group(0).data() - search_->text.data());
+}
+
+std::string_view Matches::group(size_t number) const {
+  const re2::StringPiece& found = search_->found[((taken_ - 1) * search_->groups) + number];
+  return {found.data(), found.size()};
+}
+
+}  // namespace alloy::stdlib
