@@ -139,8 +139,8 @@ namespace {
 constexpr size_t label_bytes_max = 16 << 20;
 
 bool becomes_too_long(const RelabelRule& rule, std::string_view value) {
-  constexpr size_t short_bytes = 1 << 10;
-  if (value.size() < short_bytes) return false;
+  const size_t copies_max = rule.replacement.size() + rule.target_label.size() + 1;
+  if (value.size() * copies_max <= label_bytes_max) return false;
   const size_t copies =
       std::ranges::count(rule.replacement, '$') + std::ranges::count(rule.target_label, '$');
   return value.size() * std::max<size_t>(copies, 1) > label_bytes_max;

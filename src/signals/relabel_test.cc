@@ -42,6 +42,13 @@ TEST_CASE("rules that double a label again and again drop it with its set") {
   }
 }
 
+TEST_CASE("a rule that repeats a short label too often drops it with its set") {
+  RelabelRule rule = {.source_labels = {"a"}, .target_label = "a"};
+  for (int i = 0; i < 20'000; ++i) rule.replacement += "$1";
+  const std::string value(1000, 'x');
+  CHECK((relabel({{"a", value}}, {rule}) == "dropped"));
+}
+
 TEST_CASE("replace fills in groups the way Go does") {
   CHECK(replaced("$1") == R"({v="alpha"})");
   CHECK(replaced("${2}$1") == R"({v="42alpha"})");
