@@ -61,6 +61,8 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
       .source = runtime::config_from_text("translated.alloy", translation.text()),
       .warnings = translation.warnings(),
       .replacements = merged.replacements,
+      .guards = translation.guards(),
+      .has_empty_source = merged.has_empty_source,
       .describe = [translation](const syntax::Diagnostic& mistake) {
         return translation.describe(mistake.range.start.line, mistake.message);
       }};
@@ -152,6 +154,7 @@ Result<CollectorConfig> read_collector_config(const CollectorSources& sources,
     return fail("at least one config flag must be provided", ErrorKind::invalid);
   TRY(auto merged,
       convert::otelcol::merge_sources(sources.locations, sources.settings, real_providers()));
+  merged.former_guards = sources.former_guards;
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
   const std::string wal_directory = take_wal_directory(merged.root);
   auto config = translate_and_check(merged, check, OwnTelemetry::pushed);

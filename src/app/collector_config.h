@@ -16,13 +16,16 @@ struct CollectorSources {
   std::vector<std::string> locations;  // The values of --config.
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
+  convert::otelcol::GuardNames former_guards = {};
 };
 
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
   std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
-  std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
+  convert::otelcol::GuardNames guards;
+  bool has_empty_source = false;  // Only then do the former guards matter.
+  std::string wal_directory;      // An exporter names this as a lasting place. It may be empty.
   // Returns an error in the source as one at its place in the YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };

@@ -24,16 +24,17 @@ struct BasicArguments {
 };
 
 struct FilterArguments {
-  std::vector<std::string> paths;
+  std::optional<std::vector<std::string>> paths;
   bool authenticate_matching_paths = true;
 
   static constexpr auto schema() {
     return fields(
-        optional<&FilterArguments::paths>("paths", "Prefixes of the paths."),
+        optional<&FilterArguments::paths>("paths", "Prefixes of the paths.").guard(),
         optional<&FilterArguments::authenticate_matching_paths>(
             "authenticate_matching_paths",
             "Whether requests to these paths need credentials, or requests to all others."));
   }
+  bool has_lost_paths() const { return paths && paths->empty(); }
 };
 
 struct AuthArguments {
@@ -63,7 +64,7 @@ struct CurveText {
   bool operator==(const CurveText&) const = default;
 };
 struct ClientAuthText {
-  net::ClientAuth policy = net::ClientAuth::no_client_cert;
+  net::ClientAuth policy = net::ClientAuth::refuse_all;  // Null leaves it so.
   bool operator==(const ClientAuthText&) const = default;
 };
 
@@ -163,7 +164,7 @@ struct TlsArguments {
   std::string key_file;
   std::optional<std::string> client_ca_pem;
   std::optional<std::string> client_ca_file;
-  ClientAuthText client_auth_type;
+  std::optional<ClientAuthText> client_auth_type;
   std::vector<CipherText> cipher_suites;
   std::vector<CurveText> curve_preferences;
   TlsVersionText min_version;
@@ -184,7 +185,8 @@ struct TlsArguments {
             "Path of a file with certificate authorities for client certificates.")
             .guard(),
         optional<&TlsArguments::client_auth_type>("client_auth_type",
-                                                  "Which certificates clients must present."),
+                                                  "Which certificates clients must present.")
+            .guard(),
         optional<&TlsArguments::cipher_suites>("cipher_suites", "Cipher suites to offer."),
         optional<&TlsArguments::curve_preferences>("curve_preferences",
                                                    "Elliptic curves to offer."),
@@ -213,7 +215,8 @@ struct TlsArguments {
                                .key_file = key_file,
                                .client_ca_pem = client_ca_pem.value_or(""),
                                .client_ca_file = client_ca_file.value_or(""),
-                               .client_auth = client_auth_type.policy,
+                               .client_auth = client_auth_type ? client_auth_type->policy
+                                                               : net::ClientAuth::no_client_cert,
                                .min_version = min_version.version,
                                .max_version = max_version.version};
     // An authority that is written but empty must not become all those of the system.
@@ -242,8 +245,8 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   HttpAuth auth{.username = basic.username,
                 .password = basic.password.value_or(Secret()).value,
                 .allows_empty_password = !basic.password};
-  if (const auto& filter = arguments.auth->filter) {
-    auth.paths = filter->paths;
+  if (const auto& filter = arguments.auth->filter; filter && !filter->has_lost_paths()) {
+    auth.paths = filter->paths.value_or(std::vector<std::string>());
     auth.authenticate_matching_paths = filter->authenticate_matching_paths;
     // Every path begins with the empty text, which is what a variable gives that isn't set.
     if (!auth.authenticate_matching_paths) std::erase(auth.paths, "");
@@ -259,19 +262,21 @@ class HttpBlock final : public runtime::ConfiguredService {
   const Schema* arguments() const override { return &schema_of<HttpArguments>; }
 
   Task<Result<>> configure(std::shared_ptr<const void> given) override {
-    const auto& arguments = *static_cast<const HttpArguments*>(given.get());
+    HttpArguments arguments = *static_cast<const HttpArguments*>(given.get());
     if (arguments.tls && arguments.tls->windows_certificate_filter)
       co_return fail("the Windows Certificate filter is only available on Windows platforms");
     CO_TRY(http_.set_tls(arguments.tls ? std::optional(arguments.tls->options()) : std::nullopt));
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
+    // Unlike other guards, a filter opens nothing by being removed.
+    if (arguments.auth && arguments.auth->filter)
+      warn_of_empty_paths(*std::exchange(arguments.auth->filter, std::nullopt));
     warn_of_empty_guards(arguments);
-    if (arguments.auth && arguments.auth->filter) warn_of_empty_paths(*arguments.auth->filter);
     for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
       logger_.warn(warning);
     applied_ = arguments;
-    const bool knows_nodes = arguments.tls && arguments.tls->client_auth_type.policy ==
+    const bool knows_nodes = arguments.tls && arguments.tls->options().client_auth ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     if (arguments.auth && http_.is_clustered() && !knows_nodes) {
       logger_.warn(
@@ -292,11 +297,14 @@ class HttpBlock final : public runtime::ConfiguredService {
   }
 
   void warn_of_empty_paths(const FilterArguments& filter) const {
-    if (filter.authenticate_matching_paths && filter.paths.empty())
+    if (filter.has_lost_paths())
+      logger_.warn("auth.filter.paths is set but empty, so every path needs credentials");
+    if (filter.authenticate_matching_paths && !filter.paths)
       logger_.warn("auth.filter.paths is empty, so no path needs credentials");
-    if (!filter.authenticate_matching_paths && contains(filter.paths, ""))
+    if (filter.authenticate_matching_paths || !filter.paths) return;
+    if (contains(*filter.paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, which exempts no path");
-    if (!filter.authenticate_matching_paths && contains(filter.paths, "/"))
+    if (contains(*filter.paths, "/"))
       logger_.warn("auth.filter.paths exempts \"/\", so no path needs credentials");
   }
 

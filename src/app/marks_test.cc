@@ -93,7 +93,8 @@ TEST_CASE("every argument that decides who is let in is a guard that can be told
   size_t guards = 0;
   visit_all_arguments([&](const std::string& path, const Field& field) {
     const auto is_in_path = [&](std::string_view part) { return path.contains(part); };
-    const bool is_authority = field.name.starts_with("client_ca") || is_in_path("/tls_config/ca_");
+    const bool is_authority = field.name.starts_with("client_ca") ||
+                              field.name == "client_auth_type" || is_in_path("/tls_config/ca_");
     const bool decides = servers.contains(owner_of(path)) &&
                          (is_authority || sounds_secret(field.name)) &&
                          std::ranges::none_of(own_credentials, is_in_path);

@@ -1,6 +1,8 @@
 // Fits the pieces that exporters make to the program's limit of memory.
 #pragma once
 
+#include <algorithm>
+
 #include "components/otelcol/shared/exporting/output_budget.h"
 
 namespace alloy::app {

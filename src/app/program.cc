@@ -35,6 +35,7 @@
 #include "base/linux/signals.h"
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
+#include "component/load_stop.h"
 #include "component/registry.h"
 #include "components/prometheus/scrape/scrape_buffers.h"
 #include "components/pyroscope/shared/profiles_thread.h"
@@ -93,6 +94,7 @@ class Program {
     services_.add<outgoing::StoredData>(stored_data_);
     services_.add<file_tail::FileTable>(file_table_);
     services_.add<LoadObserver>(stored_data_);
+    services_.add<LoadStop>(load_stop_);
     services_.add<ScrapeThread>(scrape_thread_);
     services_.add<pyroscope::ProfilesThread>(profiles_thread_);
     services_.add<ComponentHttp>(http_);
@@ -188,12 +190,13 @@ class Program {
   ClusterService cluster_{cluster_options(options_.cluster, executor_, cluster_tls_), executor_,
                           real_clock(), logger_.with({{"service", "cluster"}})};
   LiveDebugging live_debugging_;
-  OwnLogs own_logs_{log_sink_, series_, metrics_.registry()};
+  OwnLogs own_logs_{log_sink_, series_, metrics_.registry(), masking_lines(references_)};
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
   CostMeter cost_meter_{series_, real_clock(), memory_};
   ConfigurationApi configuration_api_{real_clock(), schema_of_block, scraped_targets_};
   StopSource stop_;
+  LoadStop load_stop_{stop_.get_token()};
   const pages::ClientEvaluations clients_{executor_.blocking(), real_clock(), stop_.get_token()};
   Tracer tracer_{identity_, executor_, real_clock(), logger_.with({{"service", "tracing"}}),
                  metrics_.registry()};
@@ -227,8 +230,8 @@ class Program {
              pages::CostApi{cost_meter_, series_}.add_routes(router, api, clients_);
              add_trial_routes(router, api, series_, clients_);
              add_refused_route(router, api, options_.storage_path, executor_.blocking());
-             const plan::PlanContext context{[this] { return controller_.get(); }, schema_of_block,
-                                             validation_, options_.storage_path, executor_};
+             const plan::PlanContext context{controller_,           schema_of_block, validation_,
+                                             options_.storage_path, executor_,       references_};
              plan::add_plan_route(router, context, clients_);
              plan::add_eval_route(router, context, clients_);
            }}};

@@ -31,12 +31,14 @@ std::string html_safe(std::string_view json) {
 // Components put a value into a URL, or show a URL in parts or without its password.
 std::vector<std::string> forms_of(const std::string& value) {
   std::vector<std::string> forms = {value, net::escape_query(value),
-                                    net::escape_path_segment(value)};
+                                    net::escape_path_segment(value),
+                                    net::Url{.path = value}.escaped_path()};
   const auto url = value.contains("://") ? net::parse_url(value) : fail("");
   if (!url) return forms;
   forms.insert(forms.end(),
                {hide_url_credentials(value), hide_url_secrets(value), shown_url(value)});
-  std::vector<std::string_view> parts = {url->path};
+  const std::string escaped_path = url->escaped_path();
+  std::vector<std::string_view> parts = {url->path, escaped_path};
   if (const size_t query = value.find('?'); query != std::string::npos)
     std::ranges::copy(split(std::string_view(value).substr(query + 1), '&'),
                       std::back_inserter(parts));
@@ -121,6 +123,11 @@ std::function<std::string(std::string)> masking(const ReferenceMask* mask) {
   return [mask](const std::string& text) { return mask->apply(text); };
 }
 
+std::function<std::string(std::string)> masking_lines(const ReferenceMask* mask) {
+  if (mask == nullptr) return nullptr;
+  return [mask](std::string line) { return mask->apply_within(std::move(line)); };
+}
+
 LogSink::Write masked_log(const ReferenceMask* mask) {
   if (mask == nullptr) return nullptr;
   return [mask](std::string_view line) {
@@ -131,7 +138,8 @@ LogSink::Write masked_log(const ReferenceMask* mask) {
 
 void MaskingSink::add(const MetricView& metric) {
   const auto is_setting = [](const MetricLabel& label) {
-    return label.second.contains("://") || label.second.contains('"') || label.first == "url_path";
+    return label.second.contains("://") || label.second.contains('"') ||
+           label.first == "url_path" || label.first == "server_address";
   };
   if (std::ranges::none_of(metric.own, is_setting) &&
       std::ranges::none_of(metric.constant, is_setting))

@@ -44,6 +44,7 @@ std::string masked(const ReferenceMask* mask, std::string text);
 std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
                                           std::vector<syntax::SourcePointer> sources);
 std::function<std::string(std::string)> masking(const ReferenceMask* mask);
+std::function<std::string(std::string)> masking_lines(const ReferenceMask* mask);
 LogSink::Write masked_log(const ReferenceMask* mask);
 
 // Passes metrics on, with references in those labels that are URLs or statements.

@@ -41,6 +41,15 @@ TEST_CASE("a value stays a reference in a query, in HTML's escapes, and as a par
                    R"("h:80/hunter22/v1?id=hunter3")") == R"("h:80${env:K}/v1?${env:K}")");
 }
 
+TEST_CASE("a value stays a reference however its setting has changed or repeated it") {
+  CHECK(masked_for("a: ${env:K}", "hunter 2/c", R"("h/hunter%202/c")") == R"("h/${env:K}")");
+  CHECK(masked_for("a: ${env:K}", "hunter$$22", R"("hunter$22")") == R"("${env:K}")");
+  CHECK(masked_for("a: x${env:K}", "hunter$$22", R"("xhunter$22")") == R"("x${env:K}")");
+  CHECK(masked_for("a: ${env:K}", "pin\n", R"("pin\n")") == R"("${env:K}")");
+  CHECK(masked_for("a: ${K}:${L}/a/long/way/to/${M}", "pin", R"("pin:pin/a/long/way/to/pin")") ==
+        R"("${env:K}:${env:L}/a/long/way/to/${env:M}")");
+}
+
 TEST_CASE("the parts of a map from a reference are that reference") {
   CHECK(masked_for("a: ${env:K}", "{shop: hunter2}", R"(a = {shop = "hunter2"})") ==
         R"(a = {shop = "${env:K}"})");

@@ -284,7 +284,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
 }
 
 Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
-    std::vector<syntax::SourcePointer> files) {
+    std::vector<syntax::SourcePointer> files, StopToken stop) {
   using Stage = LoadFailure::Stage;
   const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
   {
@@ -297,8 +297,9 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
   if (!content) co_return failure(Stage::parsing, std::move(content).error(), {});
   auto locked = co_await state_->read_lock();
   if (!locked) co_return std::unexpected(LoadFailure{.message = locked.error().message()});
-  auto prepared = co_await state_->load_or_keep.prepare(
-      state_->root, state_->next_of(*std::move(content), *std::move(locked), source.sha256()));
+  LoadOrKeep::Next next = state_->next_of(*std::move(content), *std::move(locked), source.sha256());
+  next.stop = std::move(stop);
+  auto prepared = co_await state_->load_or_keep.prepare(state_->root, std::move(next));
   if (!prepared) co_return failure(std::move(prepared).error(), Stage::refused);
   co_return std::move((*prepared)->effects);
 }

@@ -100,7 +100,8 @@ class Controller final : public ComponentDirectory {
   // Prepares a reload as if the path had these files, and doesn't commit it. That reads the files
   // and asks the servers which they name, so they must come from somebody who may change the
   // configuration.
-  Task<std::expected<ReloadEffects, LoadFailure>> plan(std::vector<syntax::SourcePointer> files);
+  Task<std::expected<ReloadEffects, LoadFailure>> plan(std::vector<syntax::SourcePointer> files,
+                                                       StopToken stop);
 
   // From now on loads fail, those too that wait for their turn: the end must not wait for them.
   void refuse_loads();

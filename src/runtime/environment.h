@@ -10,6 +10,7 @@
 
 #include "base/current.h"
 #include "runtime/controller.h"
+#include "runtime/guarded_ports.h"
 #include "runtime/load_budget.h"
 #include "runtime/module_room.h"
 
@@ -25,6 +26,7 @@ struct Environment {
   std::atomic<bool> is_first_load_of_program = false;
   Preparation* preparation = nullptr;  // Only a graph of copies has one (load_or_keep.h).
   LoadBudget load_budget;
+  GuardedPorts guarded_ports;
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
   // Under `keep`, an import offers a new content instead of using it, and notifies this.
   Event module_offered;

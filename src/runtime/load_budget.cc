@@ -2,20 +2,34 @@
 
 #include <algorithm>
 
+#include "base/clock.h"
 #include "base/linux/heap.h"
 
 namespace alloy::runtime {
 
 void LoadBudget::begin_load() {
   const MutexLock lock(mutex_);
-  kept_bytes_ = own_bytes_ = 0;
-  heap_before_ = heap_bytes_in_use();
+  kept_bytes_ = 0;
+  growth_ = {};
 }
 
 void LoadBudget::end_load() {
   const MutexLock lock(mutex_);
   kept_bytes_.reset();
-  has_own_room_ = true;
+  growth_ = {};
+}
+
+LoadBudget::Change LoadBudget::join_change() {
+  const MutexLock lock(mutex_);
+  Change change = change_.lock();
+  // Over a longer time, the heap grows for other reasons.
+  constexpr Duration change_time_max = 1min;
+  const SteadyTime now = real_clock().steady();
+  if (change != nullptr && now - *std::static_pointer_cast<SteadyTime>(change) < change_time_max)
+    return change;
+  if (!kept_bytes_) growth_ = {};
+  change_ = change = std::make_shared<SteadyTime>(now);
+  return change;
 }
 
 LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken stop) const {
@@ -25,8 +39,9 @@ LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken st
   Share share{.budget = std::make_shared<EvaluationBudget>(limits, std::move(stop)),
               .input_bytes = input_bytes};
   const MutexLock lock(mutex_);
-  share.budget->allow_for_input((has_own_room_ ? own_input_bytes : 0) + input_bytes);
-  share.bytes_of_others = std::min(kept_bytes_.value_or(0), limits.bytes);
+  share.budget->allow_for_input((growth_.is_too_large ? 0 : own_input_bytes) + input_bytes);
+  share.bytes_of_others =
+      growth_.is_too_large ? limits.bytes : std::min(kept_bytes_.value_or(0), limits.bytes);
   share.budget->take_bytes(share.bytes_of_others);
   return share;
 }
@@ -34,19 +49,19 @@ LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken st
 void LoadBudget::keep(const Share& share) {
   const uint64_t all = share.budget->bytes_beyond_input();
   const MutexLock lock(mutex_);
-  if (!kept_bytes_) return;
-  if (all > share.bytes_of_others) *kept_bytes_ += all - share.bytes_of_others;
+  if (kept_bytes_ && all > share.bytes_of_others) *kept_bytes_ += all - share.bytes_of_others;
   constexpr uint64_t bytes_per_input_byte = 32;
   constexpr uint64_t bytes_between_looks = 32 << 20;
   const uint64_t paid = share.bytes_of_others + (share.input_bytes * bytes_per_input_byte);
-  own_bytes_ += share.budget->bytes() - std::min(share.budget->bytes(), paid);
+  growth_.made_bytes += share.budget->bytes() - std::min(share.budget->bytes(), paid);
+  // Measuring the heap takes too long to do it for each change.
+  if (!growth_.heap_before && growth_.made_bytes > bytes_between_looks)
+    growth_.heap_before = heap_bytes_in_use();
   const uint64_t limit = EvaluationLimits().bytes;
-  if (own_bytes_ <= limit) return;
-  own_bytes_ = limit - bytes_between_looks;
+  if (!growth_.heap_before || growth_.made_bytes <= limit) return;
+  growth_.made_bytes = limit - bytes_between_looks;
   // Many components keep far less than their values, so only the heap can tell.
-  if (heap_bytes_in_use() <= heap_before_ + limit) return;
-  has_own_room_ = false;
-  kept_bytes_ = limit;
+  growth_.is_too_large = heap_bytes_in_use() > *growth_.heap_before + limit;
 }
 
 }  // namespace alloy::runtime

@@ -19,6 +19,11 @@ class LoadBudget {
   void begin_load();
   void end_load();
 
+  // Between loads, the evaluations that one change sets off share a limit as long as one of them
+  // holds this. Changes may overlap, so only what the heap grows by counts there.
+  using Change = std::shared_ptr<void>;
+  Change join_change();
+
   struct Share {
     std::shared_ptr<EvaluationBudget> budget;
     uint64_t bytes_of_others = 0;
@@ -30,11 +35,16 @@ class LoadBudget {
   void keep(const Share& share);
 
  private:
+  struct Growth {
+    uint64_t made_bytes = 0;
+    std::optional<uint64_t> heap_before;
+    bool is_too_large = false;
+  };
+
   mutable Mutex mutex_;
   std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Nothing between loads.
-  uint64_t own_bytes_ GUARDED_BY(mutex_) = 0;
-  uint64_t heap_before_ GUARDED_BY(mutex_) = 0;
-  bool has_own_room_ GUARDED_BY(mutex_) = true;
+  Growth growth_ GUARDED_BY(mutex_);
+  std::weak_ptr<void> change_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::runtime

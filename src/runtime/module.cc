@@ -185,6 +185,12 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
     logger.info("finished node evaluation",
                 {{"node_id", member.node->id()},
                  {"duration", environment_.options.clock.steady() - node_began}});
+    // A graph that runs needs all its nodes until it has stopped.
+    if ((environment_.preparation != nullptr || environment_.is_first_load_of_program) &&
+        environment_.options.stop.stop_requested()) {
+      diagnostics.add_error(member.binding->text.range(), "the evaluation was stopped");
+      break;
+    }
   }
   logger.info("finished complete graph evaluation",
               {{"duration", environment_.options.clock.steady() - began}});
@@ -289,6 +295,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self) {
     if (self->is_stopping_) co_return;
   }
   const ObservedLoad observed(self->environment_.options.services);
+  const LoadBudget::Change change = self->environment_.load_budget.join_change();
   const StructurePointer present = self->structure();
   bool may_pass = false;
   co_await self->evaluate_all(present, Occasion::change, &may_pass);
@@ -342,10 +349,10 @@ void Module::node_changed(Node& node) {
 void Module::wake_propagation() {
   if (is_propagating_ || is_stopping_) return;
   is_propagating_ = true;
-  tasks_.spawn(propagate(shared_from_this()));
+  tasks_.spawn(propagate(shared_from_this(), environment_.load_budget.join_change()));
 }
 
-Task<> Module::propagate(std::shared_ptr<Module> self) {
+Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held*/) {
   while (true) {
     const auto hold = co_await self->lock_.lock(AsyncLock::Mode::shared);
     std::vector<NodePointer> changed;
@@ -409,11 +416,12 @@ void Module::request_evaluation(const StructurePointer& structure, uint32_t inde
   schedule.is_busy = true;
   schedule.requested_at = environment_.options.clock.steady();
   metrics_.queue_size.add(1);
-  tasks_.spawn(evaluate_again(shared_from_this(), structure, index, hold));
+  tasks_.spawn(evaluate_again(shared_from_this(), structure, index, hold,
+                              environment_.load_budget.join_change()));
 }
 
 Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
-                              uint32_t index, AsyncLock::Hold hold) {
+                              uint32_t index, AsyncLock::Hold hold, LoadBudget::Change /*held*/) {
   Clock& clock = self->environment_.options.clock;
   const NodePointer node = structure->members[index].node;
   self->metrics_.queue_size.add(-1);

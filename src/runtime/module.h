@@ -102,13 +102,13 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Propagating changes.
   void node_changed(Node& node) override;
-  static Task<> propagate(std::shared_ptr<Module> self);
+  static Task<> propagate(std::shared_ptr<Module> self, LoadBudget::Change held);
   void request_evaluations(const StructurePointer& structure, const NodePointer& changed,
                            const AsyncLock::Hold& hold);
   void request_evaluation(const StructurePointer& structure, uint32_t index,
                           const AsyncLock::Hold& hold);
   static Task<> evaluate_again(std::shared_ptr<Module> self, StructurePointer structure,
-                               uint32_t index, AsyncLock::Hold hold);
+                               uint32_t index, AsyncLock::Hold hold, LoadBudget::Change held);
   SteadyTime requested_at(const Node& node) const;
   bool finish_evaluation(const StructurePointer& structure, uint32_t index, const Outcome& outcome);
   void retry_later(const NodePointer& node);

@@ -1,6 +1,7 @@
 #include "schema/guards.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -15,42 +16,63 @@ struct WrittenGuard {
   bool is_empty = false;
 };
 
-void collect_guards(const Schema& schema, const void* object, const std::string& prefix,
-                    std::vector<WrittenGuard>& found);
+// Gets the blocks around the field as "http.tls.", and its value, or null if it isn't written.
+using AttributeVisit =
+    std::function<void(const std::string& blocks, const Field& field, const void* value)>;
 
-void collect_guards(const MemberType& type, const void* member, const std::string& prefix,
-                    std::vector<WrittenGuard>& found) {
+const void* content_of_optional(const MemberType& type, const void* member) {
+  return type.kind == MemberKind::optional ? type.optional->get(const_cast<void*>(member)) : member;
+}
+
+void visit_attributes(const Schema& schema, const void* object, const std::string& blocks,
+                      const AttributeVisit& visit);
+
+void visit_attributes(const MemberType& type, const void* member, const std::string& blocks,
+                      const AttributeVisit& visit) {
   if (type.kind == MemberKind::structure) {
-    collect_guards(type.schema(), member, prefix, found);
+    visit_attributes(type.schema(), member, blocks, visit);
   } else if (type.kind == MemberKind::optional) {
-    if (const void* content = type.optional->get(const_cast<void*>(member)))
-      collect_guards(*type.element, content, prefix, found);
+    if (const void* content = content_of_optional(type, member))
+      visit_attributes(*type.element, content, blocks, visit);
   } else if (type.kind == MemberKind::list) {
     for (size_t i = 0; i < type.list->size(member); ++i) {
-      collect_guards(*type.element, type.list->element(const_cast<void*>(member), i), prefix,
-                     found);
+      visit_attributes(*type.element, type.list->element(const_cast<void*>(member), i), blocks,
+                       visit);
     }
   }
 }
 
-void collect_guards(const Schema& schema, const void* object, const std::string& prefix,
-                    std::vector<WrittenGuard>& found) {
+// Visits the guards and the addresses of servers.
+void visit_attributes(const Schema& schema, const void* object, const std::string& blocks,
+                      const AttributeVisit& visit) {
   for (const Field& field : schema.fields) {
     const void* member = field.member_of(object);
-    if (field.is_guard) {
-      if (const void* content = field.type->optional->get(const_cast<void*>(member)))
-        found.push_back({prefix + std::string(field.name), is_zero(*field.type->element, content)});
-    } else if (field.kind != FieldKind::attribute) {
-      collect_guards(*field.type, member,
-                     field.name.empty() ? prefix : prefix + std::string(field.name) + '.', found);
+    if (field.is_guard || field.is_listening_address) {
+      visit(blocks, field, content_of_optional(*field.type, member));
+    } else if (field.kind != FieldKind::attribute && field.support != Support::ignored) {
+      visit_attributes(*field.type, member,
+                       field.name.empty() ? blocks : blocks + std::string(field.name) + '.', visit);
     }
   }
 }
 
 std::vector<WrittenGuard> written_guards(const Schema& schema, const void* object) {
   std::vector<WrittenGuard> found;
-  collect_guards(schema, object, "", found);
+  visit_attributes(
+      schema, object, "", [&](const std::string& blocks, const Field& field, const void* value) {
+        if (field.is_guard && value != nullptr)
+          found.push_back({blocks + std::string(field.name), is_zero(*field.type->element, value)});
+      });
   return found;
+}
+
+// Returns an empty text for an address that has only a host.
+std::string port_in(const MemberType& type, const void* address) {
+  if (address == nullptr) return "default";
+  if (type.kind == MemberKind::integer) return read_number(type, address).to_string();
+  if (type.kind != MemberKind::string) return "";
+  const auto& text = as_member<std::string>(address);
+  return text.contains(':') ? text.substr(text.rfind(':') + 1) : "";
 }
 
 // Returns NAME for the expression `argument.NAME.value`, and otherwise an empty text.
@@ -79,6 +101,8 @@ EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* s
     constexpr std::string_view empty_literals[] = {"null", "\"\"", "``"};
     return contains(empty_literals, literal->text) ? EmptyChoice::literal : EmptyChoice::none;
   }
+  if (const auto* list = syntax::as<syntax::ArrayExpression>(expression))
+    return list->elements.empty() ? EmptyChoice::left_out : EmptyChoice::none;
   const std::string_view argument = module_argument_in(expression);
   if (argument.empty() || scope == nullptr) return EmptyChoice::none;
   const Value choices = scope->resolve({&empty_choices_name, 1}).value;
@@ -123,6 +147,30 @@ Result<> check_guards(const Schema& schema, const void* object) {
   return {};
 }
 
+GuardsByPort guards_by_port(const Schema& schema, const void* object) {
+  GuardsByPort ports;
+  std::set<std::string>* of_server = nullptr;
+  std::set<std::string> of_all;
+  visit_attributes(schema, object, "",
+                   [&](const std::string& blocks, const Field& field, const void* value) {
+                     if (field.is_listening_address) {
+                       const std::string port = port_in(without_optional(*field.type), value);
+                       of_server = port.empty() || port == "0" ? nullptr : &ports[port];
+                     } else if (value != nullptr && blocks.empty()) {
+                       of_all.emplace(field.name);
+                     } else if (value != nullptr && of_server != nullptr) {
+                       // In a server's block, the address stands before the guards.
+                       of_server->insert(blocks + std::string(field.name));
+                     }
+                   });
+  for (auto& [port, guards] : ports) guards.insert(of_all.begin(), of_all.end());
+  return ports;
+}
+
+std::string removed_guard_warning(std::string_view guard) {
+  return fmt::format("the guard {} has been removed", guard);
+}
+
 std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,
                                              const void* after) {
   std::vector<WrittenGuard> removed = written_guards(schema, before);
@@ -131,7 +179,7 @@ std::vector<std::string> find_removed_guards(const Schema& schema, const void* b
   std::vector<std::string> warnings;
   for (const WrittenGuard& guard : removed) {
     if (std::ranges::find(kept, guard.name, &WrittenGuard::name) == kept.end())
-      warnings.push_back(fmt::format("the guard {} has been removed", guard.name));
+      warnings.push_back(removed_guard_warning(guard.name));
   }
   return warnings;
 }

@@ -5,6 +5,8 @@
 // empty value, and whoever serves clients refuses all of them.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,7 +21,7 @@ namespace alloy {
 enum class EmptyChoice : unsigned char {
   none,      // The value may be anything.
   literal,   // It is "" or null in the text, here or where the module is used.
-  left_out,  // It is an optional argument that the module's user has left out.
+  left_out,  // It is [], or an optional argument that the module's user has left out.
 };
 
 // `scope` is null where the module's user isn't known.
@@ -37,6 +39,11 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
 // The error names the first empty guard, in the struct or in any of its blocks.
 Result<> check_guards(const Schema& schema, const void* object);
 
+// Returns the names of the written guards for each fixed port on which the struct has a server.
+using GuardsByPort = std::map<std::string, std::set<std::string>>;
+GuardsByPort guards_by_port(const Schema& schema, const void* object);
+
+std::string removed_guard_warning(std::string_view guard);
 // Returns a warning for each guard that the first struct has and the second one lacks.
 std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,
                                              const void* after);

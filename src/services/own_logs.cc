@@ -10,8 +10,9 @@ constexpr Duration retry_pause = 1s;
 
 }  // namespace
 
-OwnLogs::OwnLogs(std::shared_ptr<LogSink> sink, SeriesStore& store, MetricRegistry& metrics)
-    : sink_(std::move(sink)), store_(store), metrics_(metrics) {}
+OwnLogs::OwnLogs(std::shared_ptr<LogSink> sink, SeriesStore& store, MetricRegistry& metrics,
+                 Restate restate)
+    : sink_(std::move(sink)), store_(store), metrics_(metrics), restate_(std::move(restate)) {}
 
 OwnLogs::~OwnLogs() = default;
 
@@ -22,8 +23,9 @@ void OwnLogs::set_receivers(std::vector<LogsReceiverPointer> receivers) {
   if (!wants_lines) {
     listening_.reset();
   } else if (!listening_) {
-    listening_ = sink_->add_listener(
-        [this](LogLevel, WallTime time, std::string_view line) { add(time, line); });
+    listening_ = sink_->add_listener([this](LogLevel, WallTime time, std::string_view line) {
+      add(time, restate_ ? restate_(std::string(line)) : line);
+    });
   }
 }
 

@@ -17,7 +17,9 @@ namespace alloy {
 
 class OwnLogs {
  public:
-  OwnLogs(std::shared_ptr<LogSink> sink, SeriesStore& store, MetricRegistry& metrics);
+  using Restate = std::function<std::string(std::string line)>;
+  OwnLogs(std::shared_ptr<LogSink> sink, SeriesStore& store, MetricRegistry& metrics,
+          Restate restate = nullptr);
   ~OwnLogs();
 
   // Lines go there from now on; empty: nowhere. From any thread.
@@ -38,6 +40,7 @@ class OwnLogs {
   const std::shared_ptr<LogSink> sink_;
   SeriesStore& store_;
   MetricRegistry& metrics_;
+  const Restate restate_;
   LogsFanout fanout_;
   Event added_;
   std::deque<Line> waiting_;  // Only used by run().

@@ -344,6 +344,31 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         self.assertIn(f'"X-License" = "{key}"', json.loads(shown["/api/v1/configuration"])["files"][0]["text"])
         self.assertIn(f"?license={key}", shown["/metrics"])
 
+    def test_events_and_zpages_show_references_in_messages_of_health(self):
+        ui, zpages = free_port(), free_port()
+        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
+        config = {"receivers": {"httpcheck": {"targets": [{"endpoint": f"http://127.0.0.1:{free_port()}/{key}"}]}},
+                  "exporters": {"nop": None}, "extensions": {"zpages": {"endpoint": f"127.0.0.1:{zpages}"}}}
+        self.run_collector("".join(f"{name}: {json.dumps(value)}\n" for name, value in config.items())
+                           + "service: {extensions: [zpages, health_check], pipelines: {metrics: {receivers: [httpcheck], exporters: [nop]}}}",
+                           NO_METRICS, f"--server.http.listen-addr=127.0.0.1:{ui}")
+        eventually(lambda: key in self.get(zpages, "/debug/servicez")[1], 60, "the failed check")
+        with urllib.request.urlopen(f"http://127.0.0.1:{ui}/api/v1/events", timeout=30 * BUSY) as events:
+            self.assertIn(key.encode(), next(line for _, line in zip(range(300), events) if b"dial tcp" in line))
+
+    def test_the_log_shows_references_also_where_it_is_pushed(self):
+        url, requests = self.record()
+        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
+        push = {"processors": [{"batch": {"exporter": {"otlp": {"protocol": "http/protobuf", "endpoint": url}}}}]}
+        text = with_exporter(f"otlp_http: {{endpoint: 'http://127.0.0.1:{free_port()}/{key}'}}")
+        self.run_collector(text.replace(":0\n", ":${env:PORT}\n"), NO_METRICS, f"--set=service.telemetry.logs={json.dumps(push)}")
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/logs", b'{"resourceLogs":[{"scopeLogs":[{"logRecords":[{}]}]}]}',
+                                         {"Content-Type": "application/json"})
+        eventually(lambda: urllib.request.urlopen(request, timeout=30 * BUSY).status == 200)
+        for shown in (self.collector.log, lambda: b"".join(each[2] for each in requests).decode("latin1")):
+            eventually(lambda: f"/{key}/v1/logs" in shown(), 60, "the failed request")
+            self.assertNotIn("PRIVATE", shown())
+
     def test_it_listens_only_where_it_is_told_to(self):
         self.run_collector(SMALL.replace(":0", ":${env:PORT}"), NO_METRICS)
         process = pathlib.Path(f"/proc/{self.collector.child.pid}")

@@ -24,9 +24,9 @@ otelcol.exporter.nop "end" { }
 
 class CostlyWork(Story):
 
-    def start_and_push(self, config, signal, first, request):
+    def start_and_push(self, config, signal, first, request, wrap=()):
         port = free_port()
-        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, signal, first) + config, ["--stability.level=experimental"]))
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, signal, first) + config, ["--stability.level=experimental"], wrap=wrap))
         push = urllib.request.Request(f"http://127.0.0.1:{port}/v1/{signal}", json.dumps(request).encode(),
                                       {"Content-Type": "application/json"})
         eventually(lambda: urllib.request.urlopen(push, timeout=60 * BUSY).status == 200, what="the push")
@@ -47,6 +47,28 @@ class CostlyWork(Story):
         alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", LONG_LOG)
         eventually(lambda: os.read(reader, 1), what="the write to begin")
         self.assertEqual(alloy.stop(), 1)
+
+    def test_a_stop_ends_a_load_that_waits_for_a_server(self):
+        for block in ("remote.http", "import.http"):
+            silent = self.enter(socket.create_server(("127.0.0.1", 0)))
+            silent.settimeout(60 * BUSY)
+            alloy = Alloy(self.folder, f'{block} "a" {{\nurl = "http://127.0.0.1:{silent.getsockname()[1]}"\n'
+                                       'poll_frequency = "2h"\npoll_timeout = "1h"\n}')
+            with self.subTest(block), alloy.start_only(), silent.accept()[0]:
+                self.assertEqual(alloy.stop(), 0)
+
+    def test_a_point_may_take_less_of_a_page_under_a_limit_of_memory(self):
+        metrics = [{"name": name, "histogram": {"aggregationTemporality": 2, "dataPoints": [
+            {"attributes": [{"key": "k", "value": {"stringValue": "x" * size}}],
+             "explicitBounds": list(range(500)), "bucketCounts": [0] * 501}]}} for name, size in (("large", 10_000), ("small", 1))]
+        for limit, fits in (("4GiB", True), ("256MiB", False)):
+            port = free_port()
+            alloy = self.start_and_push(f'otelcol.exporter.prometheus_endpoint "e" {{ endpoint = "127.0.0.1:{port}" }}', "metrics",
+                                        "otelcol.exporter.prometheus_endpoint.e",
+                                        {"resourceMetrics": [{"scopeMetrics": [{"metrics": metrics}]}]}, ["env", f"GOMEMLIMIT={limit}"])
+            eventually(lambda: "small_count" in http(f"http://127.0.0.1:{port}/metrics")[1])
+            self.assertEqual("large_count" in http(f"http://127.0.0.1:{port}/metrics")[1], fits)
+            self.assertEqual(alloy.stop(), 0)
 
     def test_only_so_many_scrapers_can_leave_their_page_unread(self):
         port = free_port()

@@ -196,6 +196,19 @@ class Language(DoorStory):
         for door in self.doors:
             self.assertRegex(alloy.log(), f"{door.guard} has been removed.*{door.label}")
 
+    def test_a_guard_that_goes_with_a_change_of_the_label_is_logged(self):
+        alloy = self.run_with(self.each(UNSET, "[null][0]"))
+        self.assertEqual(alloy.reload(self.each(UNSET, "[null][0]").replace('"door', '"second'))[0], 200)
+        self.assertNotIn("has been removed", alloy.log())
+        self.assertEqual(alloy.reload(f'declare "m" {{\n{self.each(None, None)}}}\nm "a" {{ }}')[0], 200)
+        for door in self.doors:
+            self.assertRegex(alloy.log(), f"{door.guard} has been removed.*{door.label}")
+
+    def test_an_item_that_is_called_argument_is_no_choice(self):
+        self.run_with('declare "m" {\nargument "a" { optional = true }\nforeach "f" {\ncollection = [{a = {value = null}}]\n'
+                      'var = "argument"\ntemplate {\n%s}\n}\n}\nm "a" { }' % self.each("argument.a.value", "argument.a.value"))
+        self.assert_open(self.doors, False)
+
     def test_a_literal_is_a_choice_with_a_warning(self):
         alloy = self.run_with(self.each('""', "null"))
         self.assert_open(self.doors, True)
@@ -219,14 +232,19 @@ class Language(DoorStory):
         self.assert_open([door for door in self.doors if door.guard != "auth"], False)
 
     def test_the_guards_of_the_http_block(self):
-        tls = f'tls {{\n cert_file = "{self.certificate.cert}"\n key_file = "{self.certificate.key}"\n' \
-              ' client_auth_type = "RequireAndVerifyClientCert"\n %s = %s\n}'
+        tls = f'tls {{\n cert_file = "{self.certificate.cert}"\n key_file = "{self.certificate.key}"\n%s = %s\n'
+        basic = 'auth {\n basic {\n username = "me"\n'
+        # Each has its block, an accident and a choice.
+        authority = (tls + 'client_auth_type = "RequireAndVerifyClientCert"\n}', UNSET, '""')
+        cases = {"client_ca_file": authority, "client_ca_pem": authority, "client_auth_type": (tls + "}", "[null][0]", "null"),
+                 "password": (basic + "%s = %s\n}\n}", UNSET, '""'),
+                 "paths": (basic + 'password = "a"\n}\nfilter { %s = %s }\n}', f'[for p in [{UNSET}] : p if p != ""]', "[]")}
         client = ssl._create_unverified_context()
         client.maximum_version = ssl.TLSVersion.TLSv1_2
         client.load_cert_chain(self.certificate.cert, self.certificate.key)
 
         def is_open(alloy, guard):
-            if guard == "password":
+            if guard in ("password", "paths"):
                 return http(alloy.url("/metrics"), auth=("me", ""))[0] == 200
             with socket.create_connection(("127.0.0.1", alloy.port), 30 * BUSY) as plain:
                 try:
@@ -235,15 +253,16 @@ class Language(DoorStory):
                     return False
             return True
         for guard in [path.split("/")[-1] for path in PATHS if path.startswith("http/")]:
-            block = 'auth {\n basic {\n username = "me"\n %s = %s\n}\n}' if guard == "password" else tls
-            for value, said in ((UNSET, "is set but empty"), ('""', "is empty, so it keeps nobody out")):
+            block, accident, choice = cases[guard]
+            chosen = "is empty, so " + ("no path needs credentials" if guard == "paths" else "it keeps nobody out")
+            for value, said in ((accident, "is set but empty"), (choice, chosen)):
                 # Without an authority of its own, the server trusts those of the system.
                 alloy = Alloy(self.folder, f"http {{\n{block % (guard, value)}\n}}\n",
                               wrap=["env", f"SSL_CERT_FILE={self.certificate.cert}"])
                 alloy.log_path.unlink(missing_ok=True)
                 with self.subTest(guard, value=value), alloy.start_only():
                     eventually(lambda: "Alloy is running" in alloy.log())
-                    self.assertEqual(is_open(alloy, guard), value != UNSET)
+                    self.assertEqual(is_open(alloy, guard), value == choice)
                     self.assertIn(f"{guard} {said}", alloy.log())
 
 
@@ -282,6 +301,76 @@ class Yaml(DoorStory):
             self.assertEqual(done.returncode, 1)
             for door in doors:
                 self.assertRegex(done.stderr, rf"c.yaml:\d+: .*{door.label}: auth names no authenticator")
+
+    def start(self, *flags):
+        collector = self.enter(Process([ALLOY, "otel", *flags, f"--storage.path={self.folder}/data"], self.folder, f"c{free_port()}"))
+        eventually(lambda: "Alloy is running" in collector.log() or not collector.alive(), 60)
+        self.assertTrue(collector.alive(), collector.log())
+        return collector
+
+    def hang_up(self, collector):
+        before = collector.log().count("config reloaded")
+        collector.child.send_signal(signal.SIGHUP)
+        eventually(lambda: collector.log().count("config reloaded") > before, 60, "the reload")
+
+    def write_base(self, doors, **extensions):
+        """Returns the flag for a source with these servers, without their guards."""
+        self.write(doors, "GUARD")
+        config = json.loads((self.folder / "c.yaml").read_text(),
+                            object_hook=lambda members: {k: v for k, v in members.items() if v != "GUARD"})
+        config["extensions"] |= extensions
+        config["service"]["extensions"] += extensions
+        (self.folder / "base.yaml").write_text(json.dumps(config))
+        return f"--config={self.folder}/base.yaml"
+
+    def test_an_empty_source_opens_no_door_that_it_has_guarded(self):
+        doors = [door for door in self.doors if door.yaml_path and door.guard == "auth"]
+        guarded, unguarded = doors[1:], doors[:1]
+        flags = [self.write_base(doors), f"--config={self.empty}"]
+        self.write(guarded, {"authenticator": "bearertokenauth"})
+        overlay = json.loads((self.folder / "c.yaml").read_text())
+        overlay["extensions"]["bearertokenauth"] = {"token": "a"}
+        overlay["service"]["extensions"].append("bearertokenauth")
+        collector = self.start(*flags)
+        self.assertIn("empty:1: this source is empty", collector.log())
+        self.assert_open(doors, True)
+        for text in (json.dumps(overlay), "", "# Generated.\n"):
+            self.empty.write_text(text)
+            self.hang_up(collector)
+            self.assert_open(guarded, False)
+        self.assertEqual(collector.stop(), 0)
+        collector = self.start(*flags)
+        self.assert_open(guarded, False)
+        self.assert_open(unguarded, True)
+        self.assertIn("a source is empty and auth is gone", collector.log())
+        self.empty.write_text("{}")
+        self.hang_up(collector)
+        self.assert_open(doors, True)
+
+    def test_an_empty_source_shuts_receivers_at_the_first_start_if_an_authenticator_is_idle(self):
+        doors = [door for door in self.doors if door.guard == "auth" and ".receiver." in door.component]
+        self.start(self.write_base(doors, bearertokenauth={"token": "a"}), f"--config={self.empty}")
+        self.assert_open(doors, False)
+
+    def test_an_empty_reference_for_tls_shuts_its_server(self):
+        doors = [door for door in self.doors if door.yaml_path and (not door.is_tls or door.request is None)]
+        for door in doors:
+            door.guard, door.is_tls = "tls", False
+        collector = self.start(self.write(doors, f"${{file:{self.empty}}}"))
+        self.assertIn(f"file:{self.empty} is empty", collector.log())
+        self.assert_open([door for door in doors if door.request], False)
+        for door in doors:
+            if door.request is None:
+                self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", door.port))
+
+    def test_an_empty_reference_for_a_whole_server_shuts_it(self):
+        # Such a server has its default port, so it is only validated.
+        for kind, path in (("otlp", "otlp.protocols.http"), ("jaeger", "jaeger.protocols.grpc"), ("zipkin", "zipkin")):
+            for value in (f"${{file:{self.empty}}}", "${env:NOT_SET_ANYWHERE}", "{}"):
+                done = subprocess.run([ALLOY, "otel", "validate", self.write([], None), f"--set=receivers.{path}={value}",
+                                       f"--set=service.pipelines.traces={{receivers: [{kind}], exporters: [nop]}}"],
+                                      capture_output=True, text=True, timeout=60 * BUSY, check=False)
+                self.assertEqual((done.returncode, "refuses every client" in done.stderr), (0, value != "{}"), done.stderr)
 
 
 if __name__ == "__main__":

@@ -4,12 +4,15 @@ import json
 import os
 import random
 import re
+import socket
 import subprocess
+import threading
 import unittest
 import urllib.error
 import urllib.request
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from peers import ALLOY, Alloy, Story, free_port, http
+from peers import ALLOY, BUSY, Alloy, Story, free_port, http
 
 EXPERIMENTAL = "--stability.level=experimental"
 KEEP = "--config.on-failure=keep"
@@ -154,6 +157,43 @@ class Owner(WithProgram):
             self.assertEqual(self.post("/-/reload/eval", body + " ")[0], 403)
             forge()
             self.assertEqual(self.post("/-/reload/eval", body)[0], 403)
+
+    def test_a_server_that_passes_the_owners_request_on_learns_nothing(self):
+        self.start("")
+        program, seen = self.alloy, []
+
+        class Relay(BaseHTTPRequestHandler):
+            def do_GET(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
+                for _ in range(2):
+                    try:
+                        seen.append(urllib.request.urlopen(program.url(self.path), body, 300).read())
+                    except urllib.error.HTTPError as error:
+                        seen.append(error.read())
+                self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + seen[-1])
+            do_POST = do_GET
+        relay = self.enter(HTTPServer(("127.0.0.1", 0), Relay))
+        threading.Thread(target=relay.serve_forever).start()
+        self.addCleanup(relay.shutdown)
+        (self.folder / "next").write_text('local.file "a" { filename = sys.env("V") }')
+        for name, argument in (("eval", 'sys.env("V")'), ("plan", self.folder / "next")):
+            self.assertIn("hunter", self.command(name, f"--endpoint=http://127.0.0.1:{relay.server_port}", argument)[1])
+        self.assertEqual([answer for answer in seen if b"hunter" in answer], [])
+        self.assertEqual(list(program.storage.glob("request-*")), [])
+
+    def test_a_plan_ends_when_its_client_leaves(self):
+        self.start("")
+        silent = self.enter(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(60 * BUSY)
+        (self.folder / "next").write_text("".join(
+            f'remote.http "{label}" {{\nurl = "http://127.0.0.1:{silent.getsockname()[1]}"\n'
+            'poll_frequency = "2h"\npoll_timeout = "1h"\n}\n' for label in "abc"))
+        with subprocess.Popen([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"]) as client:
+            self.enter(silent.accept()[0])
+            client.kill()
+        self.assertEqual(self.alloy.reload(relabel("a", '"x"'))[0], 200)
+        silent.setblocking(False)
+        self.assertRaises(BlockingIOError, silent.accept)
 
     def test_eval_sees_what_a_block_would_see(self):
         self.start('locals {\nv = "x"\ns = to_secret("hunter")\n}\n' + MODULE % ("r", "argument.v.value")

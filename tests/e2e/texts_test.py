@@ -323,6 +323,25 @@ class Commands(Story):
         self.assertEqual(status, 1)
         self.assertRegex(output, LIMIT)
 
+    def test_the_blocks_that_a_change_reaches_share_a_limit(self):
+        (self.folder / "format").write_text("%d")
+        alloy = self.enter(Alloy(self.folder, f'local.file "f" {{ filename = "{self.folder}/format" }}\nlocals {{\n' + "".join(
+            f"a{i} = string.format(convert.nonsensitive(local.file.f.content), {i})\n" for i in range(800)) + "}\n"))
+        (self.folder / "next").write_text("%999999d")
+        (self.folder / "next").rename(self.folder / "format")
+        eventually(lambda: re.search(LIMIT, alloy.log()), 120, "the refusal")
+
+    def test_formatting_refuses_to_multiply_blanks(self):
+        deep = "a = " + "[\n" * 300 + "1,\n" * 100_000 + "],\n" * 299 + "]\n"
+        wide = "a" * 10_000 + " = 1\n" + "b = 1\n" * 3000
+        for text in (deep, wide):
+            (self.folder / "a.alloy").write_text(text)
+            status, output = self.command("fmt", "a.alloy")
+            self.assertEqual(status, 1)
+            self.assertIn("a.alloy:1:1: indenting and aligning this file takes more than 8 MiB", output)
+        (self.folder / "a.alloy").write_text("a = {" + "b = 1, " * 500_000 + "b = 1}\n")
+        self.assertEqual(self.command("fmt", "--test", "a.alloy"), (0, ""))
+
     def test_the_language_server_refuses_too_much_and_goes_on(self):
         with Editor() as editor:
             resting_bytes = peak_bytes(editor.server.pid)

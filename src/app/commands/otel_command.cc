@@ -11,6 +11,9 @@
 #include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "app/version.h"
+#include "base/file.h"
+#include "base/system/private_storage.h"
+#include "base/text.h"
 #include "components/otelcol/shared/receiving/port_retries.h"
 #include "runtime/controller.h"
 
@@ -58,6 +61,40 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
   return options.is_strict && !config.warnings.empty() ? 1 : 0;
 }
 
+// Keeps the names of the guards on disk: the next start may find a source empty, and then has to
+// know what is missing.
+class StoredGuards {
+ public:
+  using Names = convert::otelcol::GuardNames;
+
+  explicit StoredGuards(const std::string& storage_path) : path_(storage_path + "/guards") {
+    const std::string text = read_file(path_).value_or("");
+    for (const std::string_view line : split(text, '\n'))
+      if (!line.empty()) names_.emplace(line);
+  }
+
+  const Names& names() const { return names_; }
+
+  Result<> replace(Names names) {
+    before_ = std::exchange(names_, std::move(names));
+    if (names_ == before_) return {};
+    std::string text;
+    for (const std::string& name : names_) text += name + '\n';
+    return replace_private_file(path_, text);
+  }
+
+  // After a load that has failed, servers of both configurations may run.
+  void add_replaced() {
+    before_.insert(names_.begin(), names_.end());
+    (void)replace(before_);
+  }
+
+ private:
+  const std::string path_;
+  Names names_;
+  Names before_;
+};
+
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   TRY(std::optional<CollectorConfig> first, read_first_config(options));
   RunOptions run = options.run;
@@ -66,6 +103,7 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   otelcol::PortRetries retries;
   run.add_services = [&](Services& services) { services.add<otelcol::PortRetries>(retries); };
   run.empties_queues = options.storage_path.empty();
+  std::vector<std::string> warnings;
   if (!first->wal_directory.empty()) {
     // An earlier run may have left data in either folder.
     const std::string in_wal = first->wal_directory + "/" + run.storage_path;
@@ -73,36 +111,47 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
         (::access(in_wal.c_str(), F_OK) == 0 || ::access(run.storage_path.c_str(), F_OK) != 0)) {
       run.storage_path = in_wal;
     } else {
-      first->warnings.emplace_back(
+      warnings.emplace_back(
           "wal.directory isn't used, because there is --storage.path or a folder data-alloy/");
     }
   }
   std::optional<UnchosenStorage> storage;
   if (options.storage_path.empty() && storage.emplace(run.storage_path).is_temporary()) {
-    first->warnings.push_back(
+    warnings.push_back(
         fmt::format("{} is in use or not writable, so queues and positions are in {} and end with "
                     "this process; --storage.path names a lasting place",
                     run.storage_path, storage->path()));
   }
   run.storage_path = storage ? storage->path() : options.storage_path;
+  StoredGuards guards(run.storage_path);
+  if (first->has_empty_source && !guards.names().empty()) first.reset();
   ReferenceMask references;
   run.source.references = &references;
   std::function<std::string(const syntax::Diagnostic&)> describe;
-  // Loads run one after the other, and the first one takes what has just been checked.
+  Mutex reading;  // A signal and a request may ask for a reload at the same time.
+  // The first load takes what has just been checked.
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
+    const MutexLock lock(reading);
     std::optional<CollectorConfig> config = std::exchange(first, std::nullopt);
     if (!config) {
-      TRY(config, read_collector_config(options.sources, CollectorCheck::text));
+      CollectorSources sources = options.sources;
+      sources.former_guards = guards.names();
+      TRY(config, read_collector_config(sources, CollectorCheck::text));
     }
+    if (const auto stored = guards.replace(config->guards); !stored)
+      warnings.push_back("the list of guards isn't kept: " + stored.error().message());
+    references.add(config->replacements);
+    std::ranges::copy(std::exchange(warnings, {}), std::back_inserter(config->warnings));
     if (warn)
       for (const std::string& warning : config->warnings) warn(warning);
-    references.add(config->replacements);
     describe = std::move(config->describe);
     return std::move(config->source);
   };
   // The lines of the translated text must not be printed: they have the values of variables in
   // them.
   run.source.restate = [&](runtime::LoadFailure& failure) {
+    const MutexLock lock(reading);
+    guards.add_replaced();
     failure.message.clear();
     for (const syntax::Diagnostic& error : std::exchange(failure.diagnostics, {}))
       failure.message += (failure.message.empty() ? "" : "\n") + describe(error);

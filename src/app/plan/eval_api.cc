@@ -1,6 +1,5 @@
 #include "app/plan/eval_api.h"
 
-#include "app/plan/owner_proof.h"
 #include "app/plan/terms.h"
 #include "services/pages/api_answers.h"
 #include "syntax/parser.h"
@@ -11,18 +10,18 @@
 namespace alloy::app::plan {
 namespace {
 
-Result<net::ServerResponse> eval_answer(std::string_view body, const PlanContext& context,
-                                        EvaluationBudget& budget) {
-  if (!is_from_owner(context.storage_path, body)) {
+Result<net::ServerResponse> eval_answer(pages::ClientEvaluations::Text text, Asker asker,
+                                        const PlanContext& context, EvaluationBudget& budget) {
+  if (asker != Asker::owner) {
     return pages::error_answer(403,
                                "an expression can read secrets, so run this on the program's "
                                "machine, as its user or as root");
   }
-  TRY(const auto request, JsonDocument::parse(body));
+  TRY(const auto request, JsonDocument::parse(text.body));
   const std::string_view module = request.root()["module"].text();
   const std::string_view expression = request.root()["expression"].text();
   TRY(request.check());
-  const auto scope = context.controller()->scope_of(module);
+  const auto scope = context.controller->scope_of(module);
   if (scope == nullptr) return fail(fmt::format("no module \"{}\" is running", module));
   TRY(const std::string value, evaluate_to_text(expression, *scope, budget));
   pages::JsonWriter json;
@@ -32,13 +31,9 @@ Result<net::ServerResponse> eval_answer(std::string_view body, const PlanContext
 
 }  // namespace
 
-void add_eval_route(HttpRouter& router, PlanContext context,
+void add_eval_route(HttpRouter& router, const PlanContext& context,
                     const pages::ClientEvaluations& evaluations) {
-  const auto answer = [context = std::move(context)](pages::ClientEvaluations::Text text,
-                                                     EvaluationBudget& budget) {
-    return eval_answer(text.body, context, budget);
-  };
-  router.add(std::string(eval_path), evaluations.handler(plan_rules, answer), {"POST"});
+  router.add(std::string(eval_path), owner_handler(context, evaluations, eval_answer), {"POST"});
 }
 
 Result<std::string> evaluate_to_text(std::string_view expression, const Scope& scope,

@@ -7,7 +7,7 @@ namespace alloy::app::plan {
 
 inline constexpr std::string_view eval_path = "/-/reload/eval";
 
-void add_eval_route(HttpRouter& router, PlanContext context,
+void add_eval_route(HttpRouter& router, const PlanContext& context,
                     const pages::ClientEvaluations& evaluations);
 
 // Returns the value as it is written in the language, without its secrets.

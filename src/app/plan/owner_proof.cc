@@ -2,7 +2,9 @@
 
 #include <filesystem>
 
+#include "base/file.h"
 #include "base/system/file_owner.h"
+#include "base/system/private_storage.h"
 #include "services/pages/api_answers.h"
 #include "text/digest.h"
 
@@ -12,6 +14,8 @@ namespace {
 std::string proof_file_of(std::string_view folder, std::string_view body) {
   return fmt::format("{}/request-{}", folder, sha256_hex(body));
 }
+
+std::string answer_file_of(const std::string& proof) { return proof + ".answer"; }
 
 }  // namespace
 
@@ -34,6 +38,14 @@ bool is_from_owner(const std::string& storage_path, std::string_view body) {
          std::filesystem::last_write_time(path, ignored) > std::chrono::file_clock::now() - 10min;
 }
 
+Result<> leave_answer(const std::string& storage_path, std::string_view body,
+                      std::string_view answer) {
+  const std::string proof = proof_file_of(storage_path, body);
+  std::error_code problem;
+  if (!std::filesystem::remove(proof, problem) && !problem) return fail("the command has ended");
+  return replace_private_file(answer_file_of(proof), answer);
+}
+
 OwnerProof::OwnerProof(std::string_view folder, std::string_view body)
     : path_(proof_file_of(folder, body)) {
   // The program says so if it finds no proof.
@@ -43,6 +55,15 @@ OwnerProof::OwnerProof(std::string_view folder, std::string_view body)
 OwnerProof::~OwnerProof() {
   std::error_code ignored;
   std::filesystem::remove(path_, ignored);
+  std::filesystem::remove(answer_file_of(path_), ignored);
+}
+
+// The server has named the folder, so a link or a pipe may wait there.
+Result<std::string> OwnerProof::answer() const {
+  const std::string path = answer_file_of(path_);
+  std::error_code ignored;
+  if (!is_regular_file(std::filesystem::symlink_status(path, ignored))) return fail("no answer");
+  return read_file(path);
 }
 
 }  // namespace alloy::app::plan

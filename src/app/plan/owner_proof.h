@@ -1,6 +1,7 @@
 // Lets a client show that it is root or the program's own user, who can change the configuration
 // anyway. Only their texts may read the environment, files and exports, or reach a server. The
 // proof is a file in the storage folder that is named after the hash of the request's body.
+// Whoever gets that request can pass it on to the program, so the answer comes back in a file too.
 #pragma once
 
 #include <string>
@@ -17,6 +18,11 @@ void add_proof_route(HttpRouter& router, const std::string& storage_path);
 // Blocks.
 bool is_from_owner(const std::string& storage_path, std::string_view body);
 
+inline constexpr std::string_view answer_in_folder_key = "answer_in_folder";
+// Blocks. Uses the proof up, and writes a file that only the owner can read.
+Result<> leave_answer(const std::string& storage_path, std::string_view body,
+                      std::string_view answer);
+
 // The file exists as long as this object, if the user may make it.
 class OwnerProof {
  public:
@@ -24,6 +30,9 @@ class OwnerProof {
   ~OwnerProof();
   OwnerProof(const OwnerProof&) = delete;
   OwnerProof& operator=(const OwnerProof&) = delete;
+
+  // Fails unless the program has left one.
+  Result<std::string> answer() const;
 
  private:
   const std::string path_;

@@ -35,7 +35,7 @@ Running find_running(const runtime::Controller& controller) {
   return running;
 }
 
-std::string json_of(const Plan& plan) {
+net::ServerResponse json_of(const Plan& plan) {
   pages::JsonWriter json;
   json.open('{').key("prepared").flag(plan.is_prepared).key("changes").open('[');
   for (const Change& change : plan.changes) {
@@ -53,12 +53,12 @@ std::string json_of(const Plan& plan) {
     json.key("fate").text(data.fate).close('}');
   }
   json.close(']').close('}');
-  return json.take();
+  return pages::json_answer(json);
 }
 
-Task<> prepare_into(runtime::Controller* controller, runtime::ConfigSource next,
+Task<> prepare_into(runtime::Controller* controller, runtime::ConfigSource next, StopToken stop,
                     Result<runtime::ReloadEffects>* result) {
-  auto effects = co_await controller->plan(std::move(next.files));
+  auto effects = co_await controller->plan(std::move(next.files), std::move(stop));
   if (effects) {
     *result = *std::move(effects);
     co_return;
@@ -68,9 +68,9 @@ Task<> prepare_into(runtime::Controller* controller, runtime::ConfigSource next,
                  (failure.diagnostics.empty() ? failure.message : failure.diagnostics.to_string()));
 }
 
-Result<std::string> plan_for(std::string_view body, const PlanContext& context,
-                             EvaluationBudget& budget) {
-  TRY(const auto document, JsonDocument::parse(body));
+Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker asker,
+                                     const PlanContext& context, EvaluationBudget& budget) {
+  TRY(const auto document, JsonDocument::parse(text.body));
   if (!document.root()["files"].is_array()) return fail("the request needs a list of files");
   runtime::ConfigSource next;
   for (const JsonNode file : document.root()["files"].elements())
@@ -86,33 +86,44 @@ Result<std::string> plan_for(std::string_view body, const PlanContext& context,
   if (!errors.empty())
     return fail("the configuration has mistakes:\n" +
                 syntax::render(errors, next.files, syntax::Colour::off));
-  runtime::Controller& controller = *context.controller();
-  const auto in_force = controller.sources();
+  runtime::Controller& controller = *context.controller;
+  const auto in_force = masked(context.references, controller.sources());
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
   TRY(const Outline before, make_outline(in_force, context.find_schema, budget));
   TRY(const Outline after, make_outline(next.files, context.find_schema, budget));
-  if (!is_from_owner(context.storage_path, body))
+  if (asker != Asker::owner)
     return json_of(make_plan(before, after, find_running(controller), nullptr));
   Result<runtime::ReloadEffects> prepared;
-  context.executor.run(prepare_into(&controller, std::move(next), &prepared));
+  context.executor.run(prepare_into(&controller, std::move(next), text.stop, &prepared));
   TRY(const runtime::ReloadEffects effects, std::move(prepared));
   return json_of(make_plan(before, after, find_running(controller), &effects));
 }
 
 }  // namespace
 
-void add_plan_route(HttpRouter& router, PlanContext context,
+net::Handler owner_handler(const PlanContext& context, const pages::ClientEvaluations& evaluations,
+                           OwnerWork work) {
+  const auto answer = [context, work](pages::ClientEvaluations::Text text,
+                                      EvaluationBudget& budget) -> Result<net::ServerResponse> {
+    if (!is_from_owner(context.storage_path, text.body))
+      return work(text, Asker::anybody, context, budget);
+    TRY(const auto request, JsonDocument::parse(text.body));
+    Result<net::ServerResponse> result = work(text, Asker::owner, context, budget);
+    if (!request.root()[answer_in_folder_key].boolean()) return result;
+    if (text.stop.stop_requested()) return fail("the evaluation was stopped");
+    if (result && budget.is_spent()) return fail(budget.refusal());
+    if (!result) result = pages::error_answer(400, result.error().message());
+    TRY(leave_answer(context.storage_path, text.body,
+                     masked(context.references, std::move(result->body))));
+    return pages::error_answer(202, "the answer is in the program's storage folder");
+  };
+  return evaluations.handler(plan_rules, answer);
+}
+
+void add_plan_route(HttpRouter& router, const PlanContext& context,
                     const pages::ClientEvaluations& evaluations) {
   add_proof_route(router, context.storage_path);
-  const auto answer = [context = std::move(context)](
-                          pages::ClientEvaluations::Text text,
-                          EvaluationBudget& budget) -> Result<net::ServerResponse> {
-    TRY(const std::string plan, plan_for(text.body, context, budget));
-    pages::JsonWriter json;
-    json.raw(plan);
-    return pages::json_answer(json);
-  };
-  router.add(std::string(plan_path), evaluations.handler(plan_rules, answer), {"POST"});
+  router.add(std::string(plan_path), owner_handler(context, evaluations, plan_for), {"POST"});
 }
 
 }  // namespace alloy::app::plan

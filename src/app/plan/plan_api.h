@@ -3,6 +3,7 @@
 #pragma once
 
 #include "app/output/masked_source.h"
+#include "app/reference_mask.h"
 #include "runtime/controller.h"
 #include "runtime/validation/validate.h"
 #include "services/http/http_router.h"
@@ -19,15 +20,23 @@ inline constexpr pages::ClientEvaluations::Rules plan_rules = {
     .body_bytes_max = 8 << 20};
 
 struct PlanContext {
-  // It is called for each request, and what it returns outlives the router.
-  std::function<runtime::Controller*()> controller;
+  const std::unique_ptr<runtime::Controller>& controller;  // It is set before the first request.
   FindSchema find_schema;
   runtime::ValidateOptions validation;
   std::string storage_path;
   Executor& executor;
+  const ReferenceMask* references = nullptr;
 };
 
-void add_plan_route(HttpRouter& router, PlanContext context,
+enum class Asker : bool { anybody, owner };
+using OwnerWork = Result<net::ServerResponse> (*)(pages::ClientEvaluations::Text text, Asker asker,
+                                                  const PlanContext& context,
+                                                  EvaluationBudget& budget);
+// Sends the answer to the owner's command through the storage folder (owner_proof.h).
+net::Handler owner_handler(const PlanContext& context, const pages::ClientEvaluations& evaluations,
+                           OwnerWork work);
+
+void add_plan_route(HttpRouter& router, const PlanContext& context,
                     const pages::ClientEvaluations& evaluations);
 
 }  // namespace alloy::app::plan

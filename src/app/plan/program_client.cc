@@ -11,11 +11,13 @@ Task<> fetch_into(net::HttpClient* client, net::Request request, Result<net::Res
   *answer = co_await client->fetch(std::move(request), StopToken{});
 }
 
-Result<JsonDocument> fetch_object(Executor& executor, net::HttpClient& client,
-                                  net::Request request) {
+Result<JsonDocument> fetch_object(Executor& executor, net::HttpClient& client, net::Request request,
+                                  const OwnerProof* proof = nullptr) {
   Result<net::Response> fetched = fail("");
   executor.run(fetch_into(&client, std::move(request), &fetched));
-  TRY(const net::Response answer, std::move(fetched));
+  TRY(net::Response answer, std::move(fetched));
+  if (auto left = proof != nullptr ? proof->answer() : fail(""))
+    answer = {.status = 200, .body = *std::move(left)};
   auto document = JsonDocument::parse(answer.body);
   const bool is_object = document && document->root().is_object();
   if (is_object && document->root()["error"].is_text())
@@ -43,6 +45,7 @@ Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWrite
   std::random_device random;
   request.key("nonce").text(
       fmt::format("{:x}{:x}{:x}{:x}", random(), random(), random(), random()));
+  request.key(answer_in_folder_key).flag(true);
   const std::string body = request.close('}').take();
   // The request may contain secrets, so it goes to this address only.
   net::HttpClientOptions options{.tls = tls, .follow_redirects = false};
@@ -62,7 +65,8 @@ Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWrite
                       {.method = "POST",
                        .url = url + std::string(path),
                        .headers = {{"Content-Type", "application/json"}},
-                       .body = body});
+                       .body = body},
+                      proof ? &*proof : nullptr);
 }
 
 }  // namespace alloy::app::plan

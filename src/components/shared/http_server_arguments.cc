@@ -10,7 +10,7 @@ namespace alloy {
 namespace {
 
 constexpr std::pair<std::string_view, net::ClientAuth> client_auth_types[] = {
-    {"", net::ClientAuth::no_client_cert},
+    {"", net::ClientAuth::refuse_all},
     {"NoClientCert", net::ClientAuth::no_client_cert},
     {"RequestClientCert", net::ClientAuth::request_client_cert},
     {"RequireClientCert", net::ClientAuth::require_any_client_cert},
@@ -41,7 +41,8 @@ Result<net::TlsServerOptions> tls_options(const HttpServerTlsArguments& a) {
                             .key_file = a.key_file,
                             .client_ca_pem = a.client_ca.value_or(""),
                             .client_ca_file = a.client_ca_file.value_or("")};
-  TRY(tls.client_auth, find_in(client_auth_types, a.client_auth_type, "client_auth_type"));
+  TRY(tls.client_auth,
+      find_in(client_auth_types, a.client_auth_type.value_or("NoClientCert"), "client_auth_type"));
   // Without authorities, those of the system would let in whoever has a public certificate.
   if ((a.client_ca || a.client_ca_file) && tls.client_ca_pem.empty() && tls.client_ca_file.empty())
     tls.client_auth = net::ClientAuth::refuse_all;

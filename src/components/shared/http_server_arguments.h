@@ -17,7 +17,7 @@ struct HttpServerTlsArguments {
   Secret key_pem;
   std::string cert_file;
   std::string key_file;
-  std::string client_auth_type;
+  std::optional<std::string> client_auth_type;
   std::optional<std::string> client_ca_file;
   std::optional<std::string> client_ca;
   std::string cipher_suites;
@@ -33,7 +33,8 @@ struct HttpServerTlsArguments {
         optional<&T::client_auth_type>(
             "client_auth_type",
             "Which certificates clients must present: NoClientCert, RequestClientCert, "
-            "RequireAnyClientCert, VerifyClientCertIfGiven or RequireAndVerifyClientCert."),
+            "RequireAnyClientCert, VerifyClientCertIfGiven or RequireAndVerifyClientCert.")
+            .guard(),
         optional<&T::client_ca_file>(
             "client_ca_file",
             "Path of a file with certificate authorities for client certificates.")

@@ -125,6 +125,13 @@ class References {
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
 
+  // Says where the value of a reference stands in a text.
+  struct Place {
+    std::string reference;
+    size_t begin = 0;
+    size_t end = 0;
+  };
+
   void report(const Result<>& result, size_t line) {
     if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
   }
@@ -139,43 +146,50 @@ class References {
   // A reference that is the whole value has the type that its text has in YAML.
   Result<> replace_scalar(YamlNode& node, size_t depth) {
     if (reference_length(node.text) != node.text.size()) {
-      const size_t before = replacements_.size();
-      TRY(node.text, replace_text(node.text, node.line, depth));
-      note_short_values(node, before);
+      std::vector<Place> places;
+      TRY(node.text, replace_text(node.text, node.line, depth, &places));
+      note_short_values(node, places);
       node.tag = "!";
       return {};
     }
     const size_t line = node.line;
     TRY(const std::string text, look_up(node.text, line, depth));
+    const std::string reference = replacements_.back().reference;
     auto parsed = read_source_file(text);
     const bool is_text = !parsed || (parsed->is_null() && !text.empty() && text != "null") ||
                          (parsed->is_scalar() && is_string(*parsed));
     node = is_text ? YamlNode{.kind = YamlNode::Kind::scalar, .text = text, .tag = "!"}
                    : *std::move(parsed);
     // A password may look like a list or a map. A setting that takes a text finds it here.
-    if (node.is_list() || node.is_map()) {
-      node.text = text;
-      note_parts(node, std::string(replacements_.back().reference), line);
-    }
+    if (node.is_list() || node.is_map()) node.text = text;
     renumber(node, [line](size_t) { return line; });
     replace_in(node, depth + 1);
+    note_parts(node, reference, line);
     return {};
   }
 
-  // A short value can only be found again together with the text around it.
-  void note_short_values(const YamlNode& node, size_t first) {
+  // A short value can only be found again together with the text around it, which may have other
+  // values in it.
+  void note_short_values(const YamlNode& node, std::span<const Place> places) {
     constexpr size_t around_bytes = Replacement::distinct_bytes_min;
-    for (size_t i = first, end = replacements_.size(); i < end; ++i) {
-      const Replacement found = replacements_[i];
-      if (found.value.empty() || found.value.size() >= around_bytes) continue;
-      const size_t at = node.text.rfind(found.value);
-      if (at == std::string::npos) continue;
-      const size_t begin = at - std::min(at, around_bytes);
-      const std::string before = node.text.substr(begin, at - begin);
-      const std::string after =
-          node.text.substr(at + found.value.size(), around_bytes - before.size());
-      replacements_.push_back(
-          {before + found.reference + after, before + found.value + after, found.line});
+    const std::string& text = node.text;
+    while (!places.empty()) {
+      const size_t before = std::min(places.front().begin, around_bytes);
+      const size_t begin = places.front().begin - before;
+      size_t end = begin;
+      std::string shown;
+      bool has_short_value = false;
+      for (; !places.empty() && places.front().begin <= end + around_bytes;
+           places = places.subspan(1)) {
+        const Place& place = places.front();
+        shown += text.substr(end, place.begin - end) + place.reference;
+        end = place.end;
+        has_short_value |= trim(text.substr(place.begin, end - place.begin)).size() < around_bytes;
+      }
+      const std::string after = text.substr(end, around_bytes - before);
+      if (has_short_value)
+        replacements_.push_back(
+            {shown + after, text.substr(begin, end - begin) + after, node.line});
     }
   }
 
@@ -191,7 +205,8 @@ class References {
     return !value || value->is_string();
   }
 
-  Result<std::string> replace_text(std::string_view text, size_t line, size_t depth) {
+  Result<std::string> replace_text(std::string_view text, size_t line, size_t depth,
+                                   std::vector<Place>* places = nullptr) {
     std::string out;
     while (!text.empty()) {
       const size_t length = reference_length(text);
@@ -202,7 +217,12 @@ class References {
         continue;
       }
       TRY(const std::string found, look_up(text.substr(0, length), line, depth));
+      const std::string reference = replacements_.back().reference;
       TRY(const std::string replaced, replace_text(found, line, depth + 1));
+      if (replaced != found)
+        replacements_.push_back({reference, std::string(trim(replaced)), line});
+      if (places != nullptr && !replaced.empty())
+        places->push_back({reference, out.size(), out.size() + replaced.size()});
       out += replaced;
       text.remove_prefix(length);
     }
@@ -220,6 +240,7 @@ class References {
                      line);
   }
 
+  // Adds one replacement as the last one.
   Result<std::string> look_up(std::string_view reference, size_t line, size_t depth) {
     if (depth >= depth_max || ++count_ > count_max || bytes_ > bytes_max)
       return fail("there are too many references within references");
@@ -231,7 +252,7 @@ class References {
     TRY(auto text, retrieve(location, providers_));
     if (!text) {
       diagnostics_.add(Severity::warning, fmt::format("{} is not set", location), line);
-      return std::string();
+      text.emplace();
     }
     if (scheme == "file" && trim(*text).empty())
       diagnostics_.add(Severity::warning, fmt::format("{} is empty", location), line);
@@ -282,9 +303,10 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   if (!tree->is_map() && !tree->is_null())
     return fail(fmt::format("{}: a configuration must be a map", name));
   const size_t before = merged.lines.add(std::move(name), text);
-  // It may be a file that is being written, and that had a guard.
-  if (tree->is_null())
+  if (tree->is_null()) {
+    merged.has_empty_source = true;
     merged.diagnostics.add(Severity::warning, "this source is empty", before + 1);
+  }
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -51,11 +52,15 @@ struct Replacement {
   size_t line = 0;
 };
 
+using GuardNames = std::set<std::string>;  // "receiver/otlp: http: auth"
+
 struct MergedSources {
   YamlNode root;
   SourceLines lines;
   Diagnostics diagnostics;  // They say which references couldn't be replaced.
   std::vector<Replacement> replacements;
+  bool has_empty_source = false;
+  GuardNames former_guards;  // The caller adds those of the last load (missing_guards.h).
 
   // Returns the message with its place. The value of a reference may be a secret, so the message
   // has the reference instead.

@@ -8,6 +8,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
+#include "convert/otelcol/missing_guards.h"
 #include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
@@ -110,6 +111,7 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
     return;
   }
   origins_ = converter.origins();
+  guards_ = shut_where_guards_are_missing(components, origins_, catalogue, sources_);
   Conversion written;
   finish(std::move(components), catalogue, written);
   text_ = with_variables(written.text);

@@ -22,6 +22,7 @@ class Translation {
                                     OwnTelemetry own = OwnTelemetry::pushed);
 
   const std::string& text() const { return text_; }
+  const GuardNames& guards() const { return guards_; }
   // Returns what the translation leaves out, in the same form as errors.
   std::vector<std::string> warnings() const { return describe_all(Severity::warning); }
   // Returns a message about a line of text() as one about the YAML from which that line comes.
@@ -40,6 +41,7 @@ class Translation {
 
   MergedSources sources_;
   CollectorConverter::Origins origins_;
+  GuardNames guards_;
   std::string text_;
 };
 

@@ -114,7 +114,7 @@ void convert_tls(const YamlNode& tls, SourceReader& reader, Draft& block) {
     auto known = std::ranges::find(tls_fields, member.key, &Rename::source);
     if (known == std::end(tls_fields)) {
       reader.unknown_field(member, "server.TLSConfig");
-    } else {
+    } else if (member.key != "client_auth_type" || !member.value.text.empty()) {
       ours.set(known->ours, Value::string(member.value.text));
     }
   }

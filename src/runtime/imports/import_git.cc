@@ -128,7 +128,7 @@ class GitSource final : public ImportSource {
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<GitImport>(context);
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
-    auto content = co_await pull(*arguments, StopToken());
+    auto content = co_await pull(*arguments, environment_.options.stop);
     if (!content) {
       Failure failure = Failure::whole("updating component: " + content.error().message());
       failure.may_pass = true;

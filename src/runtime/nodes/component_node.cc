@@ -88,11 +88,22 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   if (instance == nullptr || context.occasion == Occasion::load)
     log_warnings(*type_.arguments, context.block->body, context.file->name(), *context.scope,
                  make_logger());
+  warn_of_removed_guards(running.get(), decoded->get());
   if (instance == nullptr)
     co_return outcome_of("building", co_await build_instance(*std::move(decoded)));
-  for (const auto& warning : find_removed_guards(*type_.arguments, running.get(), decoded->get()))
-    make_logger().warn(warning);
   co_return co_await update(std::move(instance), *std::move(decoded));
+}
+
+// `before` is null for a new component.
+void ComponentNode::warn_of_removed_guards(const void* before, const void* after) {
+  auto warnings = environment_.guarded_ports.take_over(guards_by_port(*type_.arguments, after));
+  if (environment_.is_first_load_of_program) return;
+  // A component that stays may share its port's number with one on another address.
+  if (before != nullptr) {
+    const auto own = find_removed_guards(*type_.arguments, before, after);
+    warnings = {own.begin(), own.end()};
+  }
+  for (const std::string& warning : warnings) make_logger().warn(warning);
 }
 
 // Makes the node stand for the running one. Returns that one's arguments, or null.

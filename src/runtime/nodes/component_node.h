@@ -55,6 +55,7 @@ class ComponentNode final : public Node, private SingletonHost {
   };
   using Arguments = std::shared_ptr<const void>;
 
+  void warn_of_removed_guards(const void* before, const void* after);
   Arguments borrow_from_running();
   Task<Outcome> prepare(Arguments arguments, Arguments running_arguments);
   Task<Result<>> apply_to(Instance* instance, Arguments arguments);

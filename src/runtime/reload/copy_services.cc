@@ -34,8 +34,9 @@ class HttpForCopies final : public ComponentHttp {
 
 }  // namespace
 
-CopyServices::CopyServices(const Services& of_program, std::string storage_path)
-    : rehearsal_(std::move(storage_path)) {
+CopyServices::CopyServices(const Services& of_program, std::string storage_path, StopToken stop)
+    : rehearsal_(std::move(storage_path)), stop_{std::move(stop)} {
+  services_.add(stop_);
   services_.add(rehearsal_);
   if (auto* store = of_program.find<SeriesStore>()) services_.add(*store);
   if (auto* identity = of_program.find<Identity>()) services_.add(*identity);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "component/load_stop.h"
 #include "component/rehearsal.h"
 #include "services/cluster/cluster.h"
 #include "services/http/component_http.h"
@@ -13,13 +14,14 @@ namespace alloy::runtime {
 
 class CopyServices {
  public:
-  CopyServices(const Services& of_program, std::string storage_path);
+  CopyServices(const Services& of_program, std::string storage_path, StopToken stop);
 
   const Services& services() const { return services_; }
   Rehearsal& rehearsal() { return rehearsal_; }
 
  private:
   Rehearsal rehearsal_;
+  LoadStop stop_;
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<ComponentHttp> http_;
   Services services_;

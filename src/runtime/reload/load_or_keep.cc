@@ -48,7 +48,7 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
           .stability_min = running.stability_min,
           .community_enabled = running.community_enabled,
           .module_lock = new_lock != nullptr ? new_lock : running.module_lock,
-          .stop = running.stop};
+          .stop = LoadStop::of(services)};
 }
 
 // A running component has those ports that a copy with its arguments finds in use.
@@ -153,13 +153,14 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
     if (!made) co_return refused("preparing", made.error().message());
     executor_ = *std::move(made);
   }
-  std::unique_ptr<Preparation> preparation(new Preparation{
-      .running = nodes_of(root),
-      .services = std::make_unique<CopyServices>(options.services, options.storage_path),
-      .ports = net::PortRehearsal::add_to(executor_->any()),
-      .has_new_lock = next.new_lock != nullptr,
-      .refused_modules = refused_modules,
-      .excuses_old_failures = options.keeps_on_failure});
+  std::unique_ptr<Preparation> preparation(
+      new Preparation{.running = nodes_of(root),
+                      .services = std::make_unique<CopyServices>(
+                          options.services, options.storage_path, next.stop.value_or(options.stop)),
+                      .ports = net::PortRehearsal::add_to(executor_->any()),
+                      .has_new_lock = next.new_lock != nullptr,
+                      .refused_modules = refused_modules,
+                      .excuses_old_failures = options.keeps_on_failure});
   Environment copies(options_for_copies(options, *executor_, preparation->services->services(),
                                         next.new_lock.get()));
   copies.preparation = preparation.get();

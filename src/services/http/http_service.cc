@@ -64,10 +64,31 @@ ServerResponse health(const ComponentDirectory* directory, const ServerRequest& 
                             fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
 }
 
+// Each chunk of the API's streams is a whole message.
+class RestatingWriter final : public net::BodyWriter {
+ public:
+  RestatingWriter(std::shared_ptr<net::BodyWriter> out, const HttpServiceOptions& options)
+      : out_(std::move(out)), options_(options) {}
+  Task<Result<>> write(std::string chunk) override {
+    return out_->write(options_.restate(std::move(chunk)));
+  }
+  void set_trailers(net::Headers trailers) override { out_->set_trailers(std::move(trailers)); }
+
+ private:
+  const std::shared_ptr<net::BodyWriter> out_;
+  const HttpServiceOptions& options_;
+};
+
 Task<ServerResponse> restated(Task<ServerResponse> answering, const HttpServiceOptions* options) {
   ServerResponse response = co_await std::move(answering);
-  if (!response.headers.contains("Content-Encoding"))
-    response.body = options->restate(std::move(response.body));
+  if (response.headers.contains("Content-Encoding")) co_return response;
+  response.body = options->restate(std::move(response.body));
+  if (response.stream) {
+    response.stream = [stream = std::move(response.stream),
+                       options](std::shared_ptr<net::BodyWriter> out) {
+      return stream(std::make_shared<RestatingWriter>(std::move(out), *options));
+    };
+  }
   co_return response;
 }
 
@@ -104,6 +125,7 @@ struct HttpService::State {
   void add_graphql(const std::string& base);
   Task<ServerResponse> reload();
   Task<ServerResponse> serve(ServerRequest request) const;
+  Task<ServerResponse> serve_restated(ServerRequest request) const;
   std::shared_ptr<const HttpAuth> current_auth() const {
     std::lock_guard lock(mutex);
     return auth;
@@ -337,10 +359,17 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network,
                                     state_->router.links_to(request));
   if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
-  const bool is_api = request.path.contains("/api/") || request.path.starts_with("/-/reload");
-  auto response = state_->serve(std::move(request));
-  if (!is_api || !state_->options.restate) return response;
-  return restated(std::move(response), &state_->options);
+  return state_->serve_restated(std::move(request));
+}
+
+// What components serve is data, and stays as it is.
+Task<ServerResponse> HttpService::State::serve_restated(ServerRequest request) const {
+  const bool is_restated =
+      options.restate && !request.path.starts_with("/api/v0/component/") &&
+      (request.path.contains("/api/") || request.path.starts_with("/-/reload"));
+  auto response = serve(std::move(request));
+  if (!is_restated) return response;
+  return restated(std::move(response), &options);
 }
 
 bool HttpService::is_clustered() const { return state_->options.is_clustered; }
@@ -357,7 +386,7 @@ ComponentHttp::Registration HttpService::serve(std::string global_id, net::Handl
 
 // The process's own requests need no authentication.
 Task<ServerResponse> HttpService::call(ServerRequest request) {
-  return state_->serve(std::move(request));
+  return state_->serve_restated(std::move(request));
 }
 
 }  // namespace alloy

@@ -15,8 +15,8 @@ struct EvaluatingRoute {
   ClientEvaluations::Work work;
   AnyExecutor turns;
 
-  net::ServerResponse run(ClientEvaluations::Text text, const StopToken& stop) const {
-    EvaluationBudget budget(rules.limits, stop);
+  net::ServerResponse run(ClientEvaluations::Text text) const {
+    EvaluationBudget budget(rules.limits, text.stop);
     budget.limit_time(evaluations.clock, rules.time_max);
     if (!budget.look()) return error_answer(400, budget.refusal());
     const ThreadBudget charged(&budget);
@@ -45,7 +45,7 @@ Task<net::ServerResponse> evaluate_request(std::shared_ptr<const EvaluatingRoute
   net::ServerResponse response = co_await run_blocking(route->turns, [&] {
     // The group must be waited for, so the failure of an allocation can't be left to the server.
     try {
-      return route->run({request.path, request.query, *body}, stop.get_token());
+      return route->run({request.path, request.query, *body, stop.get_token()});
     } catch (const std::bad_alloc&) {
       return error_answer(503, "short of memory, try again later");
     }

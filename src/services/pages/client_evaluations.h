@@ -31,6 +31,7 @@ struct ClientEvaluations {
     std::string_view path;  // The request owns all three.
     std::string_view query;
     std::string_view body;
+    const StopToken& stop;  // It is that of the budget.
   };
   // It may block. Its budget is also that of the thread.
   using Work = std::function<Result<net::ServerResponse>(Text text, EvaluationBudget& budget)>;

@@ -1,6 +1,7 @@
 // remote.http exposes what a URL answers to other components, and asks again every now and then.
 #include "base/text.h"
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "components/shared/http_client_arguments.h"
 #include "components/shared/shown_url.h"
 #include "net/http/client/http_client.h"
@@ -88,7 +89,7 @@ Task<Result<>> Http::update(Arguments arguments) {
              options().executor.any(),
              arguments.client.options(identity != nullptr ? identity->user_agent : "Alloy")));
   setup->arguments = std::move(arguments);
-  CO_TRY(auto content, co_await ask(setup, StopToken{}));
+  CO_TRY(auto content, co_await ask(setup, LoadStop::of(options().services)));
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
   publish(*setup, std::move(content));

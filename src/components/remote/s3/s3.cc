@@ -1,6 +1,7 @@
 // remote.s3 exposes an object of S3, or of a store that speaks its protocol, to other components,
 // and asks for it again every now and then.
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "components/remote/s3/object_client.h"
 #include "services/stop_either.h"
 
@@ -70,7 +71,7 @@ Task<Result<>> S3::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   setup_ = setup;
   std::exchange(updated_, StopSource()).request_stop();
-  co_await poll(setup, StopToken{});
+  co_await poll(setup, LoadStop::of(options().services));
   co_return Result<>();
 }
 

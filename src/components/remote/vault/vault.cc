@@ -3,6 +3,7 @@
 #include <mutex>
 #include <random>
 
+#include "component/load_stop.h"
 #include "component/rehearsal.h"
 #include "components/remote/vault/lease.h"
 #include "components/remote/vault/login.h"
@@ -82,9 +83,9 @@ Task<Result<>> Vault::update(Arguments arguments) {
   setup->arguments = std::move(arguments);
   const bool is_first = setup_ == nullptr;
   setup_ = setup;
-  auto result = co_await get_token(setup, {});
+  auto result = co_await get_token(setup, LoadStop::of(options().services));
   if (result) {
-    result = co_await get_secret(setup, {});
+    result = co_await get_secret(setup, LoadStop::of(options().services));
   } else {
     const std::lock_guard lock(mutex_);
     secret_.lease.fail(clock());

@@ -1,4 +1,5 @@
 // otelcol.auth.sigv4 signs the requests of HTTP clients for AWS.
+#include "component/load_stop.h"
 #include "components/otelcol/shared/auth.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/shared/aws/request_signer.h"
@@ -122,7 +123,7 @@ class SigV4 final : public AwaitingComponentWith<Arguments, AuthExports> {
                                                     .region = std::move(region),
                                                     .session_name = role.session_name},
                                                    options().executor, clock()));
-    if (const auto found = co_await signer->check(StopToken()); !found) {
+    if (const auto found = co_await signer->check(LoadStop::of(options().services)); !found) {
       co_return fail("could not retrieve credential provider: " + found.error().message());
     }
     set_exports(

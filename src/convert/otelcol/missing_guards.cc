@@ -1,0 +1,151 @@
+#include "convert/otelcol/missing_guards.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "schema/find_field.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+std::vector<const Field*> flat_fields(std::span<const Field> fields) {
+  std::vector<const Field*> flat;
+  for (const Field& field : fields) {
+    if (field.kind != FieldKind::inlined) flat.push_back(&field);
+    std::ranges::copy(flat_fields(field.inlined_fields), std::back_inserter(flat));
+  }
+  return flat;
+}
+
+// The Collector has some levels that our blocks lack, such as `protocols`.
+const YamlNode* find_at_any_depth(const YamlNode& node, std::string_view key) {
+  if (const YamlNode* found = node.find(key)) return found;
+  for (const YamlMember& member : node.members)
+    if (const YamlNode* found = find_at_any_depth(member.value, key)) return found;
+  return nullptr;
+}
+
+bool is_empty_reference(const YamlNode* node) {
+  return node != nullptr && node->tag == empty_reference_tag;
+}
+
+bool mentions(const YamlNode& node, std::string_view id) {
+  return node.text == id ||
+         std::ranges::any_of(node.items, [&](const auto& item) { return mentions(item, id); }) ||
+         std::ranges::any_of(node.members,
+                             [&](const auto& member) { return mentions(member.value, id); });
+}
+
+// Returns the id of an authenticator that runs although no component names it, or an empty text.
+std::string find_idle_authenticator(const YamlNode& root,
+                                    const CollectorConverter::Origins& origins) {
+  for (const auto& [ours, origin] : origins) {
+    const auto uses_it = [&](const YamlMember& section) {
+      return section.key != "service" && mentions(section.value, origin.second);
+    };
+    const bool serves_servers =
+        (ours.starts_with("otelcol.auth.basic.") &&
+         root.find("extensions")->find(origin.second)->find("htpasswd") != nullptr) ||
+        ours.starts_with("otelcol.auth.bearer.");
+    if (serves_servers && std::ranges::none_of(root.members, uses_it)) return origin.second;
+  }
+  return "";
+}
+
+struct DraftedBlock {
+  std::string name;  // "receiver/otlp: http"
+  const Schema& schema;
+  Draft& draft;
+  const YamlNode& settings;
+
+  std::vector<DraftedBlock> inner_blocks() const {
+    std::vector<DraftedBlock> blocks;
+    for (const Field* field : flat_fields(schema.fields)) {
+      const Schema* inside = field->kind == FieldKind::block ? schema_inside(*field) : nullptr;
+      if (inside == nullptr || !draft.has(field->name)) continue;
+      const YamlNode* own = find_at_any_depth(settings, field->name);
+      blocks.push_back({fmt::format("{}: {}", name, field->name), *inside, draft.block(field->name),
+                        own != nullptr ? *own : settings});
+    }
+    return blocks;
+  }
+
+  void add_guards(GuardNames& names) const {
+    for (const Field* field : flat_fields(schema.fields))
+      if (field->is_guard && draft.has(field->name))
+        names.insert(fmt::format("{}: {}", name, field->name));
+    for (const DraftedBlock& inner : inner_blocks()) inner.add_guards(names);
+  }
+};
+
+struct ServerReview {
+  MergedSources& sources;
+  std::string idle_authenticator;
+  GuardNames guards = {};
+
+  // Returns an empty text if the server may run as it is written.
+  std::string reason_to_shut(const DraftedBlock& server) {
+    GuardNames own;
+    server.add_guards(own);
+    guards.insert(own.begin(), own.end());
+    if (is_empty_reference(&server.settings) ||
+        is_empty_reference(find_at_any_depth(server.settings, "tls")))
+      return "a reference for a whole section is empty";
+    if (!sources.has_empty_source) return "";
+    const std::string prefix = server.name + ": ";
+    for (const std::string& former : sources.former_guards)
+      if (former.starts_with(prefix) && !own.contains(former))
+        return fmt::format("a source is empty and {} is gone", former.substr(prefix.size()));
+    if (idle_authenticator.empty() || !own.empty() || !server.name.starts_with("receiver/") ||
+        !find_field(server.schema, nullptr, "auth"))
+      return "";
+    return fmt::format("a source is empty and nothing uses {}", idle_authenticator);
+  }
+
+  // Returns false if a server can only be shut by leaving its receiver out.
+  bool review(const DraftedBlock& block) {
+    const std::vector<const Field*> fields = flat_fields(block.schema.fields);
+    if (std::ranges::none_of(fields, &Field::is_listening_address)) {
+      return std::ranges::all_of(block.inner_blocks(),
+                                 [&](const DraftedBlock& inner) { return review(inner); });
+    }
+    // Every server that can have a guard can have TLS.
+    const std::string reason =
+        find_field(block.schema, nullptr, "tls") ? reason_to_shut(block) : "";
+    if (reason.empty()) return true;
+    sources.diagnostics.add(
+        Severity::warning,
+        fmt::format("{} refuses every client, because {}; write {{}} for what is meant to be empty",
+                    block.name, reason),
+        block.settings.line);
+    const auto guard = std::ranges::find_if(fields, &Field::is_guard);
+    if (guard == fields.end()) return false;
+    if (is_empty_reference(find_at_any_depth(block.settings, "tls"))) block.draft.remove("tls");
+    block.draft.set((*guard)->name, Expression{R"(encoding.from_json("null"))"});
+    return true;
+  }
+};
+
+}  // namespace
+
+GuardNames shut_where_guards_are_missing(std::vector<Component>& components,
+                                         const CollectorConverter::Origins& origins,
+                                         Catalogue catalogue, MergedSources& sources) {
+  ServerReview servers{sources, find_idle_authenticator(sources.root, origins)};
+  if (sources.has_empty_source) servers.guards = sources.former_guards;
+  std::set<std::string> left_out;
+  for (Component& component : components) {
+    const auto origin = origins.find(component.id());
+    const Schema* schema = find_arguments(catalogue, component.name);
+    if (origin == origins.end() || schema == nullptr) continue;
+    const auto& [section, id] = origin->second;
+    if (!servers.review({fmt::format("{}/{}", name_of(section), id), *schema, component.arguments,
+                         *sources.root.find(key_of(section))->find(id)}))
+      left_out.insert(component.id());
+  }
+  std::erase_if(components, [&](const Component& each) { return left_out.contains(each.id()); });
+  return std::move(servers.guards);
+}
+
+}  // namespace alloy::convert::otelcol

@@ -1,0 +1,29 @@
+// Remembers the guards of each port, because a guard can also go when another component takes the
+// port over, as it does after a change of a label.
+#pragma once
+
+#include "base/mutex.h"
+#include "schema/guards.h"
+
+namespace alloy::runtime {
+
+// From any thread.
+class GuardedPorts {
+ public:
+  // Returns a warning for each guard that one of these ports had and now lacks.
+  std::set<std::string> take_over(const GuardsByPort& ports) {
+    std::set<std::string> warnings;
+    const MutexLock lock(mutex_);
+    for (const auto& [port, guards] : ports) {
+      for (const std::string& former : std::exchange(ports_[port], guards))
+        if (!guards.contains(former)) warnings.insert(removed_guard_warning(former));
+    }
+    return warnings;
+  }
+
+ private:
+  Mutex mutex_;
+  GuardsByPort ports_ GUARDED_BY(mutex_);
+};
+
+}  // namespace alloy::runtime
