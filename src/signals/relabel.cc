@@ -10,6 +10,7 @@
 #include <re2/re2.h>
 
 #include "base/text.h"
+#include "signals/many_labels.h"
 
 namespace alloy {
 
@@ -288,15 +289,16 @@ void RelabelRules::replace_label(const RelabelRule& rule, const Compiled& compil
 
 void RelabelRules::map_labels(const RelabelRule& rule, const Compiled& compiled,
                               LabelBuilder& labels) {
-  const std::vector<Label> before(labels.labels().begin(), labels.labels().end());
+  std::vector<Label> mapped;
   std::vector<std::string_view> groups(compiled.groups_needed);
-  for (const Label& label : before) {
+  for (const Label& label : labels.labels()) {
     if (!rule.regex.match(label.name, groups)) continue;
     std::string name;
     compiled.replacement.expand(groups, name);
     // A pattern without a group makes an empty name; a label without a name is dropped.
-    if (!name.empty()) labels.set(labels.keep(name), label.value);
+    if (!name.empty()) mapped.push_back({labels.keep(name), label.value});
   }
+  set_all(labels, std::move(mapped));
 }
 
 }  // namespace alloy

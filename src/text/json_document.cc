@@ -86,6 +86,8 @@ std::string with_usual_numbers(std::string_view text) {
       continue;
     }
     const std::string_view number = number_at(text.substr(i));
+    // No repair helps here, and each further digit would be read with all that follow it.
+    if (number.empty() && ascii::is_digit(text[i])) return std::string(text);
     i += std::max<size_t>(number.size(), 1);
     const bool is_whole = number.find_first_of(".eE") == std::string_view::npos;
     if (number.size() <= digits_sure && is_whole) {

@@ -235,6 +235,9 @@ ExpositionParser::Entry ExpositionParser::read_label(std::vector<RawLabel>& labe
   if (format_ != TextFormat::protobuf && !is_utf8(value)) {
     return fail_with("invalid UTF-8 label value: " + quote_abridged(value));
   }
+  constexpr size_t line_labels_max = 100'000;
+  if (labels.size() == line_labels_max)
+    return fail_with(fmt::format("a line has more than {} labels", line_labels_max));
   labels.push_back({name, value.substr(1, value.size() - 2)});
   return Entry::series;
 }

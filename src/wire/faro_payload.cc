@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "base/text.h"
 #include "text/first_json_value.h"
 #include "text/json_document.h"
@@ -183,10 +184,10 @@ void Reader::read_newer(const JsonNode& node, FaroMeta& out) {
   read(place["asn_id"], out.place.network_id);
 }
 
-// The information about the page is repeated in the line of each item.
-Result<> check_repetition(const FaroPayload& payload, const JsonNode& meta) {
+// The information about the page is repeated in the line of each item, and in each resource.
+Result<> check_repetition(const FaroPayload& payload, const JsonNode& meta, size_t resources) {
   constexpr size_t lines_bytes_max = size_t{32} << 20;
-  const size_t items = payload.exceptions.size() + payload.logs.size() +
+  const size_t items = resources + payload.exceptions.size() + payload.logs.size() +
                        payload.measurements.size() + payload.events.size();
   if (!meta || items * meta.minified().size() <= lines_bytes_max) return {};
   return fail(fmt::format("the `meta` of the payload is too large for {} items", items),
@@ -208,10 +209,12 @@ Result<FaroPayload> read_faro_payload(std::string_view json, FaroMembers members
   reader.read(root["measurements"], payload.measurements);
   reader.read(root["events"], payload.events);
   reader.read(root["meta"], payload.meta);
-  TRY(check_repetition(payload, root["meta"]));
   if (const JsonNode traces = root["traces"]; traces) {
     TRY(payload.traces, otlp_from_json(otlp::Signal::traces, traces.minified()));
   }
+  size_t resources = 0;
+  for (ProtobufReader fields(payload.traces); fields.next();) ++resources;
+  TRY(check_repetition(payload, root["meta"], resources));
   TRY(document.check());
   if (!reader.error().empty()) return fail(reader.error(), ErrorKind::invalid);
   return payload;

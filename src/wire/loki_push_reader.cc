@@ -52,7 +52,7 @@ Result<> LokiPushRequest::read_protobuf(std::string body) {
   body_ = std::move(body);
   ProtobufReader reader(body_);
   while (reader.next()) {
-    if (reader.field() == streams_field) TRY(read_stream(reader.bytes()));
+    if (reader.field() == streams_field && reader.is_bytes()) TRY(read_stream(reader.bytes()));
   }
   if (reader.is_broken()) return malformed();
   return {};
@@ -64,7 +64,7 @@ Result<> LokiPushRequest::read_stream(std::string_view message) {
   ProtobufReader reader(message);
   while (reader.next()) {
     if (reader.field() == labels_field) labels = reader.bytes();
-    if (reader.field() == entries_field) TRY(read_entry(reader.bytes()));
+    if (reader.field() == entries_field && reader.is_bytes()) TRY(read_entry(reader.bytes()));
   }
   if (reader.is_broken()) return malformed();
   stream.end = entries_.entries().size();
@@ -121,7 +121,7 @@ Result<std::span<const Label>> LokiPushRequest::read_pairs(std::string_view mess
   labels_.clear();
   ProtobufReader reader(message);
   while (reader.next()) {
-    if (reader.field() != field) continue;
+    if (reader.field() != field || !reader.is_bytes()) continue;
     Label& pair = labels_.emplace_back();
     ProtobufReader parts(reader.bytes());
     while (parts.next()) {

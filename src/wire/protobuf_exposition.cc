@@ -21,6 +21,12 @@ constexpr std::string_view type_names[] = {"counter", "gauge",     "summary",
                                            "unknown", "histogram", "gaugehistogram"};
 enum Type : uint64_t { counter, gauge, summary, untyped, histogram, gauge_histogram };
 
+// Each line repeats the name and the labels, which a message has once.
+constexpr size_t rewritten_bytes_base = 64 << 20;
+constexpr size_t rewritten_growth_max = 64;
+constexpr size_t rewritten_bytes_max = 512 << 20;
+constexpr size_t metric_bytes_max = 4 << 20;
+
 std::string escape(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -62,10 +68,15 @@ int64_t read_timestamp_ms(std::string_view message) {
 class ExpositionWriter {
  public:
   ExpositionWriter(NativeHistograms mode, StartTimes start_times, std::string& text,
-                   std::vector<NativeLine>& natives)
-      : mode_(mode), start_times_(start_times), text_(text), natives_(natives) {}
+                   std::vector<NativeLine>& natives, size_t bytes_max)
+      : mode_(mode),
+        start_times_(start_times),
+        text_(text),
+        natives_(natives),
+        bytes_max_(bytes_max) {}
 
   bool write_family(std::string_view message, std::string& error);
+  bool is_full() const { return text_.size() + native_bytes_ > bytes_max_; }
 
  private:
   bool write_metric(std::string_view message, std::string& error);
@@ -86,6 +97,8 @@ class ExpositionWriter {
   const StartTimes start_times_;
   std::string& text_;
   std::vector<NativeLine>& natives_;
+  const size_t bytes_max_;
+  size_t native_bytes_ = 0;
   std::string_view raw_name_;
   std::string name_;    // Escaped.
   std::string labels_;  // The labels of the current metric: ,"a"="b"
@@ -99,7 +112,7 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
   type_ = counter;
   name_.clear();
   raw_name_ = {};
-  std::vector<std::string_view> metrics;
+  bool has_metrics = false;
   ProtobufReader field(message);
   while (field.next()) {
     switch (field.field()) {
@@ -114,7 +127,7 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
         type_ = field.number();
         break;
       case 4:
-        metrics.push_back(field.bytes());
+        has_metrics = true;
         break;
       case 5:
         unit = field.bytes();
@@ -127,7 +140,7 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
     error = "unexpected EOF";
     return false;
   }
-  if (metrics.empty()) return true;
+  if (!has_metrics) return true;
   if (raw_name_.empty() || !is_utf8(raw_name_)) {
     error = fmt::format("invalid metric name: {}", raw_name_);
     return false;
@@ -144,8 +157,9 @@ bool ExpositionWriter::write_family(std::string_view message, std::string& error
   text_ += fmt::format("# TYPE \"{}\" {}\n", name_, type_names[type_]);
   if (!help.empty()) text_ += fmt::format("# HELP \"{}\" {}\n", name_, escape(help));
   if (!unit.empty()) text_ += fmt::format("# UNIT \"{}\" {}\n", name_, unit);
-  return std::ranges::all_of(metrics,
-                             [&](std::string_view metric) { return write_metric(metric, error); });
+  for (ProtobufReader metric(message); !is_full() && metric.next();)
+    if (metric.field() == 4 && !write_metric(metric.bytes(), error)) return false;
+  return !is_full();
 }
 
 bool ExpositionWriter::read_labels(std::string_view message, std::string& error) {
@@ -164,6 +178,11 @@ bool ExpositionWriter::read_labels(std::string_view message, std::string& error)
 }
 
 bool ExpositionWriter::write_metric(std::string_view message, std::string& error) {
+  if (message.size() > metric_bytes_max) {
+    error = fmt::format("a metric of {} is larger than {} MiB", quote_abridged(raw_name_),
+                        metric_bytes_max >> 20);
+    return false;
+  }
   error = "unexpected EOF";
   // Fields of the kinds of values, by type of the family.
   constexpr uint32_t value_fields[] = {3, 2, 4, 5, 7, 7};
@@ -262,6 +281,8 @@ bool ExpositionWriter::write_histogram(std::string_view message, std::string& er
     data.native.compact();
     if (type_ == gauge_histogram) data.native.reset_hint = NativeHistogram::ResetHint::gauge;
     write_native(data);
+    native_bytes_ += sizeof(NativeLine) + message.size() * sizeof(int64_t) +
+                     data.exemplars.size() * sizeof(RawExemplar);
   }
   if (!as_native || (mode_ == NativeHistograms::with_classic && !data.buckets.empty())) {
     write_classic(data);
@@ -299,6 +320,7 @@ void ExpositionWriter::write_native(const MessageHistogram& data) {
 
 void ExpositionWriter::write_line(std::string_view suffix, std::string_view extra_label,
                                   double value, std::string_view exemplar) {
+  if (is_full()) return;
   text_ += "{\"" + name_;
   text_ += suffix;
   text_ += '"' + labels_;
@@ -349,7 +371,9 @@ void ExpositionWriter::write_created(std::string_view timestamp) {
 
 Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string& text,
                        std::vector<NativeLine>& natives, StartTimes start_times) {
-  ExpositionWriter writer(mode, start_times, text, natives);
+  const size_t bytes_max =
+      std::min(rewritten_bytes_base + body.size() * rewritten_growth_max, rewritten_bytes_max);
+  ExpositionWriter writer(mode, start_times, text, natives, bytes_max);
   ProtobufReader stream(body);
   size_t left = body.size();
   std::string error;
@@ -366,6 +390,11 @@ Result<> write_as_text(std::string_view body, NativeHistograms mode, std::string
     left -= length_of_varint(size) + size;
     if (!writer.write_family(message, error)) break;
     error.clear();
+  }
+  if (writer.is_full()) {
+    error = fmt::format("the response would become more than {} MiB as text", bytes_max >> 20);
+    std::string().swap(text);
+    natives.clear();
   }
   text += "# EOF\n";
   if (!error.empty()) return fail(std::move(error), ErrorKind::invalid);

@@ -25,6 +25,14 @@ void close(Range& range, const std::vector<T>& list) {
   range.size = size_of(list) - range.begin;
 }
 
+// Two bytes can stand for an element of hundreds.
+constexpr size_t parsed_list_bytes_max = 128 << 20;
+
+template <class... T>
+bool have_room(const std::vector<T>&... lists) {
+  return ((lists.size() < parsed_list_bytes_max / sizeof(T)) && ...);
+}
+
 // A repeated number, packed or one by one.
 template <class Take>
 void read_numbers(ProtobufReader& field, size_t fixed_size, Take take) {
@@ -140,12 +148,12 @@ Result<> WriteRequest::parse(std::string_view message, RemoteWriteProtocol proto
   if (is_v2) {
     // Symbols may stand anywhere, also behind what refers to them.
     ProtobufReader field(message);
-    while (field.next()) {
+    while (have_room(symbols_) && field.next()) {
       if (field.field() == 4 && field.is_bytes()) symbols_.push_back(field.bytes());
     }
   }
   ProtobufReader field(message);
-  while (is_whole && field.next()) {
+  while (is_whole && have_room(series_) && field.next()) {
     if (!field.is_bytes()) continue;
     if (is_v2) {
       if (field.field() == 5) is_whole = read_v2_series(field.bytes());
@@ -155,8 +163,12 @@ Result<> WriteRequest::parse(std::string_view message, RemoteWriteProtocol proto
       is_whole = is_metadata(field.bytes());
     }
   }
-  if (is_whole && !field.is_broken()) return {};
+  const bool fits = have_room(symbols_, labels_, samples_, histograms_, exemplars_, series_);
+  if (fits && is_whole && !field.is_broken()) return {};
   clear();
+  if (!fits)
+    return fail(fmt::format("the request is too large to process: it would become more than {} MiB",
+                            parsed_list_bytes_max >> 20));
   return fail(
       fmt::format("the message is not a whole {}", is_v2 ? write_request_v2 : write_request_v1));
 }
@@ -194,7 +206,7 @@ bool WriteRequest::read_v1_label(std::string_view message) {
     if (field.field() == 2) label.value = field.bytes();
   }
   labels_.push_back(label);
-  return !field.is_broken();
+  return !field.is_broken() && have_room(labels_);
 }
 
 bool WriteRequest::read_v1_exemplar(std::string_view message) {
@@ -207,7 +219,7 @@ bool WriteRequest::read_v1_exemplar(std::string_view message) {
   }
   close(exemplar.labels, labels_);
   exemplars_.push_back(exemplar);
-  return !field.is_broken();
+  return !field.is_broken() && have_room(exemplars_);
 }
 
 // The metadata of protocol 1.0 doesn't belong to a series, and is not used.
@@ -227,7 +239,7 @@ bool WriteRequest::read_sample(std::string_view message) {
     if (field.field() == 3) sample.created_ms = static_cast<int64_t>(field.number());
   }
   samples_.push_back(sample);
-  return !field.is_broken();
+  return !field.is_broken() && have_room(samples_);
 }
 
 bool WriteRequest::read_histogram(std::string_view message) {
@@ -240,7 +252,7 @@ bool WriteRequest::read_histogram(std::string_view message) {
     if (!read_buckets(field, sample.histogram)) return false;
   }
   histograms_.push_back(std::move(sample));
-  return !field.is_broken();
+  return !field.is_broken() && have_room(histograms_);
 }
 
 // Senders may pack the numbers, or give each a field of its own, or mix both.
@@ -259,7 +271,7 @@ void WriteRequest::resolve_references(Range& range, std::string& problem) {
     problem = fmt::format("invalid labelRefs length {}", references_.size());
     return;
   }
-  for (size_t i = 0; i < references_.size(); i += 2) {
+  for (size_t i = 0; i < references_.size() && have_room(labels_); i += 2) {
     const uint32_t name = references_[i];
     const uint32_t value = references_[i + 1];
     if (name >= symbols_.size() || value >= symbols_.size()) {
@@ -326,7 +338,7 @@ bool WriteRequest::read_v2_exemplar(std::string_view message) {
   }
   resolve_references(exemplar.labels, exemplar.problem);
   exemplars_.push_back(std::move(exemplar));
-  return !field.is_broken();
+  return !field.is_broken() && have_room(exemplars_);
 }
 
 bool WriteRequest::read_v2_metadata(std::string_view message, Series& series,

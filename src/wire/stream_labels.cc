@@ -6,6 +6,7 @@
 
 #include "base/formats/unicode.h"
 #include "base/text.h"
+#include "signals/many_labels.h"
 #include "wire/loki_push_reader.h"
 
 namespace alloy::wire {
@@ -43,7 +44,7 @@ class Parser {
     }
     skip_space();
     if (at_ != text_.size()) return refuse("unexpected text");
-    sort();
+    sort_labels(labels_);
     return {};
   }
 
@@ -68,15 +69,6 @@ class Parser {
     TRY(const std::string_view value, take_string());
     labels_.push_back({name, value});
     return {};
-  }
-
-  // Sorts the labels. If several have the same name, the last one counts.
-  void sort() {
-    std::erase_if(labels_, [this](const Label& label) {
-      const std::span later(&label + 1, labels_.data() + labels_.size());
-      return std::ranges::find(later, label.name, &Label::name) != later.end();
-    });
-    std::ranges::sort(labels_, {}, &Label::name);
   }
 
   std::string_view take_name(bool of_metric) {

@@ -96,6 +96,7 @@ ThriftReader::ListHead ThriftReader::list_head() {
   constexpr uint64_t structure_bytes_min = 16;
   const bool is_large = protocol_ == Protocol::binary && head.type == ThriftType::structure;
   if (is_broken_ || size * (is_large ? structure_bytes_min : 1) > rest_.size() ||
+      (head.type == ThriftType::structure && !budget_.add_items(size)) ||
       (size > 0 && (head.type == ThriftType::unknown || head.type == ThriftType::stop))) {
     fail();
     return {};

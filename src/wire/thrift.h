@@ -13,6 +13,8 @@
 #include <optional>
 #include <string_view>
 
+#include "signals/otlp/request_budget.h"
+
 namespace alloy::otelcol {
 
 enum class ThriftType : uint8_t {
@@ -42,7 +44,8 @@ class ThriftReader {
  public:
   enum class Protocol : uint8_t { binary, compact };
 
-  ThriftReader(Protocol protocol, std::string_view bytes) : protocol_(protocol), rest_(bytes) {}
+  ThriftReader(Protocol protocol, std::string_view bytes)
+      : protocol_(protocol), rest_(bytes), budget_(bytes.size()) {}
 
   // Calls `on_field(field)` for each field; what returns false did not read it.
   template <class OnField>
@@ -106,6 +109,7 @@ class ThriftReader {
 
   const Protocol protocol_;
   std::string_view rest_;
+  otlp::RequestBudget budget_;  // It counts the structures of all lists.
   int depth_ = 0;
   bool is_broken_ = false;
   std::optional<bool> field_boolean_;  // The compact protocol has it in the head of the field.

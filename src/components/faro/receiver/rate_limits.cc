@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace alloy::faro::receiver {
 namespace {
 
@@ -49,7 +51,7 @@ void RateLimits::forget_full() {
 bool RateLimits::allows(const std::string& application, const std::string& environment) {
   const std::lock_guard lock(mutex_);
   if (!arguments_.enabled || arguments_.strategy != RateStrategy::per_app) return true;
-  Application key(application, environment);
+  Application key(abridged(application), abridged(environment));
   if (!applications_.contains(key) && applications_.size() >= applications_max) {
     forget_full();
     if (applications_.size() >= applications_max) key = {"(others)", ""};

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "components/faro/receiver/arguments.h"
-#include "components/faro/receiver/counted_names.h"
+#include "components/shared/counted_names.h"
 
 namespace alloy::faro::receiver {
 

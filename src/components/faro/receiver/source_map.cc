@@ -4,12 +4,15 @@
 #include <array>
 #include <limits>
 
+#include "components/shared/incoming/request_weight.h"
 #include "net/url.h"
 
 namespace alloy::faro::receiver {
 namespace {
 
 constexpr int depth_max = 4;
+constexpr size_t root_bytes_max = 32 << 20;
+constexpr size_t mappings_max = 12'000'000;
 
 int digit_of(char c) {
   if (c >= 'A' && c <= 'Z') return c - 'A';
@@ -39,6 +42,8 @@ bool read_number(std::string_view& text, int64_t& value) {
 
 Result<> damaged() { return fail("the source map is damaged", ErrorKind::invalid); }
 
+Result<> too_large() { return fail("the source map is too large", ErrorKind::invalid); }
+
 bool is_small(int64_t value) { return value >= 0 && value <= std::numeric_limits<int32_t>::max(); }
 
 std::string folder_of(std::string_view path) {
@@ -64,6 +69,7 @@ std::string clean_path(std::string_view path) {
 
 Result<SourceMap> SourceMap::parse(std::string_view json, std::string url) {
   if (json.starts_with(")]}")) json.remove_prefix(std::min(json.find('\n'), json.size()));
+  TRY(incoming::weigh_text(json, /*sent_bytes=*/0));
   TRY(const auto document, JsonDocument::parse(json));
   SourceMap map;
   map.url_ = std::move(url);
@@ -93,8 +99,11 @@ Result<> SourceMap::add(const JsonNode& map, uint32_t first_line, uint32_t first
   const size_t first_source = sources_.size();
   const size_t first_name = names_.size();
   const std::string root(map["sourceRoot"].text());
-  for (const JsonNode source : map["sources"].elements())
+  for (const JsonNode source : map["sources"].elements()) {
+    root_bytes_ += root.empty() ? url_.size() : root.size();
+    if (root_bytes_ > root_bytes_max) return too_large();
     sources_.push_back(resolve(source.text(), root));
+  }
   for (const JsonNode name : map["names"].elements()) names_.emplace_back(name.scalar_text());
   return add_mappings(map["mappings"].text(), first_line, first_column, first_source, first_name);
 }
@@ -136,6 +145,7 @@ Result<> SourceMap::add_mappings(std::string_view text, uint32_t first_line, uin
       if (name >= names_.size()) return damaged();
       mapping.name = static_cast<int32_t>(name);
     }
+    if (mappings_.size() == mappings_max) return too_large();
     mappings_.push_back(mapping);
   }
   return {};

@@ -43,6 +43,7 @@ class SourceMap {
   std::string resolve(std::string_view source, std::string_view root) const;
 
   std::string url_;
+  size_t root_bytes_ = 0;  // Each source has a copy of its root.
   std::vector<Mapping> mappings_;
   std::vector<std::string> sources_;
   std::vector<std::string> names_;

@@ -19,6 +19,7 @@ constexpr size_t entries_max = 1000;
 constexpr size_t key_bytes_max = 8 << 10;
 // What a payload leaves out is loaded for the next one that needs it.
 constexpr size_t loads_per_payload_max = 20;
+constexpr size_t resolved_bytes_max = 32 << 20;
 constexpr int hops_max = 10;
 
 class ReleaseData final : public go_template::Data {
@@ -307,12 +308,16 @@ Task<> SourceMaps::resolve(std::shared_ptr<SourceMaps> self,
                            std::span<wire::FaroException> exceptions, std::string release,
                            StopToken stop) {
   size_t loads_left = loads_per_payload_max;
+  size_t copied_bytes = 0;
   for (wire::FaroException& exception : exceptions) {
     if (!exception.stack_trace) continue;
     for (wire::FaroFrame& frame : *exception.stack_trace) {
+      copied_bytes += release.size();
+      if (copied_bytes > resolved_bytes_max) co_return;
       const SourceMapPointer map = co_await self->get(frame.filename, release, &loads_left, stop);
       const auto place = map ? map->find(frame.line, frame.column) : std::nullopt;
       if (!place) continue;
+      copied_bytes += place->function.size() + place->file.size();
       frame = {.function = place->function.empty() ? "?" : place->function,
                .module = {},
                .filename = place->file,

@@ -14,8 +14,8 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "components/faro/receiver/arguments.h"
-#include "components/faro/receiver/counted_names.h"
 #include "components/faro/receiver/source_map.h"
+#include "components/shared/counted_names.h"
 #include "net/http/client/http_client.h"
 #include "wire/faro_payload.h"
 

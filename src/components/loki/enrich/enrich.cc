@@ -4,6 +4,7 @@
 
 #include "component/component.h"
 #include "signals/logs_receiver.h"
+#include "signals/many_labels.h"
 #include "signals/targets.h"
 
 namespace alloy::loki::enrich {
@@ -39,6 +40,7 @@ struct Exports {
 
 // The number of streams whose result is remembered.
 constexpr size_t remembered_max = 20'000;
+constexpr size_t remembered_bytes_max = 64 << 20;
 
 // Adds the labels of the targets, for one version of the arguments. Only one thread uses it at a
 // time.
@@ -60,10 +62,13 @@ class Enrichment {
     const auto known = results_.find(&stream);
     if (known != results_.end()) return known->second.second.get();
     const Series* result = compute(stream);
+    bytes_ += label_bytes(store_.labels_of(stream));
     results_.emplace(&stream, std::pair(store_.share(stream), store_.share(*result)));
     return result;
   }
-  bool is_large() const { return results_.size() > remembered_max; }
+  bool is_large() const {
+    return results_.size() > remembered_max || bytes_ > remembered_bytes_max;
+  }
   const Arguments& arguments() const { return arguments_; }
 
  private:
@@ -88,6 +93,7 @@ class Enrichment {
   std::unordered_map<std::string_view, const Target*> by_value_;
   // Both ends are held: an address means one stream as long as it is remembered.
   std::unordered_map<const Series*, std::pair<SeriesRef, SeriesRef>> results_;
+  size_t bytes_ = 0;
   LabelBuilder builder_;
   SeriesRef made_;
 };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstring>
 #include <map>
 
 #include "base/text.h"
@@ -16,28 +17,32 @@ constexpr std::string_view allow_mark = "gitleaks:allow";
 
 // The line of a match within a text of several, from the line break before it on. In the last line
 // it is everything up to there, as Gitleaks has it.
-struct Place {
-  std::string_view line;
-  int64_t number = 0;
-  int64_t column = 0;
-};
-
-Place place_of(std::string_view text, std::string_view match) {
+std::string_view line_of(std::string_view text, std::string_view match, size_t first) {
   const auto start = static_cast<size_t>(match.data() - text.data());
   const size_t end = start + match.size();
-  const size_t before = start == 0 ? std::string_view::npos : text.rfind('\n', start);
-  const size_t first = before == std::string_view::npos ? 0 : before;
-  Place place{.number = std::ranges::count(text.substr(0, start + 1), '\n'),
-              .column = static_cast<int64_t>(start - first) + 1};
   size_t last = text.find('\n', std::max(end, start + 1));
   const bool is_last = text.find('\n', start + 1) == std::string_view::npos;
   if (last == std::string_view::npos) {
     last = text.contains('\n') ? std::min(text.find('\r', end), text.size()) : text.size();
   }
   const size_t from = is_last ? 0 : first;
-  place.line = text.substr(from, last - from);
-  return place;
+  return text.substr(from, last - from);
 }
+
+// Moves forward through a text, and counts its lines.
+struct Place {
+  size_t passed = 0;
+  size_t last_break = 0;
+  int64_t number = 0;
+
+  void pass(std::string_view beginning) {
+    for (; passed < beginning.size(); ++passed) {
+      if (beginning[passed] != '\n') continue;
+      last_break = passed;
+      ++number;
+    }
+  }
+};
 
 }  // namespace
 
@@ -58,6 +63,12 @@ std::string masked(std::string_view secret, unsigned percent) {
   if (percent >= 100) return "REDACTED";
   const double kept = static_cast<double>(secret.size()) * (100 - percent) / 100.0;
   return std::string(secret.substr(0, static_cast<size_t>(std::nearbyint(kept)))) + "...";
+}
+
+size_t findings_max(std::string_view line) {
+  constexpr size_t secrets_max = 1000;
+  constexpr size_t passed_bytes_max = 1 << 30;
+  return std::min(secrets_max, passed_bytes_max / (line.size() + 1));
 }
 
 Detector::Detector(RuleSet rules) : rules_(std::move(rules)) {
@@ -98,6 +109,7 @@ std::vector<Finding> Detector::find(std::string_view line,
     std::vector<Finding> found = apply(rule, line);
     if (!rule.required.empty()) keep_accompanied(rule, line, found);
     findings.insert(findings.end(), found.begin(), found.end());
+    if (findings.size() > findings_max(line)) return findings;
   }
   // If a special rule has found a secret, generic rules don't have to find it again.
   const auto is_generic = [](const Finding& finding) {
@@ -107,8 +119,8 @@ std::vector<Finding> Detector::find(std::string_view line,
   for (const Finding& finding : findings) {
     const bool is_known =
         is_generic(finding) && std::ranges::any_of(findings, [&](const Finding& other) {
-          return !is_generic(other) && other.line == finding.line &&
-                 other.secret.contains(finding.secret);
+          return other.rule != finding.rule && other.line == finding.line &&
+                 other.secret.contains(finding.secret) && !is_generic(other);
         });
     if (!is_known) kept.push_back(finding);
   }
@@ -118,12 +130,18 @@ std::vector<Finding> Detector::find(std::string_view line,
 std::vector<Finding> Detector::apply(const Rule& rule, std::string_view text) const {
   std::vector<Finding> findings;
   std::vector<std::string_view> groups(static_cast<size_t>(rule.expression->group_count()) + 1);
+  Place place;
+  size_t matches = 0;
   rule.expression->for_each_match(text, -1, [&](std::span<const std::string_view> found) {
+    if (findings.size() > findings_max(text)) return;
     std::string_view match = found[0];
     while (match.ends_with('\n')) match.remove_suffix(1);
     while (match.starts_with('\n')) match.remove_prefix(1);
-    const Place place = place_of(text, match);
-    if (place.line.contains(allow_mark)) return;
+    const auto start = static_cast<size_t>(match.data() - text.data());
+    place.pass(text.substr(0, start + 1));
+    const std::string_view line =
+        ++matches > findings_max(text) ? match : line_of(text, match, place.last_break);
+    if (::memmem(line.data(), line.size(), allow_mark.data(), allow_mark.size()) != nullptr) return;
     std::string_view secret = match;
     // The groups are those of the match alone, without what stands around it.
     if (groups.size() > 1 && rule.expression->search(match, groups)) {
@@ -139,12 +157,14 @@ std::vector<Finding> Detector::apply(const Rule& rule, std::string_view text) co
     const auto allows = [&](const Allowlist& list) {
       const bool is_meant =
           list.rule_ids.empty() || std::ranges::find(list.rule_ids, rule.id) != list.rule_ids.end();
-      return is_meant && list.allows(secret, match, place.line);
+      return is_meant && list.allows(secret, match, line);
     };
     if (std::ranges::any_of(rules_.allowlists, allows)) return;
     if (std::ranges::any_of(rule.allowlists, allows)) return;
-    findings.push_back(
-        {.rule = rule.id, .secret = secret, .line = place.number, .column = place.column});
+    findings.push_back({.rule = rule.id,
+                        .secret = secret,
+                        .line = place.number,
+                        .column = static_cast<int64_t>(start - place.last_break) + 1});
   });
   return findings;
 }
@@ -154,6 +174,8 @@ void Detector::keep_accompanied(const Rule& rule, std::string_view text,
   for (const RequiredRule& required : rule.required) {
     const auto other = std::ranges::find(rules_.rules, required.id, &Rule::id);
     const auto others = other == rules_.rules.end() ? std::vector<Finding>() : apply(*other, text);
+    // A list that was cut short can't show that a secret stands alone.
+    if (std::max(findings.size(), others.size()) > findings_max(text)) continue;
     const auto is_near = [&](const Finding& one, const Finding& another) {
       return (!required.lines || std::abs(one.line - another.line) <= *required.lines) &&
              (!required.columns || std::abs(one.column - another.column) <= *required.columns);

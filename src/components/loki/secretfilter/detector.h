@@ -18,6 +18,10 @@ struct Finding {
   int64_t column = 0;
 };
 
+// Each secret costs a pass through its line, so a line with more of them has to be hidden as a
+// whole.
+size_t findings_max(std::string_view line);
+
 class Detector {
  public:
   explicit Detector(RuleSet rules);

@@ -7,6 +7,7 @@
 #include "component/component.h"
 #include "components/loki/secretfilter/detector.h"
 #include "components/loki/shared/live_logs.h"
+#include "components/shared/counted_names.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
 #include "text/digest.h"
@@ -172,8 +173,9 @@ class Receiver final : public LogsRelay {
     const std::string origin =
         arguments_.origin_label.empty()
             ? std::string()
-            : std::string(store_.label(*entry.labels, arguments_.origin_label));
-    std::string line(entry.line);
+            : origins_.of(abridged(store_.label(*entry.labels, arguments_.origin_label)));
+    std::string line(findings.size() > findings_max(entry.line) ? "REDACTED: too many secrets"
+                                                                : entry.line);
     for (const Finding& finding : findings) {
       std::string replacement;
       if (arguments_.redact_with.empty()) {
@@ -196,6 +198,7 @@ class Receiver final : public LogsRelay {
   SeriesStore& store_;
   Metrics metrics_;
   const LiveLogs live_;
+  CountedNames<std::string> origins_{"(others)", 10'000};
   std::mutex mutex_;  // Guards everything below.
   Arguments arguments_;
   std::shared_ptr<const Detector> detector_;

@@ -11,6 +11,7 @@
 #include "components/prometheus/shared/exemplar_labels.h"
 #include "components/shared/incoming/admitted_http.h"
 #include "signals/batch_target.h"
+#include "signals/many_labels.h"
 #include "wire/remote_write_types.h"
 
 namespace alloy::prometheus::receive_http {
@@ -34,6 +35,19 @@ bool is_valid(std::span<const Label> labels) {
     if (label.name == metric_name_label) has_name = !label.value.empty();
   }
   return has_name;
+}
+
+// Protocol 2.0 has each text once, however many series and exemplars refer to it.
+Result<> check_repetition(const Request& request, size_t message_bytes) {
+  otlp::RequestBudget budget(message_bytes);
+  for (const Request::Series& series : request.series()) {
+    const size_t items = series.samples.size + series.histograms.size + series.exemplars.size;
+    TRY(charge_labels(budget, request.labels(series.labels), items));
+    budget.add_bytes(series.metadata.help.size() + series.metadata.unit.size() * (items + 1));
+    for (const Request::Exemplar& exemplar : request.exemplars(series))
+      budget.add_bytes(label_bytes(request.labels(exemplar.labels)));
+  }
+  return budget.check();
 }
 
 // Reports the numbers of written items in the header fields that protocol 2.0 requires.
@@ -176,7 +190,9 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
     return net::text_response(415, problem);
   }
   wire::WriteRequest parsed;
-  if (const auto result = parsed.parse(message, protocol); !result) {
+  auto result = parsed.parse(message, protocol);
+  if (result) result = check_repetition(parsed, message.size());
+  if (!result) {
     logger_.error("Error decoding remote write request", {{"err", result.error()}});
     net::ServerResponse response = net::text_response(400, result.error().message());
     if (is_v2) report_written({}, response);
@@ -337,8 +353,7 @@ void WriteHandler::take_exemplars(const wire::WriteRequest& request, const Reque
     }
     // The request is fine all the same.
     if (exemplar.timestamp_ms > out.time_max_ms) {
-      logger_.error("Exemplar dropped: its time is too far in the future",
-                    {{"series", describe(out.labels)}});
+      log(LogLevel::error, "Exemplar dropped", "its time is too far in the future", out);
       continue;
     }
     const auto given = request.labels(exemplar.labels);

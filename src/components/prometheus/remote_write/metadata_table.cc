@@ -10,6 +10,7 @@ namespace {
 
 // More than any real program has; what comes from outside must not grow without end.
 constexpr size_t contents_max = 200'000;
+constexpr size_t metadata_bytes_max = 64 << 20;
 
 uint64_t hash_of(const FamilyMetadata& metadata) {
   const auto seed = static_cast<uint64_t>(metadata.type);
@@ -26,7 +27,8 @@ const FamilyMetadata* MetadataTable::intern(const FamilyMetadata& fresh) {
   for (auto found = first; found != last; ++found) {
     if (*found->second == fresh) return found->second;
   }
-  if (contents_.size() >= contents_max) return nullptr;
+  if (contents_.size() >= contents_max || text_bytes_ > metadata_bytes_max) return nullptr;
+  text_bytes_ += fresh.help.size() + fresh.unit.size();
   Content& content = contents_.emplace_back();
   content.help = fresh.help;
   content.unit = fresh.unit;

@@ -39,6 +39,7 @@ class MetadataTable {
 
   // Series share what says the same.
   std::deque<Content> contents_;  // Stay where they are.
+  size_t text_bytes_ = 0;
   std::unordered_multimap<uint64_t, const FamilyMetadata*> by_hash_;
   std::vector<Entry> entries_;  // The index is the slot.
 };

@@ -15,13 +15,28 @@ uint32_t TenantTable::number_of(const Series& series) {
   std::string_view name = store_.label(series, settings_.label);
   if (name.empty()) name = settings_.fallback;
   if (!is_valid_tenant(name)) return refused;
-  auto known = numbers_.find(name);
-  if (known == numbers_.end()) {
-    if (numbers_.size() >= tenants_max) return refused;
-    known = numbers_.emplace(name, static_cast<uint32_t>(tenants_.size())).first;
-    tenants_.push_back(std::make_shared<outgoing::Tenant>(std::string(name)));
+  auto found = known_.find(name);
+  if (found == known_.end()) {
+    if (known_.size() >= tenants_max) return refused;
+    found = known_.emplace(name, Known{std::make_shared<outgoing::Tenant>(std::string(name)), {}})
+                .first;
   }
-  return known->second;
+  Known& known = found->second;
+  if (!known.number) {
+    known.number = static_cast<uint32_t>(tenants_.size());
+    tenants_.push_back(known.tenant);
+  }
+  return *known.number;
+}
+
+void TenantTable::sweep(bool and_unused) {
+  stripped_.sweep(and_unused);
+  if (!and_unused || known_.size() < tenants_max) return;
+  // A tenant that is in use is also in the list, or in an open request.
+  std::erase_if(known_, [](const auto& each) { return each.second.tenant.use_count() == 1; });
+  for (auto& [name, known] : known_) known.number.reset();
+  tenants_.clear();
+  entries_.clear();
 }
 
 std::optional<TenantTable::Found> TenantTable::find(const Series& series) {

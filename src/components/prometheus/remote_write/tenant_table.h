@@ -35,8 +35,8 @@ class TenantTable {
 
   // The series ended.
   void forget(const Series& series) { stripped_.forget(series); }
-  // See RelabelCache.
-  void sweep(bool and_unused) { stripped_.sweep(and_unused); }
+  // See RelabelCache. Unused tenants also make room for new ones.
+  void sweep(bool and_unused);
 
  private:
   static constexpr uint32_t refused = UINT32_MAX;
@@ -44,12 +44,17 @@ class TenantTable {
     uint64_t uid = 0;  // The uid of the series; 0 means none.
     uint32_t tenant = 0;
   };
+  struct Known {
+    outgoing::TenantPointer tenant;
+    std::optional<uint32_t> number;  // It has none if no series has come since the last sweep.
+  };
+
   uint32_t number_of(const Series& series);
 
   SeriesStore& store_;
   const TenantSettings settings_;
   RelabelCache stripped_;
-  std::map<std::string, uint32_t, std::less<>> numbers_;
+  std::map<std::string, Known, std::less<>> known_;
   std::vector<outgoing::TenantPointer> tenants_;  // The index is the number of the tenant.
   std::vector<Entry> entries_;                    // The index is the slot.
 };

@@ -69,6 +69,23 @@ struct Fixture {
 
 }  // namespace
 
+TEST_CASE("a full table forgets the tenants that were unused between two sweeps") {
+  SeriesStore store;
+  TenantTable table(store, {.label = "tenant"});
+  const auto find = [&](const std::string& name) {
+    const Label labels[] = {{"__name__", "m"}, {"tenant", name}};
+    const auto found = table.find(*store.intern(labels));
+    return found ? std::weak_ptr(*found->tenant) : std::weak_ptr<outgoing::Tenant>();
+  };
+  for (size_t i = 0; i < TenantTable::tenants_max; ++i) find(std::to_string(i));
+  table.sweep(true);
+  const auto used = find("7");
+  CHECK(find("new").expired());
+  table.sweep(true);
+  CHECK_FALSE(find("new").expired());
+  CHECK(find("7").lock() == used.lock());
+}
+
 TEST_CASE("each tenant gets requests of its own, without the label that named it") {
   Fixture f;
   SUBCASE("protocol 1.0") {}

@@ -2,10 +2,18 @@
 #include "components/prometheus/scrape/family_cache.h"
 
 #include <algorithm>
+#include <span>
 
+#include "base/text.h"
 #include "signals/metrics/declared_types.h"
 
 namespace alloy::prometheus::scrape {
+
+void FamilyCache::begin(size_t body_bytes) {
+  constexpr size_t spare_bytes = 1 << 20;
+  if (bytes() > 2 * body_bytes + spare_bytes) clear();
+  position_ = 0;
+}
 
 FamilyCache::Family& FamilyCache::find_or_add(std::string_view name) {
   // A family has several lines, and families come in the same order each time.
@@ -15,9 +23,13 @@ FamilyCache::Family& FamilyCache::find_or_add(std::string_view name) {
       return families_[i];
     }
   }
-  const auto found = std::ranges::find(families_, name, &Family::name);
-  position_ = static_cast<size_t>(found - families_.begin());
-  if (found == families_.end()) {
+  // Usual targets are spared the memory of a table.
+  constexpr size_t searched_max = 512;
+  const auto first = std::span(families_).first(std::min(families_.size(), searched_max));
+  position_ = static_cast<size_t>(std::ranges::find(first, name, &Family::name) - first.begin());
+  if (position_ == searched_max)
+    position_ = places_.try_emplace(std::string(name), families_.size()).first->second;
+  if (position_ == families_.size()) {
     families_.push_back({.name = std::string(name), .help = {}, .unit = {}});
   }
   return families_[position_];
@@ -32,6 +44,10 @@ void FamilyCache::set_type(std::string_view family, FamilyType type) {
 
 void FamilyCache::set_help(std::string_view family, std::string_view help) {
   Family& entry = find_or_add(family);
+  // Receivers read it for each series.
+  constexpr size_t help_bytes_max = 16 << 10;
+  std::string cut;
+  if (help.size() > help_bytes_max) help = cut = abridged(help, help_bytes_max);
   if (entry.help == help) return;
   entry.help = help;
   ++entry.version;

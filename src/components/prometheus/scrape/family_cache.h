@@ -1,6 +1,7 @@
 // The metadata of a target's families, and which of it receivers have not been told yet.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,7 +12,8 @@ namespace alloy::prometheus::scrape {
 
 class FamilyCache {
  public:
-  void begin() { position_ = 0; }
+  // Forgets everything if most of it can't be in a response of this size.
+  void begin(size_t body_bytes);
   // Each makes this family the one at hand.
   void set_type(std::string_view family, FamilyType type);
   void set_help(std::string_view family, std::string_view help);
@@ -29,7 +31,7 @@ class FamilyCache {
   void tell(size_t place) { families_[place].telling = families_[place].version; }
   void mark_told();
   void mark_untold();
-  void clear() { families_.clear(); }
+  void clear() { *this = {}; }
 
   size_t size() const { return families_.size(); }
   size_t bytes() const;
@@ -47,6 +49,7 @@ class FamilyCache {
   Family& find_or_add(std::string_view name);
 
   std::vector<Family> families_;  // In the order in which they were first seen.
+  std::map<std::string, size_t, std::less<>> places_;  // It has all but the first families.
   size_t position_ = 0;  // The position of the current family. The next one usually follows it.
 };
 

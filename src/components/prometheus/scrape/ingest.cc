@@ -24,27 +24,8 @@ constexpr int64_t ahead_max_ms = 10 * 60 * 1000;
 // Memory is looked at when so many new series have come.
 constexpr uint32_t checked_every = 256;
 
-// Several labels with the same name are an error, unless one of them is empty; then all of them are
-// removed.
-Result<> settle_repeated_names(std::vector<Label>& labels) {
-  std::vector<Label> sorted = labels;
-  std::ranges::sort(sorted, {}, &Label::name);
-  for (size_t i = 0; i < sorted.size();) {
-    size_t end = i + 1;
-    bool has_empty = sorted[i].value.empty();
-    for (; end < sorted.size() && sorted[end].name == sorted[i].name; ++end) {
-      has_empty = has_empty || sorted[end].value.empty();
-    }
-    if (has_empty && end - i > 1) {
-      std::erase_if(labels, [&](const Label& label) { return label.name == sorted[i].name; });
-    } else if (end - i > 1) {
-      return fail(
-          fmt::format("label name {} is not unique: invalid sample", quote(sorted[i].name)));
-    }
-    i = end;
-  }
-  return {};
-}
+// A longer unit is ignored, because each series may get it as a label.
+constexpr size_t unit_bytes_max = 1 << 10;
 
 bool has_label(std::span<const Label> labels, std::string_view name) {
   return std::ranges::find(labels, name, &Label::name) != labels.end();
@@ -84,7 +65,7 @@ Result<> Ingest::read(std::string_view body, wire::TextFormat format, int64_t ti
   wire::ExpositionParser parser(body, format);
   body_ = body;
   cache_.begin();
-  families_.begin();
+  families_.begin(body.size());
   family_place_.reset();
   tells_family_ = false;
   type_ = FamilyType::unknown;
@@ -223,12 +204,14 @@ Result<> Ingest::read_entries(wire::ExpositionParser& parser, int64_t time_ms,
       }
       case Entry::type:
         if (reads_labels) TRY(end_family(time_ms, scratch, counts));
+        TRY(count_surplus_line(counts));
         take_metadata(parser, kind);
         scratch.types.add(family_, type_);
         reads_labels = this->reads_labels();
         break;
       case Entry::help:
       case Entry::unit:
+        TRY(count_surplus_line(counts));
         take_metadata(parser, kind);
         break;
       case Entry::comment:
@@ -245,7 +228,7 @@ void Ingest::take_metadata(const wire::ExpositionParser& parser, Entry kind) {
     unit_ = {};
     if (settings_.honor_metadata) families_.set_type(parser.family(), type_);
   } else if (kind == Entry::unit) {
-    unit_ = parser.text();
+    unit_ = parser.text().size() <= unit_bytes_max ? parser.text() : "";
     if (settings_.honor_metadata) families_.set_unit(parser.family(), unit_);
   } else if (settings_.honor_metadata) {
     LabelBuilder text;
@@ -268,7 +251,10 @@ void Ingest::take_metadata(const wire::ExpositionParser& parser, Entry kind) {
 Result<SeriesCache::Entry*> Ingest::read_new(const Line& line, IngestScratch& scratch,
                                              IngestCounts& counts) {
   if (line.text.size() > SeriesCache::series_bytes_max) return fail("series is too long");
-  if (SeriesCache::Entry* entry = cache_.find(line.text)) return entry;
+  if (SeriesCache::Entry* entry = cache_.find(line.text)) {
+    if (entry->is_duplicate) TRY(count_surplus_line(counts));
+    return entry;
+  }
   if (lacks_memory()) {
     counts.lacks_memory = true;
     return fail("not enough memory", ErrorKind::full);

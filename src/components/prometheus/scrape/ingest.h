@@ -61,6 +61,7 @@ struct IngestCounts {
   size_t duplicates = 0;     // Left out: the series stood further up, both without a timestamp.
   size_t out_of_bounds = 0;  // Left out: too far in the future.
   size_t inconvertible = 0;  // Left out: classic histograms that contradict themselves.
+  size_t surplus_lines = 0;  // Lines of metadata, and those that repeat a series.
   bool bucket_limit_exceeded = false;
   bool label_limit_exceeded = false;
   bool sample_limit_exceeded = false;
@@ -176,6 +177,8 @@ class Ingest {
   void add_target_labels(IngestScratch& scratch) const;
   bool relabel(LabelBuilder& labels) const;
   const Series& stand_in();
+  static Result<> count_surplus_line(IngestCounts& counts);
+  static Result<> settle_repeated_names(std::vector<Label>& labels);
   Result<> check_labels(std::span<const Label> labels, IngestCounts& counts) const;
   bool lacks_memory();
   void mark_ended(int64_t time_ms, IngestScratch& scratch);

@@ -2,6 +2,7 @@
 // classic histograms and start times. Slower than the rest, and used only where it is asked for.
 #include <algorithm>
 #include <cmath>
+#include <unordered_map>
 
 #include "components/prometheus/scrape/ingest.h"
 #include "wire/float_text.h"
@@ -185,14 +186,17 @@ void Ingest::add_zeros(IngestScratch& scratch) {
     scratch.samples = std::move(samples);
   }
   if (scratch.histogram_zeros.empty()) return;
+  std::unordered_map<const Series*, const NativeHistogram*> models;
+  for (const HistogramSample& sample : scratch.histograms)
+    models.emplace(sample.series, sample.histogram);
   std::vector<HistogramSample> histograms;
   for (const CreatedTimestamp& zero : scratch.histogram_zeros) {
-    const auto model = std::ranges::find(scratch.histograms, zero.series, &HistogramSample::series);
+    const NativeHistogram* model = models[zero.series];
     NativeHistogram empty;
-    empty.schema = model->histogram->schema;
-    empty.is_float = model->histogram->is_float;
-    empty.zero_threshold = model->histogram->zero_threshold;
-    empty.custom_bounds = model->histogram->custom_bounds;
+    empty.schema = model->schema;
+    empty.is_float = model->is_float;
+    empty.zero_threshold = model->zero_threshold;
+    empty.custom_bounds = model->custom_bounds;
     histograms.push_back(
         {zero.series, zero.created_ms, &scratch.converted.emplace_back(std::move(empty))});
   }

@@ -1,4 +1,4 @@
-// Checks the labels of a series.
+// Checks the labels of a series, and the number of lines.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -29,6 +29,33 @@ bool is_valid(const Label& label, LabelNameRules names) {
 std::string_view shortened(std::string_view text) { return text.substr(0, 50); }
 
 }  // namespace
+
+// Such lines take memory, and next to nothing of a compressed response.
+Result<> Ingest::count_surplus_line(IngestCounts& counts) {
+  constexpr size_t surplus_lines_max = 4'000'000;
+  if (++counts.surplus_lines <= surplus_lines_max) return {};
+  return fail(fmt::format("more than {} lines are metadata or repeat a series", surplus_lines_max));
+}
+
+// Sorts the labels. Several with the same name are an error, unless one of them is empty; then all
+// of them are removed.
+Result<> Ingest::settle_repeated_names(std::vector<Label>& labels) {
+  std::ranges::sort(labels, {}, &Label::name);
+  size_t kept = 0;
+  for (size_t i = 0, end = 0; i < labels.size(); i = end) {
+    bool has_empty = labels[i].value.empty();
+    for (end = i + 1; end < labels.size() && labels[end].name == labels[i].name; ++end)
+      has_empty = has_empty || labels[end].value.empty();
+    if (end - i == 1) {
+      labels[kept++] = labels[i];
+    } else if (!has_empty) {
+      return fail(
+          fmt::format("label name {} is not unique: invalid sample", quote(labels[i].name)));
+    }
+  }
+  labels.resize(kept);
+  return {};
+}
 
 Result<> Ingest::check_labels(std::span<const Label> labels, IngestCounts& counts) const {
   std::string_view metric;

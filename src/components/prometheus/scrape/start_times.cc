@@ -40,7 +40,8 @@ void StartTimes::end_family(Batch batch, int64_t oldest_ms) {
       take(*batch.histograms[i].series, batch.histograms[i].timestamp_ms, batch.histogram_zeros);
     }
   }
-  groups_.clear();
+  // clear() would walk all buckets that the largest family has left.
+  groups_.erase(groups_.begin(), groups_.end());
 }
 
 }  // namespace alloy::prometheus::scrape

@@ -20,6 +20,8 @@ constexpr std::string_view symbol_calls[] = {
 constexpr std::string_view upload_prefix = "/debuginfo.v1alpha1.DebuginfoService/Upload/";
 
 constexpr size_t body_bytes_max = 256 << 20;
+// Each series becomes a request of its own.
+constexpr size_t pushed_series_max = 100'000;
 
 // Nothing but an identifier may follow, or clients would reach what else the backend has, with the
 // credentials of this program.
@@ -159,6 +161,9 @@ Task<net::ServerResponse> Service::push(std::shared_ptr<Service> self, net::Serv
   const auto read =
       *encoding == RpcEncoding::json ? pushed.read_json(*message) : pushed.read_protobuf(*message);
   if (!read) co_return refuse_rpc(*encoding, rpc_invalid_argument, read.error().message());
+  if (pushed.series().size() > pushed_series_max)
+    co_return refuse_rpc(*encoding, rpc_resource_exhausted,
+                         "a push has more than " + std::to_string(pushed_series_max) + " series");
   const auto receipt = std::make_shared<Receipt>();
   for (const PushRequest::Series& series : pushed.series()) {
     if (series.labels.empty()) {

@@ -5,6 +5,7 @@
 
 #include "component/component.h"
 #include "components/pyroscope/shared/profiles_relay.h"
+#include "signals/many_labels.h"
 
 namespace alloy::pyroscope::relabel {
 namespace {
@@ -86,8 +87,13 @@ class Relabeller final : public LabelChanger {
     }
     misses_.add();
     builder_.reset(labels.labels());
+    bytes_ += label_bytes(builder_.labels());
     const LabelSet result = rules_->apply(builder_) ? builder_.build() : LabelSet();
-    if (known_.size() >= cache_size_max_) known_.clear();
+    constexpr size_t remembered_bytes_max = 64 << 20;
+    if (known_.size() >= cache_size_max_ || bytes_ > remembered_bytes_max) {
+      known_.clear();
+      bytes_ = 0;
+    }
     known_.emplace(labels, result);
     size_.set(static_cast<double>(known_.size()));
     return result;
@@ -103,6 +109,7 @@ class Relabeller final : public LabelChanger {
   RelabelRulesPointer rules_;
   size_t cache_size_max_ = 0;
   std::unordered_map<LabelSet, LabelSet, LabelSetHash> known_;
+  size_t bytes_ = 0;
   LabelBuilder builder_;
 };
 

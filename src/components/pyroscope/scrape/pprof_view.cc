@@ -11,7 +11,7 @@ namespace {
 
 // Go's profiles have up to four. Each sample takes memory for all of them.
 constexpr size_t value_types_max = 64;
-constexpr size_t values_max = 1 << 28;
+constexpr size_t view_bytes_max = 256 << 20;
 
 // Hashes are the keys of a table, which a target must not be able to crowd in one place.
 uint64_t first_hash() {
@@ -76,8 +76,8 @@ Result<PprofView> PprofView::read(std::string_view profile) {
   if (view.type_messages_.size() > value_types_max)
     return fail("the profile has more than 64 sample types", ErrorKind::invalid);
   const size_t values = view.samples.size() * view.type_messages_.size();
-  if (profile.size() > UINT32_MAX || values > values_max)
-    return fail("the profile is too large", ErrorKind::invalid);
+  if (profile.size() > UINT32_MAX || !view.charge(values * sizeof(int64_t)))
+    return fail("the profile is too large: it would become more than 256 MiB", ErrorKind::invalid);
   // Strings may stand behind what refers to them, and so may functions and locations.
   for (const std::string_view message : view.type_messages_) {
     ValueType& type = view.value_types.emplace_back();
@@ -86,6 +86,8 @@ Result<PprofView> PprofView::read(std::string_view profile) {
       if (fields.field() == 2) type.unit = view.string_at(fields.number());
     }
   }
+  for (const std::string_view text : view.strings)
+    view.string_hashes_.push_back(mix(first_hash(), text));
   view.function_indexes_.expect(view.functions.size());
   view.location_indexes_.expect(view.locations.size());
   view.indexes_.reserve(profile.size() / 2);
@@ -97,10 +99,18 @@ Result<PprofView> PprofView::read(std::string_view profile) {
   return view;
 }
 
+bool PprofView::charge(size_t bytes) {
+  charged_bytes_ += bytes;
+  return charged_bytes_ <= view_bytes_max;
+}
+
 bool PprofView::read_fields(std::string_view profile) {
   ProtobufReader fields(profile);
   while (fields.next()) {
     const std::string_view message = fields.bytes();
+    // Except in a string, each byte can be a reference.
+    if (!charge(sizeof(Sample) + (fields.field() == 6 ? 0 : message.size() * sizeof(uint32_t))))
+      return false;
     switch (fields.field()) {
       case 1:
         type_messages_.push_back(message);
@@ -179,7 +189,7 @@ bool PprofView::read_location(size_t index) {
       const uint32_t function = function_indexes_.find(line.number());
       if (function == Indexes::none) continue;
       indexes_.push_back(function);
-      location.hash = mix(location.hash, string_at(functions[function].strings[0]));
+      location.hash = mix(location.hash, hash_at(functions[function].strings[0]));
     }
   }
   location.functions.end = end_of(indexes_);
@@ -194,7 +204,7 @@ uint64_t PprofView::read_label(std::string_view message, uint64_t hash) {
     if (label.field() == 3) {
       hash = mix(hash, label.number());
     } else {
-      hash = mix(hash, string_at(label.number()));
+      hash = mix(hash, hash_at(label.number()));
       label_strings_.push_back(label.number());
     }
   }

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "base/error.h"
@@ -86,7 +86,7 @@ class PprofView {
     uint32_t find_large(uint64_t id) const;
 
     std::vector<uint32_t> of_small_ids_;
-    std::unordered_map<uint64_t, uint32_t> of_large_ids_;
+    std::map<uint64_t, uint32_t> of_large_ids_;
   };
 
   template <class Item>
@@ -96,6 +96,11 @@ class PprofView {
   std::string_view string_at(uint64_t index) const {
     return index < strings.size() ? strings[index] : std::string_view();
   }
+  uint64_t hash_at(uint64_t index) const {
+    return index < strings.size() ? string_hashes_[index] : 0;
+  }
+  // Counts memory that is about to be taken. False: it is too much.
+  bool charge(size_t bytes);
   bool read_fields(std::string_view profile);
   bool read_other(std::string_view message, uint32_t field, uint64_t number);
   bool read_function(size_t index);
@@ -103,6 +108,8 @@ class PprofView {
   bool read_sample(Sample& sample);
   uint64_t read_label(std::string_view message, uint64_t hash);
 
+  size_t charged_bytes_ = 0;
+  std::vector<uint64_t> string_hashes_;
   std::vector<std::string_view> type_messages_;
   Indexes function_indexes_;
   Indexes location_indexes_;

@@ -35,6 +35,7 @@ class AdmittedBody final : public net::BodyReader {
     if (auto reserved = ticket_->expect({.announced_bytes = *size}); !reserved)
       co_return co_await refuse(std::move(reserved).error());
     CO_TRY(std::string all, co_await body_->read_all(size_max));
+    read_bytes_ += all.size();
     CO_TRY(ticket_->reserve(all.size()));
     co_return all;
   }
@@ -43,6 +44,7 @@ class AdmittedBody final : public net::BodyReader {
   const net::Headers& trailers() const override { return body_->trailers(); }
 
   Admission::Ticket& ticket() const { return *ticket_; }
+  uint64_t read_bytes() const { return read_bytes_; }
 
  private:
   // Many clients read the answer only when they have sent everything, so the rest is thrown away.
@@ -66,6 +68,11 @@ class AdmittedBody final : public net::BodyReader {
 Admission::Ticket* ticket_of(const net::ServerRequest& request) {
   const auto* body = dynamic_cast<const AdmittedBody*>(request.body.get());
   return body != nullptr ? &body->ticket() : nullptr;
+}
+
+uint64_t sent_bytes_of(const net::ServerRequest& request, std::string_view unpacked) {
+  const auto* body = dynamic_cast<const AdmittedBody*>(request.body.get());
+  return body != nullptr ? body->read_bytes() : unpacked.size();
 }
 
 Result<> reserve_weight(const net::ServerRequest& request, uint64_t request_bytes,
@@ -129,13 +136,13 @@ Result<std::string> unpack(const net::ServerRequest& request, std::string_view e
 
 Result<> reserve_for_values(const net::ServerRequest& request, std::string_view text,
                             uint64_t copies) {
-  TRY(const uint64_t weight, weigh_text(text));
+  TRY(const uint64_t weight, weigh_text(text, sent_bytes_of(request, text)));
   return reserve_weight(request, text.size(), std::max(weight, text.size() * copies));
 }
 
 Result<> reserve_for_messages(const net::ServerRequest& request, std::string_view protobuf,
                               uint64_t copies) {
-  TRY(const uint64_t weight, weigh_protobuf(protobuf));
+  TRY(const uint64_t weight, weigh_protobuf(protobuf, sent_bytes_of(request, protobuf)));
   if (weight <= protobuf.size() * copies) return {};
   return reserve_weight(request, protobuf.size(), weight);
 }

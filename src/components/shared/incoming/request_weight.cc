@@ -12,6 +12,13 @@ constexpr size_t weighed_bytes_min = 64 << 10;
 constexpr uint64_t parsed_record_bytes = 128;
 constexpr uint64_t parsed_line_bytes = 64;
 constexpr uint64_t parsed_value_bytes = 24;
+// A reader may make a record of any element of a list, before it finds that it is no object.
+constexpr uint64_t parsed_element_bytes = 40;
+
+otlp::RequestBudget budget_for(uint64_t bytes, uint64_t sent_bytes) {
+  constexpr uint64_t packing_ratio_usual = 32;
+  return otlp::RequestBudget(std::min(bytes, sent_bytes * packing_ratio_usual));
+}
 
 // Returns the position of the quote that ends a string, whose content begins at `begin`.
 size_t find_closing_quote(std::string_view text, size_t begin) {
@@ -47,29 +54,36 @@ size_t count_messages(std::string_view bytes, int depth) {
 
 }  // namespace
 
-Result<uint64_t> weigh_protobuf(std::string_view message) {
+Result<uint64_t> weigh_protobuf(std::string_view message, uint64_t sent_bytes) {
   if (message.size() < weighed_protobuf_bytes_min) return 0;
   const uint64_t weight = count_messages(message, 0) * parsed_message_bytes;
-  otlp::RequestBudget budget(message.size());
+  otlp::RequestBudget budget = budget_for(message.size(), sent_bytes);
   if (!budget.add_bytes(weight)) return fail(budget.check().error().message(), ErrorKind::full);
   return weight;
 }
 
-Result<uint64_t> weigh_text(std::string_view text) {
+Result<uint64_t> weigh_text(std::string_view text, uint64_t sent_bytes) {
   if (text.size() < weighed_bytes_min) return 0;
   size_t records = 0;
   size_t values = 0;
-  bool is_member = false;  // The next value follows a colon.
+  size_t elements = 0;
+  int64_t open_lists = 0;
+  bool is_element = false;  // Only a plain value has come since the last comma.
+  bool is_member = false;   // The next value follows a colon.
   const char* const bytes = text.data();
   for (size_t at = 0, size = text.size(); at < size; ++at) {
     const char c = bytes[at];
     if (c == '"') at = find_closing_quote(text, at + 1);
     if (c == '{' && !is_member) ++records;
     if (c == ',' || c == '[' || c == '{') ++values;
+    open_lists += (c == '[') - (c == ']');
+    if (c == ',' && is_element && open_lists > 0) ++elements;
+    if (c == ',' || c == ':' || c == '{' || c == ']') is_element = c == ',';
     if (c > ' ') is_member = c == ':';
   }
-  const uint64_t others = values * parsed_value_bytes + count_line_ends(text) * parsed_line_bytes;
-  otlp::RequestBudget budget(text.size());
+  const uint64_t others = values * parsed_value_bytes + elements * parsed_element_bytes +
+                          count_line_ends(text) * parsed_line_bytes;
+  otlp::RequestBudget budget = budget_for(text.size(), sent_bytes);
   if (!budget.add_items(records) || !budget.add_bytes(others))
     return fail(budget.check().error().message(), ErrorKind::full);
   return records * parsed_record_bytes + others;

@@ -2,7 +2,9 @@
 // whole record, so the size of a request says little about that.
 //
 // The functions return 0 for requests that are too short to matter. They fail with the kind `full`
-// if a request has more values than its otlp::RequestBudget allows.
+// if a request has more values than its otlp::RequestBudget allows. `sent_bytes` is its size
+// with compression, or 0 for a single record: padding costs a sender nothing, and must not raise
+// the budget.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +15,8 @@
 namespace alloy::incoming {
 
 // This one is for JSON and for lines.
-Result<uint64_t> weigh_text(std::string_view text);
+Result<uint64_t> weigh_text(std::string_view text, uint64_t sent_bytes = UINT32_MAX);
 // This one counts the messages inside a message, without knowing its schema.
-Result<uint64_t> weigh_protobuf(std::string_view message);
+Result<uint64_t> weigh_protobuf(std::string_view message, uint64_t sent_bytes = UINT32_MAX);
 
 }  // namespace alloy::incoming

@@ -7,7 +7,7 @@
 #include "components/loki/shared/http_source.h"
 #include "components/shared/tenant_name.h"
 #include "schema/byte_size.h"
-#include "signals/otlp/request_budget.h"
+#include "signals/many_labels.h"
 #include "wire/loki_push_reader.h"
 
 namespace alloy::loki::source_api {
@@ -82,14 +82,10 @@ Result<std::string> media_type(const net::ServerRequest& request) {
 
 // A stage may copy the labels of a stream for each of its lines.
 Result<> check_long_labels(const wire::LokiPushRequest& push, size_t body_bytes) {
-  constexpr size_t usual_bytes_max = 4 << 10;
   otlp::RequestBudget budget(body_bytes);
-  for (const auto& stream : push.streams()) {
-    size_t bytes = 0;
-    for (const Label& label : stream.labels) bytes += label.name.size() + label.value.size();
-    budget.add_bytes((bytes - std::min(bytes, usual_bytes_max)) * (stream.end - stream.begin));
-  }
-  return budget.check();
+  for (const auto& stream : push.streams())
+    TRY(charge_labels(budget, stream.labels, stream.end - stream.begin));
+  return {};
 }
 
 Result<> Reader::read_protobuf(wire::LokiPushRequest& push, std::string body,

@@ -5,7 +5,9 @@
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
 #include "components/loki/source/awsfirehose/records.h"
+#include "components/shared/counted_names.h"
 #include "components/shared/incoming/access_key.h"
+#include "signals/many_labels.h"
 
 namespace alloy::loki::source_awsfirehose {
 namespace {
@@ -58,10 +60,8 @@ class Reader {
 
   bool is_allowed(std::string_view key) const;
   Common common_labels(const net::ServerRequest& request) const;
-  void add(const Record& record, const Common& common, const HttpSourceSettings& settings,
-           int64_t timestamp_ns, LogBatchBuilder& entries) const;
-  void add(std::string_view line, int64_t timestamp_ns, const Common& labels,
-           const HttpSourceSettings& settings, LogBatchBuilder& entries) const;
+  Result<> add(const Record& record, const Common& common, const HttpSourceSettings& settings,
+               int64_t timestamp_ns, LogBatchBuilder& entries, otlp::RequestBudget& budget) const;
   void count(std::string_view what, std::string_view help, MetricLabels labels) const {
     metrics_.counter(fmt::format("loki_source_awsfirehose_{}", what), help, std::move(labels))
         .add(1);
@@ -79,6 +79,7 @@ class Reader {
   Clock& clock_;
   MetricRegistry& metrics_;
   Histogram& batch_size_;
+  mutable CountedNames<std::string> counted_tenants_{"(others)"};
   mutable std::mutex mutex_;  // Guards everything below.
   std::optional<Secret> access_key_;
 };
@@ -98,43 +99,48 @@ Reader::Common Reader::common_labels(const net::ServerRequest& request) const {
   for (const std::string_view reason : given.refused) {
     count("invalid_static_labels_errors",
           "Number of errors while processing AWS Firehose static labels",
-          {{"reason", std::string(reason)}, {"tenant_id", tenant}});
+          {{"reason", std::string(reason)}, {"tenant_id", counted_tenants_.of(abridged(tenant))}});
   }
   for (auto& [name, value] : given.labels) common[name] = std::move(value);
   return common;
 }
 
-void Reader::add(std::string_view line, int64_t timestamp_ns, const Common& given,
-                 const HttpSourceSettings& settings, LogBatchBuilder& entries) const {
+Result<> Reader::add(const Record& record, const Common& common, const HttpSourceSettings& settings,
+                     int64_t timestamp_ns, LogBatchBuilder& entries,
+                     otlp::RequestBudget& budget) const {
+  const bool is_direct = record.origin == Origin::direct_put;
+  const auto logs = is_direct ? CloudwatchLogs() : parse_cloudwatch_logs(record.bytes);
+  if (!logs) {
+    count_record_error("cw-json-decode");
+    return {};
+  }
   LabelBuilder labels;
-  for (const auto& [name, value] : given) labels.set(name, value);
+  for (const auto& [name, value] : common) labels.set(name, value);
+  if (!is_direct) {
+    labels.set("__aws_owner", logs->owner);
+    labels.set("__aws_cw_log_group", logs->log_group);
+    labels.set("__aws_cw_log_stream", logs->log_stream);
+    labels.set("__aws_cw_matched_filters", logs->matched_filters);
+    labels.set("__aws_cw_msg_type", logs->message_type);
+  }
+  const size_t lines = is_direct ? 1 : logs->events.size();
+  budget.add_items(lines);
+  TRY(charge_labels(budget, labels.labels(), lines));
   if (settings.relabel_rules && !settings.relabel_rules->apply(labels)) labels.reset();
   labels.erase_if([](const Label& label) {
     const bool is_internal = label.name.starts_with("__") && label.name != tenant_label;
     return is_internal || !is_legacy_label_name(label.name) || !is_utf8(label.value);
   });
-  entries.entries().push_back({.labels = entries.hold(store_.intern(labels.labels())),
-                               .timestamp_ns = timestamp_ns,
-                               .line = entries.keep(line)});
-}
-
-void Reader::add(const Record& record, const Common& common, const HttpSourceSettings& settings,
-                 int64_t timestamp_ns, LogBatchBuilder& entries) const {
-  if (record.origin == Origin::direct_put)
-    return add(record.bytes, timestamp_ns, common, settings, entries);
-  const auto logs = parse_cloudwatch_logs(record.bytes);
-  if (!logs) return count_record_error("cw-json-decode");
-  Common labels = common;
-  labels["__aws_owner"] = logs->owner;
-  labels["__aws_cw_log_group"] = logs->log_group;
-  labels["__aws_cw_log_stream"] = logs->log_stream;
-  labels["__aws_cw_matched_filters"] = logs->matched_filters;
-  labels["__aws_cw_msg_type"] = logs->message_type;
-  for (const CloudwatchLogs::Event& event : logs->events) {
-    const int64_t time =
-        settings.use_incoming_timestamp ? event.timestamp_ms * 1'000'000 : timestamp_ns;
-    add(event.message, time, labels, settings, entries);
-  }
+  const Series* stream = entries.hold(store_.intern(labels.labels()));
+  const auto add_line = [&](std::string_view line, int64_t time) {
+    entries.entries().push_back(
+        {.labels = stream, .timestamp_ns = time, .line = entries.keep(line)});
+  };
+  if (is_direct) add_line(record.bytes, timestamp_ns);
+  for (const CloudwatchLogs::Event& event : logs->events)
+    add_line(event.message,
+             settings.use_incoming_timestamp ? event.timestamp_ms * 1'000'000 : timestamp_ns);
+  return {};
 }
 
 Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
@@ -161,6 +167,7 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
                            : self->now_ns();
   // All records of a request share one limit, however well they are compressed.
   size_t unpacked_bytes = 0;
+  otlp::RequestBudget budget(body->size());
   Result<> reserved;
   const auto make_room = [&](size_t bytes) -> Result<> {
     unpacked_bytes += bytes;
@@ -178,7 +185,8 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
     }
     self->count("records_received", "Number of records received from AWS Firehose",
                 {{"type", std::string(name_of(record->origin))}});
-    self->add(*record, common, *settings, time, *result.entries);
+    const auto added = self->add(*record, common, *settings, time, *result.entries, budget);
+    if (!added) co_return refuse("read_or_format", added.error());
   }
   co_return result;
 }

@@ -54,7 +54,7 @@ Result<Record> decode_record(std::string_view base64, const MakeRoom& make_room)
 }
 
 Result<CloudwatchLogs> parse_cloudwatch_logs(std::string_view text) {
-  TRY(incoming::weigh_text(text));
+  TRY(incoming::weigh_text(text, /*sent_bytes=*/0));
   TRY(const auto document, JsonDocument::parse(text));
   const JsonNode root = document.root();
   CloudwatchLogs logs{.owner = std::string(root["owner"].text()),

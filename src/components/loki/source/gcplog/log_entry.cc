@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "base/time/time_layout.h"
+#include "components/shared/incoming/request_weight.h"
+#include "signals/many_labels.h"
 #include "text/json_document.h"
 
 namespace alloy::loki::source_gcplog {
@@ -12,8 +14,11 @@ namespace {
 constexpr std::string_view tenant_label = "__tenant_id__";
 
 void add_all(std::string_view prefix, JsonNode from, LabelBuilder& labels) {
+  std::vector<Label> added;
   for (const auto& [name, value] : from.members())
-    labels.set(labels.keep(std::string(prefix) + label_part(name)), labels.keep(value.text()));
+    added.push_back(
+        {labels.keep(std::string(prefix) + label_part(name)), labels.keep(value.text())});
+  set_all(labels, std::move(added));
 }
 
 Result<int64_t> timestamp_of(JsonNode root) {
@@ -42,6 +47,7 @@ std::string label_part(std::string_view name) {
 
 Result<> add_log_entry(std::string_view text, LabelBuilder& labels, const EntryOptions& options,
                        SeriesStore& store, int64_t now_ns, LogBatchBuilder& entries) {
+  TRY(incoming::weigh_text(text, /*sent_bytes=*/0));
   TRY(const auto document, JsonDocument::parse(text));
   const JsonNode root = document.root();
   labels.set("__gcp_logname", root["logName"].text());

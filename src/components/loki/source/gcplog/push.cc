@@ -1,6 +1,7 @@
 #include "components/loki/source/gcplog/push.h"
 
 #include "base/text.h"
+#include "signals/many_labels.h"
 #include "text/base64.h"
 #include "text/first_json_value.h"
 #include "text/json_document.h"
@@ -30,8 +31,10 @@ Result<> PushReader::add(std::string_view body, std::string_view tenant, LogBatc
   LabelBuilder labels;
   labels.set("__gcp_message_id", id);
   labels.set("__gcp_subscription_name", subscription);
+  std::vector<Label> attributes;
   for (const auto& [name, value] : message["attributes"].members())
-    labels.set(labels.keep("__gcp_attributes_" + label_part(name)), value.text());
+    attributes.push_back({labels.keep("__gcp_attributes_" + label_part(name)), value.text()});
+  set_all(labels, std::move(attributes));
   labels.set("__tenant_id__", tenant);
   TRY(document.check());
   *reason = "invalid_message";

@@ -9,6 +9,7 @@
 #include "component/component.h"
 #include "components/loki/shared/http_source.h"
 #include "net/url_escape.h"
+#include "signals/many_labels.h"
 
 namespace alloy::loki::source_heroku {
 namespace {
@@ -187,6 +188,11 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<const Reader> self,
   Drained drained = parse_messages(*text);
   const auto parameters = parse_query(request->query);
   const std::string_view tenant = request->headers.get("X-Scope-OrgID");
+  std::vector<Label> repeated = {{"__tenant_id__", tenant}};
+  for (const auto& [name, value] : parameters) repeated.push_back({name, value});
+  otlp::RequestBudget budget(text->size());
+  if (const auto charged = charge_labels(budget, repeated, drained.messages.size()); !charged)
+    co_return HttpSourceResult{.status = 400, .error = charged.error().message()};
   HttpSourceResult result{.entries = std::make_shared<LogBatchBuilder>(), .memory = text};
   if (!drained.error.empty()) {
     self->parsing_errors_.add(1);

@@ -11,6 +11,7 @@
 #include "components/otelcol/shared/json_value.h"
 #include "components/otelcol/shared/receiving/span_ids.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/request_budget.h"
 #include "text/number_text.h"
 
 namespace alloy::otelcol::receiver_datadog {
@@ -85,8 +86,10 @@ std::optional<TraceId> parse_decimal_id(std::string_view digits) {
 
 class LogWriter {
  public:
-  LogWriter(WallTime now, bool expand)
-      : now_(static_cast<uint64_t>(now.time_since_epoch().count())), expand_(expand) {}
+  LogWriter(WallTime now, bool expand, size_t request_bytes)
+      : now_(static_cast<uint64_t>(now.time_since_epoch().count())),
+        expand_(expand),
+        budget_(request_bytes) {}
 
   Result<> add(const JsonNode& node) {
     const AnyValue value = to_any_value(node, scratch());
@@ -100,7 +103,13 @@ class LogWriter {
         put(scratch(), log.others, member.key, member.value);
       }
     }
-    if (expand_) expand_message(log);
+    // These texts become lists of attributes.
+    constexpr size_t value_bytes = 96;
+    budget_.add_bytes(value_bytes * std::ranges::count(log.tags, ','));
+    const bool expands = expand_ && trim(log.message).starts_with('{');
+    if (expands) budget_.add_bytes(value_bytes * std::ranges::count(log.message, ','));
+    TRY(budget_.check());
+    if (expands) expand_message(log);
     write(log);
     return {};
   }
@@ -132,7 +141,6 @@ class LogWriter {
 
   // Agents pass on what a program writes as text; where that is JSON it knows better.
   void expand_message(Log& log) {
-    if (!trim(log.message).starts_with('{')) return;
     const auto document = JsonDocument::parse(log.message);
     if (!document) return;
     const AnyValue inner = to_any_value(document->root(), scratch());
@@ -242,6 +250,7 @@ class LogWriter {
 
   const uint64_t now_;
   const bool expand_;
+  otlp::RequestBudget budget_;
   Builder builder_;
   std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;  // The key is the resource.
 };
@@ -250,7 +259,7 @@ class LogWriter {
 
 Result<otlp::Part> read_logs(std::string_view json, WallTime now, bool expand) {
   TRY(const auto document, JsonDocument::parse(json));
-  LogWriter writer(now, expand);
+  LogWriter writer(now, expand, json.size());
   if (document.root().is_array()) {
     for (const JsonNode& node : document.root().elements()) TRY(writer.add(node));
   } else {

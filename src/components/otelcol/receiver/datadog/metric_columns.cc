@@ -14,6 +14,9 @@ namespace {
 
 using Texts = std::vector<std::string_view>;
 
+// One byte can stand for a set of tags or for a series, which takes this much memory.
+constexpr size_t set_bytes = 128;
+
 std::unexpected<Error> refuse_columns(std::string_view what) {
   return fail(fmt::format("v3 payload: {}", what), ErrorKind::invalid);
 }
@@ -129,6 +132,7 @@ class ColumnReader {
       const int64_t size = column.take_signed();
       if (size < 0 || static_cast<uint64_t>(size) > column.left())
         return refuse_columns("unexpected end of column");
+      if (!writer_.repeat(set_bytes)) return refuse_columns("too many sets");
       Texts set;
       column.restart_references();
       for (int64_t i = 0; i < size; ++i) {
@@ -160,6 +164,7 @@ class ColumnReader {
         return refuse_columns("unexpected end of column");
       columns_[resource_types].restart_references();
       columns_[resource_names].restart_references();
+      if (!writer_.repeat(set_bytes)) return refuse_columns("too many sets");
       Texts& set = resource_sets_.emplace_back();
       for (uint64_t i = 0; i < size; ++i) {
         const auto* type = at(texts, columns_[resource_types].take_reference());
@@ -204,6 +209,8 @@ class ColumnReader {
       return refuse_columns(
           fmt::format("{} is a distribution, which has no place among series", *name));
     }
+    if (!writer_.repeat(set_bytes + name->size() + source->size()))
+      return refuse_columns("too many series");
     TagAttributes attributes;
     add_tags(*tags, attributes);
     add_tags(common_tags_, attributes);

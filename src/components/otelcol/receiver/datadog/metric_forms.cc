@@ -41,7 +41,7 @@ class SeriesV2Reader {
     int64_t interval = 0;
     TagAttributes attributes;
     each_field(message, [&](const ProtobufReader& field) {
-      if (field.field() == 1) read_resource(field.bytes(), attributes);
+      if (field.field() == 1 && field.is_bytes()) read_resource(field.bytes(), attributes);
       if (field.field() == 2) name = field.bytes();
       if (field.field() == 3) attributes.add(field.bytes(), writer_.scratch());
       if (field.field() == 5) type = field.number();
@@ -181,7 +181,7 @@ Result<> read_series_v2(std::string_view protobuf, MetricWriter& writer) {
   SeriesV2Reader reader(writer);
   ProtobufReader fields(protobuf);
   while (fields.next())
-    if (fields.field() == 1) reader.read(fields.bytes());
+    if (fields.field() == 1 && fields.is_bytes()) reader.read(fields.bytes());
   if (fields.is_broken() || reader.is_broken())
     return fail("proto: illegal wireType", ErrorKind::invalid);
   return {};
@@ -205,7 +205,7 @@ Result<> read_check_runs(std::string_view json, MetricWriter& writer) {
 Result<> read_sketches(std::string_view protobuf, MetricWriter& writer) {
   ProtobufReader fields(protobuf);
   while (fields.next())
-    if (fields.field() == 1) TRY(read_sketch_series(fields.bytes(), writer));
+    if (fields.field() == 1 && fields.is_bytes()) TRY(read_sketch_series(fields.bytes(), writer));
   if (fields.is_broken()) return fail("proto: illegal wireType", ErrorKind::invalid);
   return {};
 }

@@ -139,7 +139,7 @@ otlp::NumberDataPoint& MetricWriter::add_point(const Series& series, int64_t sec
 }
 
 void MetricWriter::add(const Series& series, int64_t seconds, double value) {
-  if (!repeat(series.key.size())) return;
+  if (!budget_.add_items(1) || !repeat(series.key.size())) return;
   // A rate is what there was each second.
   if (series.type == SeriesType::rate && series.interval > 0)
     value *= static_cast<double>(series.interval);
@@ -151,7 +151,7 @@ void MetricWriter::add_status(const Series& series, int64_t seconds, int64_t val
 }
 
 Result<> MetricWriter::add(const Series& series, const Sketch& sketch) {
-  if (!repeat(series.key.size())) return budget_.check();
+  if (!budget_.add_items(1) || !repeat(series.key.size())) return budget_.check();
   Buckets positive;
   Buckets negative;
   uint64_t zeros = 0;

@@ -43,6 +43,7 @@ class AgentReader {
   TracerPayload payload(std::string_view message) {
     TracerPayload payload;
     each_field(message, [&](const ProtobufReader& field) {
+      if (!field.is_bytes()) return;
       switch (field.field()) {
         case 1:
           return void(payload.container_id = field.bytes());
@@ -112,6 +113,8 @@ class AgentReader {
         span.*numbers[number - 4] = field.number();
       } else if (number == 9) {
         span.error = static_cast<int32_t>(static_cast<uint32_t>(field.number()));
+      } else if (!field.is_bytes()) {
+        return;
       } else if (number == 10) {
         span.tags.push_back(scratch_, tag(field.bytes()));
       } else if (number == 11) {
@@ -136,7 +139,7 @@ class AgentReader {
       if (field.field() == 1) link.trace.low = field.number();
       if (field.field() == 2) link.trace.high = field.number();
       if (field.field() == 3) link.span = field.number();
-      if (field.field() == 4) {
+      if (field.field() == 4 && field.is_bytes()) {
         const Tag attribute = tag(field.bytes());
         put(scratch_, link.attributes, attribute.name, AnyValue::text(attribute.value));
       }
@@ -150,7 +153,7 @@ class AgentReader {
     each_field(message, [&](const ProtobufReader& field) {
       if (field.field() == 1) event.time_ns = field.number();
       if (field.field() == 2) event.name = field.bytes();
-      if (field.field() != 3) return;
+      if (field.field() != 3 || !field.is_bytes()) return;
       const Tag attribute = tag(field.bytes());
       put(scratch_, event.attributes, attribute.name, any_value(attribute.value));
     });
@@ -170,7 +173,7 @@ class AgentReader {
       if (field.field() == 5) real = field.floating();
       if (field.field() != 6 || is_element) return;
       each_field(field.bytes(), [&](const ProtobufReader& element) {
-        if (element.field() == 1)
+        if (element.field() == 1 && element.is_bytes())
           list.as_array().push_back(scratch_, any_value(element.bytes(), true));
       });
     });
@@ -206,7 +209,8 @@ Result<otlp::List<TracerPayload>> read_agent_payload(std::string_view body, Scra
   AgentReader reader(scratch);
   ProtobufReader fields(body);
   while (fields.next())
-    if (fields.field() == 5) payloads.push_back(scratch, reader.payload(fields.bytes()));
+    if (fields.field() == 5 && fields.is_bytes())
+      payloads.push_back(scratch, reader.payload(fields.bytes()));
   if (fields.is_broken() || reader.is_broken())
     return fail("proto: cannot parse invalid wire-format data", ErrorKind::invalid);
   return payloads;

@@ -22,7 +22,7 @@ otlp::List<T> read_packed_list(MessagePackReader& reader, Scratch& scratch,
                                uint64_t bytes_each = 1) {
   otlp::List<T> list;
   const uint32_t size = reader.array(bytes_each);
-  if (!budget.add_bytes(size * sizeof(T))) reader.refuse();
+  if (!budget.add_items(size) || !budget.add_bytes(size * sizeof(T))) reader.refuse();
   for (uint32_t i = 0; i < size && !reader.is_broken(); ++i) list.push_back(scratch, read());
   return list;
 }
@@ -83,9 +83,18 @@ class PackedReader {
     return read_packed_list<DatadogSpan>(
         reader_, scratch_, budget_, [this] { return span(); }, span_bytes_min);
   }
+  // Reads a map whose members go into a list that grows.
+  template <class OnMember>
+  void each_kept_member(const OnMember& on_member) {
+    each_packed_member(reader_, [&](std::string_view name) {
+      if (!budget_.add_bytes(4 * sizeof(Tag))) reader_.refuse();
+      return on_member(name);
+    });
+  }
+
   otlp::List<Tag> tags() {
     otlp::List<Tag> list;
-    each_packed_member(reader_, [&](std::string_view name) {
+    each_kept_member([&](std::string_view name) {
       list.push_back(scratch_, {name, reader_.text()});
       return true;
     });
@@ -115,7 +124,7 @@ class PackedReader {
       } else if (name == "meta") {
         span.tags = tags();
       } else if (name == "metrics") {
-        each_packed_member(reader_, [&](std::string_view measure) {
+        each_kept_member([&](std::string_view measure) {
           span.measures.push_back(scratch_, {measure, reader_.real()});
           return true;
         });
@@ -154,7 +163,7 @@ class PackedReader {
       if (name == "time_unix_nano") return void(event.time_ns = number()), true;
       if (name == "name") return void(event.name = reader_.text()), true;
       if (name != "attributes") return false;
-      each_packed_member(reader_, [&](std::string_view attribute) {
+      each_kept_member([&](std::string_view attribute) {
         put(scratch_, event.attributes, attribute, typed_value());
         return true;
       });

@@ -1,5 +1,7 @@
 #include "components/otelcol/receiver/datadog/span.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "components/otelcol/receiver/datadog/span_names.h"
@@ -17,6 +19,10 @@ constexpr std::string_view schema_url = "https://opentelemetry.io/schemas/1.40.0
 constexpr std::string_view links_tag = "_dd.span_links";
 constexpr std::string_view events_tag = "events";
 constexpr std::string_view exception_tag = "_dd.span_events.has_exception";
+
+// A span takes at least this much memory, and so does a value in the JSON of a tag.
+constexpr size_t written_span_bytes = 512;
+constexpr size_t tag_value_bytes = 128;
 
 uint32_t kind_of(const DatadogSpan& span) {
   const std::string_view kind = span.tag("span.kind");
@@ -123,6 +129,8 @@ void SpanWriter::set(otlp::Attributes& attributes, std::string_view name, std::s
 
 void SpanWriter::add(const TracerPayload& payload, std::string_view header_version,
                      std::string_view header_language) {
+  if (!budget_.add_bytes(written_span_bytes + header_version.size() + header_language.size()))
+    return;
   otlp::Attributes attributes;
   set(attributes, "container.id", payload.container_id);
   set(attributes, "telemetry.sdk.language", payload.language);
@@ -160,6 +168,7 @@ SpanWriter::Builder::ScopeItems& SpanWriter::scope_of(std::string_view service,
   put(scratch(), own, "service.name", AnyValue::text(service));
   scope = &builder_.add_scope(resource);
   scope->scope.edit().name = "Datadog";
+  budget_.add_bytes(written_span_bytes + payload.tracer_version.size());
   scope->scope.edit().version = payload.tracer_version;
   return *scope;
 }
@@ -171,6 +180,9 @@ void SpanWriter::add_chunk(const TracerPayload& payload, const Chunk& chunk,
       upper_halves_.remember(span.trace, *upper);
   const std::optional<double> priority = priority_of(chunk);
   for (const DatadogSpan& span : chunk.spans) {
+    const size_t values = std::ranges::count(span.tag(links_tag), ',') +
+                          std::ranges::count(span.tag(events_tag), ',');
+    if (!budget_.add_bytes(written_span_bytes + values * tag_value_bytes)) return;
     // Spans of a database or queue carry its name as their service.
     const std::string_view base = span.tag("_dd.base_service");
     otlp::Span& added =

@@ -10,6 +10,7 @@
 #include "base/formats/message_pack.h"
 #include "base/protobuf.h"
 #include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol::receiver_datadog {
 namespace {
@@ -136,10 +137,13 @@ std::string normalize_operation(std::string_view text) {
 
 class StatsReader {
  public:
-  StatsReader(std::string_view body, const Tracer& tracer) : reader_(body), tracer_(tracer) {}
+  StatsReader(std::string_view body, const Tracer& tracer)
+      : reader_(body), tracer_(tracer), budget_(body.size()) {}
 
   // A StatsPayload with the stats of one tracer.
   std::string tracer_stats() {
+    constexpr size_t metric_bytes = 1 << 10;
+    budget_.add_bytes(metric_bytes + tracer_.version.size());
     Fields fields = read(payload_members);
     set_text(fields, 2, normalize_tag(text_of(fields, 2), true));
     if (text_of(fields, 5).empty()) set_text(fields, 5, tracer_.language);
@@ -161,7 +165,11 @@ class StatsReader {
         on_stats(tracer_stats());
     }
   }
-  bool is_broken() const { return reader_.is_broken(); }
+  Result<> check() const {
+    TRY(budget_.check());
+    if (reader_.is_broken()) return fail("stats are no valid MessagePack", ErrorKind::invalid);
+    return {};
+  }
 
  private:
   // A field's text, or all of it in the encoding of protobuf.
@@ -189,6 +197,10 @@ class StatsReader {
   }
 
   Fields read(std::span<const Member> members) {
+    // The language is part of the name of each service that has none.
+    constexpr size_t copies = 4;
+    if (!budget_.add_items(1) || !budget_.add_bytes(copies * tracer_.language.size()))
+      reader_.refuse();
     Fields fields;
     for (uint32_t left = reader_.map(); left > 0 && !reader_.is_broken(); --left) {
       const std::string_view name = reader_.text();
@@ -238,6 +250,7 @@ class StatsReader {
 
   MessagePackReader reader_;
   const Tracer tracer_;
+  otlp::RequestBudget budget_;
 };
 
 class StatsMetrics {
@@ -256,15 +269,13 @@ class StatsMetrics {
   TelemetryBuilder<otlp::Metric> builder_;
 };
 
-constexpr std::string_view broken_stats = "stats are no valid MessagePack";
-
 }  // namespace
 
 Result<otlp::Part> read_stats(std::string_view body, const Tracer& tracer) {
   StatsReader reader(body, tracer);
   StatsMetrics metrics;
   metrics.add(reader.tracer_stats());
-  if (reader.is_broken()) return fail(std::string(broken_stats), ErrorKind::invalid);
+  TRY(reader.check());
   return metrics.build();
 }
 
@@ -272,7 +283,7 @@ Result<otlp::Part> read_agent_stats(std::string_view body, const Tracer& tracer)
   StatsReader reader(body, tracer);
   StatsMetrics metrics;
   reader.agent_stats([&](const std::string& payload) { metrics.add(payload); });
-  if (reader.is_broken()) return fail(std::string(broken_stats), ErrorKind::invalid);
+  TRY(reader.check());
   return metrics.build();
 }
 

@@ -48,6 +48,7 @@ void append_part(std::string& key, std::string_view part) { (key += part) += '\0
 
 MetricWriter::Place MetricWriter::place_of(const Point& point) {
   Place place;
+  place.start_ns = start_of(point);
   otlp::Attributes of_resource;
   std::string_view scope_name;
   std::string_view scope_version;
@@ -110,8 +111,8 @@ otlp::Metric& MetricWriter::metric_of(const Place& place, std::string_view name,
   return *metric;
 }
 
-void MetricWriter::add_number(const Place& place, const Point& point, std::string_view name,
-                              Type type, const FieldValue& value, uint64_t time_ns) {
+void MetricWriter::add_number(const Place& place, std::string_view name, Type type,
+                              const FieldValue& value, uint64_t time_ns) {
   otlp::NumberValue number;
   if (const auto* real = std::get_if<double>(&value)) {
     number = otlp::NumberValue::of(*real);
@@ -126,7 +127,7 @@ void MetricWriter::add_number(const Place& place, const Point& point, std::strin
   otlp::NumberDataPoint& added = builder_.append(data.points);
   added.attributes = place.attributes;
   added.time_unix_nano = time_ns;
-  added.start_time_unix_nano = start_of(point);
+  added.start_time_unix_nano = place.start_ns;
   added.value = number;
 }
 
@@ -134,7 +135,7 @@ bool MetricWriter::add_distribution(const Place& place, const Point& point, uint
   const Point::Field* count = point.find("count");
   const Point::Field* sum = point.find("sum");
   if (count == nullptr || sum == nullptr) return false;
-  Distribution distribution{.time_ns = time_ns, .start_ns = start_of(point)};
+  Distribution distribution{.time_ns = time_ns, .start_ns = place.start_ns};
   for (const Point::Field& field : point.fields) {
     if (field.key == "start_time") continue;
     const auto number = number_of(field.value);
@@ -240,7 +241,10 @@ void MetricWriter::write(const Place& place, std::string_view name, Distribution
 
 void MetricWriter::add(const Point& point, uint64_t time_ns) {
   size_t bytes_each = point.measurement.size();
-  for (const Point::Tag& tag : point.tags) bytes_each += tag.key.size() + tag.value.size();
+  constexpr size_t tag_bytes_min = 16;
+  for (const Point::Tag& tag : point.tags)
+    bytes_each += std::max(tag.key.size() + tag.value.size(), tag_bytes_min);
+  budget_.add_items(point.fields.size());
   for (size_t i = 0; i < point.fields.size(); ++i) {
     if (!budget_.add_repeated(bytes_each)) return;
   }
@@ -255,12 +259,12 @@ void MetricWriter::add(const Point& point, uint64_t time_ns) {
     if (field.key == "start_time") continue;
     const bool is_counter = field.key == "counter";
     if (!is_prometheus && !is_timing && (is_counter || field.key == "gauge")) {
-      add_number(place, point, point.measurement, is_counter ? Type::sum : Type::gauge, field.value,
+      add_number(place, point.measurement, is_counter ? Type::sum : Type::gauge, field.value,
                  time_ns);
     } else if (is_prometheus && point.fields.size() == 1) {
-      add_number(place, point, field.key, Type::gauge, field.value, time_ns);
+      add_number(place, field.key, Type::gauge, field.value, time_ns);
     } else {
-      add_number(place, point, fmt::format("{}_{}", point.measurement, field.key), Type::gauge,
+      add_number(place, fmt::format("{}_{}", point.measurement, field.key), Type::gauge,
                  field.value, time_ns);
     }
   }

@@ -42,13 +42,14 @@ class MetricWriter {
     Builder::ScopeItems* scope = nullptr;
     otlp::Attributes attributes;
     bool is_delta = false;
+    uint64_t start_ns = 0;
     std::string key;  // Identifies the scope and resource.
   };
 
   Place place_of(const Point& point);
   otlp::Metric& metric_of(const Place& place, std::string_view name, Type type);
-  void add_number(const Place& place, const Point& point, std::string_view name, Type type,
-                  const FieldValue& value, uint64_t time_ns);
+  void add_number(const Place& place, std::string_view name, Type type, const FieldValue& value,
+                  uint64_t time_ns);
   // Adds a distribution if the fields of the point represent one, or if the point is a part of one.
   bool add_distribution(const Place& place, const Point& point, uint64_t time_ns);
   bool add_line_of_distribution(const Place& place, const Point& point, uint64_t time_ns);

@@ -35,9 +35,10 @@ class RequestReader {
     std::string_view process;
     std::vector<std::string_view> spans;
     each_field(batch, [&](const ProtobufReader& field) {
-      if (field.field() == 1) spans.push_back(field.bytes());
+      if (field.field() == 1 && field.is_bytes()) spans.push_back(field.bytes());
       if (field.field() == 2) process = field.bytes();
     });
+    batch_process_ = process;
     for (const std::string_view span : spans) read_span(span, process);
     if (!problem_.empty()) return fail(std::move(problem_), ErrorKind::invalid);
     return builder_.build();
@@ -106,7 +107,7 @@ class RequestReader {
     auto& event = builder_.append(span.events);
     each_field(message, [&](const ProtobufReader& field) {
       if (field.field() == 1) event.time_unix_nano = read_time(field.bytes());
-      if (field.field() == 2) read_tag(field.bytes(), event.attributes);
+      if (field.field() == 2 && field.is_bytes()) read_tag(field.bytes(), event.attributes);
     });
     translate_event(event);
   }
@@ -143,7 +144,8 @@ class RequestReader {
         case 3:
           return void(span.name = field.bytes());
         case 4:
-          return read_reference(field.bytes(), relations);
+          if (field.is_bytes()) read_reference(field.bytes(), relations);
+          return;
         case 5:
           return void(span.flags = static_cast<uint32_t>(field.number()) & sampled_flag);
         case 6:
@@ -151,9 +153,11 @@ class RequestReader {
         case 7:
           return void(duration = read_time(field.bytes()));
         case 8:
-          return read_tag(field.bytes(), span.attributes);
+          if (field.is_bytes()) read_tag(field.bytes(), span.attributes);
+          return;
         case 9:
-          return read_event(field.bytes(), span);
+          if (field.is_bytes()) read_event(field.bytes(), span);
+          return;
         case 10:  // One of its own counts more than that of the batch.
           return void(process = field.bytes());
         default:
@@ -190,14 +194,18 @@ class RequestReader {
   }
 
   ResourceOfProcess& resource_of(std::string_view process) {
+    // The process of the batch isn't compared again for each span.
+    const bool is_of_batch = process.data() == batch_process_.data();
+    if (is_of_batch && batch_resource_ != nullptr) return *batch_resource_;
     ResourceOfProcess& resource = resources_[process];
+    if (is_of_batch) batch_resource_ = &resource;
     if (resource.items != nullptr) return resource;
     resource.items = &builder_.add_resource();
     std::string_view service;
     otlp::Attributes attributes;
     each_field(process, [&](const ProtobufReader& field) {
       if (field.field() == 1) service = field.bytes();
-      if (field.field() == 2) read_tag(field.bytes(), attributes);
+      if (field.field() == 2 && field.is_bytes()) read_tag(field.bytes(), attributes);
     });
     constexpr std::string_view no_service = "OTLPResourceNoServiceName";
     if (service == no_service) {
@@ -211,6 +219,8 @@ class RequestReader {
 
   Builder builder_;
   std::map<std::string_view, ResourceOfProcess> resources_;  // The key is the encoded process.
+  std::string_view batch_process_;                           // It lies in the request.
+  ResourceOfProcess* batch_resource_ = nullptr;
   std::string problem_;
 };
 

@@ -76,7 +76,7 @@ class Converter final : public ExportedReceiver<LogBatch> {
     record.body = otlp::AnyValue::text(entry.line);
     std::string hint;
     for (const Label& label : store_.labels_of(*entry.labels)) {
-      if (!budget.add_bytes(label.name.size() + label.value.size())) return;
+      if (!budget.add_repeated(label.name.size() + label.value.size())) return;
       const std::string_view value = scratch.keep(label.value);
       if (label.name == "filename") {
         const size_t slash = value.rfind('/');
@@ -84,7 +84,7 @@ class Converter final : public ExportedReceiver<LogBatch> {
         record.attributes.set(scratch, "log.file.name",
                               otlp::AnyValue::text(value.substr(slash + 1)));
       }
-      record.attributes.set(scratch, scratch.keep(label.name), otlp::AnyValue::text(value));
+      put(scratch, record.attributes, scratch.keep(label.name), otlp::AnyValue::text(value));
       hint += (hint.empty() ? "" : ",") + std::string(label.name);
     }
     if (!hint.empty()) {

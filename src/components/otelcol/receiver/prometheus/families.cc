@@ -105,6 +105,10 @@ Result<Families::Place> Families::place_of(const Series& series) {
       labels.push_back({external.first, external.second});
     }
   }
+  // A source may name each text once for all series, but here each point has its own.
+  size_t bytes = 0;
+  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
+  if (!budget_.add_bytes(bytes)) TRY(budget_.check());
   TargetKey key{value_of(labels, "job"), value_of(labels, "instance")};
   if (scraped_ != nullptr) {
     if (key.job.empty()) key.job = scraped_->job;
@@ -121,10 +125,6 @@ Result<Families::Place> Families::place_of(const Series& series) {
   if (place.name.empty()) return fail("metricName not found from labels", ErrorKind::invalid);
   std::erase_if(labels,
                 [](const Label& label) { return label.value.empty() || tells_origin(label.name); });
-  // A source may name each text once for all series, but here each point has its own.
-  size_t bytes = 0;
-  for (const Label& label : labels) bytes += label.name.size() + label.value.size();
-  if (!budget_.add_bytes(bytes)) TRY(budget_.check());
   place.labels = std::move(labels);
   return place;
 }
@@ -167,6 +167,7 @@ Family& Families::family_of(const Series& series, const Place& place,
   Family*& known = scope.by_name[key_of_family(name, kind)];
   if (known == nullptr) {
     known = scope.families.emplace_back(std::make_unique<Family>()).get();
+    budget_.add_bytes(metadata.help.size() + metadata.unit.size());
     known->name = name;
     known->metadata = metadata;
     known->kind = kind;

@@ -17,7 +17,8 @@ class KnownMetadata {
   // `family` is the series' name without what the series of a family differ in.
   void learn(const SeriesMetadata& told, std::string_view family) {
     // Beyond so many all are forgotten, until they are told again.
-    if (kept_.size() >= kept_max || by_family_.size() >= kept_max) {
+    if (kept_.size() >= kept_max || by_family_.size() >= kept_max || bytes_ > metadata_bytes_max) {
+      bytes_ = 0;
       entries_.clear();
       by_family_.clear();
       kept_.clear();
@@ -27,7 +28,8 @@ class KnownMetadata {
     entries_[told.series->slot()] = {told.series->uid(), metadata};
     if (told.metadata.type == FamilyType::counter || told.metadata.type == FamilyType::histogram ||
         told.metadata.type == FamilyType::summary) {
-      by_family_.insert_or_assign(std::string(family), metadata);
+      if (by_family_.insert_or_assign(std::string(family), metadata).second)
+        bytes_ += family.size();
     }
   }
   // Finds families that may have a separate series for their start time, which has no metadata of
@@ -49,6 +51,7 @@ class KnownMetadata {
 
  private:
   static constexpr size_t kept_max = 100'000;
+  static constexpr size_t metadata_bytes_max = 64 << 20;
 
   struct Entry {
     uint64_t uid = 0;
@@ -66,6 +69,7 @@ class KnownMetadata {
     key.append(metadata.unit).append(1, '\0').append(metadata.help);
     Kept& kept = kept_[std::move(key)];
     if (kept.metadata != metadata) {
+      bytes_ += metadata.help.size() + metadata.unit.size();
       kept.help = metadata.help;
       kept.unit = metadata.unit;
       kept.metadata = {.type = metadata.type, .help = kept.help, .unit = kept.unit};
@@ -74,6 +78,7 @@ class KnownMetadata {
   }
 
   std::mutex mutex_;
+  size_t bytes_ = 0;
   std::vector<Entry> entries_;  // The index is the slot of the series.
   std::unordered_map<std::string, Kept> kept_;
   std::map<std::string, const FamilyMetadata*, std::less<>> by_family_;

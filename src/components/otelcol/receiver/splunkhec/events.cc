@@ -188,9 +188,11 @@ void add_metrics(const Event& event, Writer<otlp::Metric>& writer, otlp::Request
       continue;
     const std::string text =
         field.value.is(AnyKind::real) ? format_float(field.value.as_real()) : field.value.to_text();
-    attribute_bytes += field.key.size() + text.size();
+    constexpr size_t field_bytes_min = 16;
+    attribute_bytes += std::max(field.key.size() + text.size(), field_bytes_min);
     put(scratch, attributes, field.key, AnyValue::text(scratch.keep(std::string_view(text))));
   }
+  otlp::ScopeItems<otlp::Metric>* scope = nullptr;
   for (const otlp::KeyValue& field : event.fields) {
     const std::string_view name = single_name.empty()     ? metric_name_of(field.key)
                                   : field.key == "_value" ? single_name
@@ -201,7 +203,8 @@ void add_metrics(const Event& event, Writer<otlp::Metric>& writer, otlp::Request
                                                        : std::nullopt;
     if (!value) continue;
     if (!budget.add_repeated(attribute_bytes)) return;
-    otlp::Metric& metric = writer.builder().add(writer.scope_of(event.origin));
+    if (scope == nullptr) scope = &writer.scope_of(event.origin);
+    otlp::Metric& metric = writer.builder().add(*scope);
     metric.name = name;
     auto& point = writer.builder().append(metric.gauge.edit().points);
     point.attributes = attributes;
@@ -227,6 +230,7 @@ Result<Telemetry> read_events(std::string_view body, const Context& context) {
           count));
     }
     ++count;
+    if (!budget.add_bytes(context.access_token.size())) return refuse(too_large);
     if (is_metric(event)) {
       if (!context.takes_metrics) return refuse("\"Unsupported metric event\"");
       add_metrics(event, metrics, budget);
@@ -260,8 +264,9 @@ Result<Telemetry> read_events(std::string_view body, const Context& context) {
 Result<otlp::Part> read_raw(std::string_view body, Splitting splitting, const Origin& origin,
                             uint64_t time_ns, const Context& context) {
   Writer<otlp::LogRecord> writer(context);
+  auto& scope = writer.scope_of(origin);
   const auto add = [&](std::string_view text) {
-    otlp::LogRecord& record = writer.builder().add(writer.scope_of(origin));
+    otlp::LogRecord& record = writer.builder().add(scope);
     record.body = AnyValue::text(text);
     record.time_unix_nano = time_ns;
   };

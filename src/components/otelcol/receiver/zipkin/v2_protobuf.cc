@@ -37,9 +37,11 @@ class SpanReader {
         case 9:
           return read_endpoint(field.bytes(), span.remote);
         case 10:
-          return read_annotation(field.bytes(), span);
+          if (field.is_bytes()) read_annotation(field.bytes(), span);
+          return;
         case 11:
-          return read_tag(field.bytes(), span);
+          if (field.is_bytes()) read_tag(field.bytes(), span);
+          return;
         default:
           return;
       }

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/otelcol/shared/telemetry_builder.h"
+#include "signals/otlp/attributes_filler.h"
 
 namespace alloy::otelcol::operators {
 namespace {
@@ -39,7 +39,8 @@ Result<std::vector<std::string>> split_keys(std::string_view text) {
 }
 
 void merge(Attributes& into, const AnyValue& map, Scratch& scratch) {
-  for (const otlp::KeyValue& each : map.as_map()) put(scratch, into, each.key, each.value);
+  otlp::AttributesFiller filler(into, scratch);
+  for (const otlp::KeyValue& each : map.as_map()) filler.set(each.key, each.value);
 }
 
 AnyValue keep_value(const AnyValue& value, Scratch& scratch) {
@@ -132,7 +133,7 @@ Attributes* Field::map_of_last(Entry& entry, Scratch* scratch) const {
     const AnyValue* next = map->find(keys_[i]);
     if (next == nullptr || !next->is(AnyKind::map)) {
       if (scratch == nullptr) return nullptr;
-      put(*scratch, *map, scratch->keep(std::string_view(keys_[i])), AnyValue::map(*scratch));
+      map->set(*scratch, scratch->keep(std::string_view(keys_[i])), AnyValue::map(*scratch));
       next = map->find(keys_[i]);
     }
     map = &next->as_map();
@@ -169,7 +170,7 @@ Result<> Field::set(Entry& entry, const AnyValue& value, Scratch& scratch) const
   if (value.is(AnyKind::map) && known != nullptr && known->is(AnyKind::map)) {
     merge(known->as_map(), value, scratch);
   } else {
-    put(scratch, map, scratch.keep(std::string_view(keys_.back())), value);
+    map.set(scratch, scratch.keep(std::string_view(keys_.back())), value);
   }
   return {};
 }

@@ -141,6 +141,9 @@ class Flatten final : public Transformer {
     const AnyValue map = *found;
     field_.remove(entry);
     const Field parent = field_.parent();
+    // Setting each member by itself searches all that came before.
+    constexpr size_t merged_members_max = 1000;
+    if (map.as_map().size() > merged_members_max) return parent.set(entry, map, scratch);
     for (const otlp::KeyValue& each : map.as_map())
       TRY(parent.child(each.key).set(entry, each.value, scratch));
     return {};

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "text/json_document.h"
 #include "text/number_text.h"
 
@@ -100,7 +101,7 @@ Result<> Results::take(std::string_view json, SteadyTime now) {
 
   std::vector<std::string> key;
   for (const Field& label : labels)
-    key.push_back(document->root()["TestDetails"][label.json].scalar_text());
+    key.push_back(abridged(document->root()["TestDetails"][label.json].scalar_text()));
   Run run{.at = now, .values = {}};
   for (const Field& field : measurements)
     run.values.push_back(value_of(document->root()["Summary"][field.json]));

@@ -6,28 +6,29 @@
 #include <set>
 #include <utility>
 
-namespace alloy::faro::receiver {
+namespace alloy {
 
 // From any thread.
 template <class Name>
 class CountedNames {
  public:
-  explicit CountedNames(Name others) : others_(std::move(others)) {}
+  explicit CountedNames(Name others, size_t names_max = 1000)
+      : others_(std::move(others)), names_max_(names_max) {}
 
   // Returns the name to use in metrics. It is always the same for a name.
   Name of(Name name) {
-    constexpr size_t names_max = 1000;
     const std::lock_guard lock(mutex_);
     if (known_.contains(name)) return name;
-    if (known_.size() >= names_max) return others_;
+    if (known_.size() >= names_max_) return others_;
     known_.insert(name);
     return name;
   }
 
  private:
   const Name others_;
+  const size_t names_max_;
   std::mutex mutex_;  // Guards everything below.
   std::set<Name> known_;
 };
 
-}  // namespace alloy::faro::receiver
+}  // namespace alloy
