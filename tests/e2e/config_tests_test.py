@@ -35,6 +35,16 @@ class ConfigTests(Story):
         self.assertEqual(ran.returncode, 1)
         self.assertEqual(ran.stdout.rsplit("\n", 2)[0] + "\n", failed)
 
+    def test_an_authenticator_that_is_played_is_no_empty_guard(self):
+        self.manual()
+        config = pathlib.Path(self.folder) / "shop.alloy"
+        # Only a test that fails shows the warnings.
+        config.write_text(re.sub(r"\n\tstage.match \{.*?\n\t\}\n", "", config.read_text(), flags=re.S)
+                          + 'otelcol.auth.bearer "a" { token = "a" }\n' + "".join(
+            f'otelcol.receiver.otlp "{block}" {{\n{block} {{ auth = {auth} }}\noutput {{ }}\n}}\n'
+            for block, auth in (("grpc", "otelcol.auth.bearer.a.handler"), ("http", "[null][0]"))))
+        self.assertEqual(set(re.findall(r"(\w+).auth is set but empty", run("shop_test.alloy", folder=self.folder).stdout)), {"http"})
+
     def test_the_examples_pass(self):
         ran = run("--stability.level=experimental", "--format=junit", TOP / "examples")
         self.assertEqual(ran.returncode, 0, ran.stdout)

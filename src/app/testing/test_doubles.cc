@@ -9,6 +9,7 @@
 #include "base/formats/closest_name.h"
 #include "base/text.h"
 #include "component/registry.h"
+#include "components/otelcol/shared/auth.h"
 #include "runtime/graph/blocks.h"
 #include "schema/decode.h"
 
@@ -79,6 +80,12 @@ class Passage final : public Receiver<Batch> {
   const std::shared_ptr<const Value> arguments_;
 };
 
+// Without it, a server's guard would count as empty.
+struct PlayedAuthenticator final : otelcol::AuthHandler {
+  bool serves_clients() const override { return true; }
+  bool serves_servers() const override { return true; }
+};
+
 // Calls `visit` for each attribute of a struct, also those that it shares with others.
 template <class Visitor>
 void visit_members(const Schema& schema, void* object, const Visitor& visit) {
@@ -139,6 +146,8 @@ class TestDoubles::Stub final : public Component {
       if (said != nullptr) {
         if (const auto decoded = decode_value(*field.type, *said, member); !decoded && result)
           result = fail(fmt::format("{}: {}", field.name, decoded.error().to_string()));
+      } else if (field.type->name == CapsuleTraits<otelcol::AuthHandler>::name) {
+        (void)decode_value(*field.type, authenticator_, member);
       } else if (is_receiver(*field.type)) {
         for (const Value& receiver : receivers_)
           if (field.type->custom->decode(receiver, member)) break;
@@ -173,6 +182,8 @@ class TestDoubles::Stub final : public Component {
   Role& role_;
   const std::shared_ptr<Value> arguments_ = std::make_shared<Value>();
   std::array<Value, 4> receivers_;
+  const Value authenticator_ =
+      encapsulate(otelcol::AuthHandlerPointer(std::make_shared<PlayedAuthenticator>()));
 };
 
 // Stands between a real component and the program, to note what arrives at its receivers.
