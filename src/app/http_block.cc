@@ -184,8 +184,8 @@ struct TlsArguments {
             "client_ca_file",
             "Path of a file with certificate authorities for client certificates.")
             .guard(),
-        optional<&TlsArguments::client_auth_type>("client_auth_type",
-                                                  "Which certificates clients must present.")
+        optional<&TlsArguments::client_auth_type>(
+            "client_auth_type", "Which certificates clients must present; NoClientCert by default.")
             .guard(),
         optional<&TlsArguments::cipher_suites>("cipher_suites", "Cipher suites to offer."),
         optional<&TlsArguments::curve_preferences>("curve_preferences",

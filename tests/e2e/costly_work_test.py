@@ -1,6 +1,7 @@
 """Tests work that can't be interrupted, and clients that make the program hold their answers."""
 import json
 import os
+import pathlib
 import socket
 import unittest
 import urllib.request
@@ -56,6 +57,16 @@ class CostlyWork(Story):
                                        'poll_frequency = "2h"\npoll_timeout = "1h"\n}')
             with self.subTest(block), alloy.start_only(), silent.accept()[0]:
                 self.assertEqual(alloy.stop(), 0)
+
+    def test_a_stop_does_not_wait_for_the_search_of_a_function(self):
+        # The file raises the budget so far that the search could outlast the patience of a stop.
+        (self.folder / "text").write_text("a" * 1_500_000)
+        alloy = Alloy(self.folder, f'local.file "f" {{ filename = "{self.folder}/text" }}\n'
+                                   'locals { a = regex.find_all(local.file.f.content, "(a*)(?:(a)(a)(a)(a)){100}$") }')
+        self.enter(alloy.start_only())
+        stat = pathlib.Path(f"/proc/{alloy.child.pid}/stat")
+        eventually(lambda: int(stat.read_text().split()[13]) > 30 or not alloy.alive(), 60, "the search to use CPU time")
+        self.assertEqual(alloy.stop(120), 0, alloy.log())
 
     def test_a_point_may_take_less_of_a_page_under_a_limit_of_memory(self):
         metrics = [{"name": name, "histogram": {"aggregationTemporality": 2, "dataPoints": [
