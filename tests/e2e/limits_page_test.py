@@ -13,7 +13,7 @@ LIMITS = [
     ("its lines of metadata", "components/prometheus/scrape", "surplus_lines_max"),
     ("its lines of metadata", "wire", "line_labels_max"),
     ("its protobuf, written", "wire", "rewritten_bytes_base rewritten_growth_max rewritten_bytes_max metric_bytes_max"),
-    ("its help texts", "components/prometheus/scrape", "help_bytes_max unit_bytes_max"),
+    ("its help texts", "components/prometheus/scrape", "help_bytes_max unit_bytes_max families_max"),
     ("profile of which", "components/pyroscope/scrape", "view_bytes_max value_types_max"),
     ("secrets that `loki", "components/loki/secretfilter", "secrets_max passed_bytes_max"),
     ("operator `flatten`", "components/otelcol/shared/operators", "merged_members_max"),

@@ -2,6 +2,7 @@
 
 Each shape meets a program of its own, which has to stay small and to serve a good input afterwards."""
 import base64
+import concurrent.futures
 import contextlib
 import gzip
 import http.server
@@ -14,7 +15,7 @@ import tempfile
 import threading
 import unittest
 
-from entrance_test import ENTRANCES, TIMEOUT, call, post
+from entrance_test import ENTRANCES, TIMEOUT, TO, call, post
 from peers import Alloy, Story, eventually, free_port
 from products_test import MIB, field, peak_bytes, varint
 
@@ -23,10 +24,11 @@ LONG, HEADER = b"x" * MIB, "x" * 30_000
 JSON, PACKED = {"Content-Type": "application/json"}, {"Content-Type": "application/msgpack"}
 THRIFT, GZIP = {"Content-Type": "application/x-thrift"}, {"Content-Encoding": "gzip"}
 WRITE_2 = {"Content-Type": "application/x-protobuf;proto=io.prometheus.write.v2.Request"}
-OUTPUT = "output {\n" + "".join(f"{s} = [otelcol.exporter.nop.end.input]\n" for s in ("logs", "metrics", "traces")) + "}"
+NOP = "[otelcol.exporter.nop.end.input]"
+SIGNALS = {"otelcol.receiver.datadog": "metrics traces", "otelcol.receiver.faro": "traces", "otelcol.receiver.splunkhec": "metrics"}
 PIPELINES = f'''otelcol.exporter.nop "end" {{ }}
-otelcol.receiver.loki "end" {{\n{OUTPUT}\n}}
-otelcol.receiver.prometheus "end" {{\n{OUTPUT}\n}}
+otelcol.receiver.loki "end" {{\noutput {{ logs = {NOP} }}\n}}
+otelcol.receiver.prometheus "end" {{\noutput {{ metrics = {NOP} }}\n}}
 loki.secretfilter "end" {{ forward_to = [otelcol.receiver.loki.end.receiver] }}
 loki.relabel "end" {{
   forward_to = [loki.secretfilter.end.receiver]
@@ -37,8 +39,6 @@ NEXT = {"loki": "loki.relabel.end.receiver", "prometheus": "otelcol.receiver.pro
 ARGUMENTS = {
     "faro.receiver": 'sourcemaps { download_from_origins = ["TARGET"] }',
     "otelcol.receiver.splunkhec": "access_token_passthrough = true",
-    "otelcol.receiver.tcplog": 'max_log_size = "8MiB"\noperators = [{type = "json_parser"}, '
-        '{type = "flatten", field = "attributes.m"}, {type = "add", field = "attributes.a.b", value = 1}]',
     "prometheus.receive_http":
         'accepted_remote_write_protobuf_messages = ["prometheus.WriteRequest", "io.prometheus.write.v2.Request"]',
 }
@@ -156,9 +156,8 @@ SENDERS = {
         ("a token for many hosts", 400, lambda: many(b'{"host":"#","event":"e"}', 100_000, b""), "", {"Authorization": "Splunk " + HEADER})]),
     ("otelcol.receiver.syslog", "tcp"): ("otelcol_receiver_accepted_log_records_total", SYSLOG % b"-", [
         ("many elements", 2, lambda: SYSLOG % many(b'[# a="v"]', 70_000, b""))]),
-    ("otelcol.receiver.tcplog", "tcp"): ("otelcol_receiver_accepted_log_records_total", b'{"m":{}}\n', [
-        ("a number where a map is written", 2, lambda: b'{"a":1,"m":{},%s}\n' % many(b'"#":1', 600)),
-        ("many members to flatten", 2, lambda: b'{"m":{%s}}\n' % many(b'"#x":1', 200_000))]),
+    ("otelcol.receiver.tcplog", "tcp"): ("otelcol_receiver_accepted_log_records_total", b"m\n", [
+        ("empty lines", 1, lambda: b"\n" * MIB)]),
     ("otelcol.receiver.zipkin", "http"): (JSON, b"[]", [
         ("numbers as annotations", 202, lambda: field(1, SPAN + b"\x50\0" * 10_000_000), "", {}),
         ("numbers as tags", 413, lambda: b'[{"traceId":"1","id":"1","binaryAnnotations":%s}]' % times(b"0", 8_000_000), "/api/v1/spans", JSON)]),
@@ -177,22 +176,28 @@ SENDERS = {
 
 TEXT, OPEN_METRICS = "text/plain; version=0.0.4", "application/openmetrics-text; version=1.0.0"
 FAMILIES = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"
+UP = "'up'"
+# Each shape has what the state of its target says afterwards.
 PAGES = [
-    ("a name for many metrics", FAMILIES, lambda: field(1, field(1, LONG) + field(4, b"") * 50_000)[1:]),
-    ("a label for many buckets", FAMILIES,
+    ("a name for many metrics", "MiB as text", FAMILIES, lambda: field(1, field(1, LONG) + field(4, b"") * 50_000)[1:]),
+    ("a label for many buckets", "MiB as text", FAMILIES,
      lambda: field(1, field(1, b"m") + b"\x18\4" + field(4, pair(b"l", LONG) + field(7, field(3, b"") * 50_000)))[1:]),
-    ("many families", TEXT, lambda: b"".join(b"# TYPE m%06d gauge\n" % i for i in range(200_000))),
-    ("labels to sort", TEXT, lambda: many(b"m#{%s} 1\n" % many(b'l#="v"', 99_000), 5, b"")),
-    ("repeated labels", TEXT, lambda: many(b"m#{%s} 1\n" % many(b'l#="",l#=""', 49_000), 5, b"")),
-    ("a line of labels", TEXT, lambda: b"m{%s} 1\n" % (b'a="",' * 10_000_000)),
-    ("a repeated series", TEXT, lambda: b"m 1 1\n" * 15_000_000),
-    ("a help for many scopes", TEXT, lambda: b"# HELP m %s\n" % LONG + many(b'm{otel_scope_name="#"} 1\n', 50_000, b"")),
-    ("a unit for many series", OPEN_METRICS, lambda: b"# UNIT m_%s %s\n%s# EOF\n" % (LONG, LONG, many(b"m# 1\n", 100_000, b""))),
+    ("many families", UP, TEXT, lambda: b"".join(b"# TYPE m%06d gauge\n" % i for i in range(250_000))),
+    ("labels to sort", UP, TEXT, lambda: many(b"m#{%s} 1\n" % many(b'l#="v"', 99_000), 3, b"")),
+    ("repeated labels", UP, TEXT, lambda: many(b"m#{%s} 1\n" % many(b'l#="",l#=""', 49_000), 5, b"")),
+    ("a line of labels", "100000 labels", TEXT, lambda: b"m{%s} 1\n" % (b'a="",' * 200_000)),
+    ("a repeated series", "repeat a series", TEXT, lambda: b"m 1\n" * 4_100_000),
+    ("a help for many scopes", "too large", TEXT, lambda: b"# HELP m %s\n" % LONG + many(b'm{otel_scope_name="#"} 1\n', 50_000, b"")),
+    ("a unit for many series", UP, OPEN_METRICS, lambda: b"# UNIT m_%s %s\n%s# EOF\n" % (LONG, LONG, many(b"m# 1\n", 100_000, b""))),
+]
+LINES = [
+    ("a number where a map is written", lambda: b'{"a":1,"m":{},%s}' % many(b'"#":1', 600)),
+    ("many members to flatten", lambda: b'{"m":{%s}}' % many(b'"#x":1', 200_000)),
 ]
 PROFILES = [
-    ("types for many samples", lambda: field(1, b"") * 64 + field(2, b"") * 2_000_000),
-    ("empty samples", lambda: field(2, b"") * 20_000_000),
-    ("a string for many labels", lambda: field(6, LONG) + field(2, field(3, b"\x08\0" * 1_000_000))),
+    ("types for many samples", "too large", lambda: field(1, b"") * 64 + field(2, b"") * 2_000_000),
+    ("empty samples", "too large", lambda: field(2, b"") * 20_000_000),
+    ("a string for many labels", UP, lambda: field(6, LONG) + field(2, field(3, b"\x08\0" * 1_000_000))),
 ]
 
 
@@ -246,7 +251,8 @@ class SenderShapes(Story):
         entrances = {(name, kind): rest for name, kind, *rest in ENTRANCES}
         for (name, kind), (headers, good, shapes) in SENDERS.items():
             path, arguments = entrances[name, kind]
-            arguments = re.sub(r"output \{\n.*\n\}", OUTPUT, arguments).replace("[]", f"[{NEXT.get(name.split('.')[0], '')}]")
+            outputs = NOP + "".join(f"\n{signal} = {NOP}" for signal in SIGNALS.get(name, "").split())
+            arguments = arguments.replace(TO, outputs).replace("[]", f"[{NEXT.get(name.split('.')[0], '')}]")
             config = f'{name} "a" {{\n{arguments}\n{ARGUMENTS.get(name, "")}\n}}\n'.replace("TARGET", target)
             for shape, expected, body, *own in shapes:
                 port = free_port()
@@ -261,27 +267,47 @@ class SenderShapes(Story):
                         self.assertEqual(status, expected)
                         self.assertIn(good_status, (True, 200, 202, 204))
 
-    def scrape(self, name, arguments, shape, good):
-        """The target answers with the shape once, and is good from then on."""
-        answers = [good, shape]
-        address = self.serve(lambda _: answers.pop() if answers else good)
-        config = f'{name} "a" {{\ntargets = [{{__address__ = "{address}", service_name = "s"}}]\n{arguments}\n}}\n'
+    def scrape(self, name, arguments, expected, shape, good):
+        """The target answers with the shape until that has had its result, because a scrape can time out."""
+        started, good_answers = concurrent.futures.Future(), []
+
+        def state():
+            return str(started.result(TIMEOUT).component(name + ".a").get("debugInfo"))
+
+        def answer(path):
+            if not good_answers and expected not in state():
+                return shape
+            good_answers.append(path)
+            return good
+        config = f'{name} "a" {{\ntargets = [{{__address__ = "{self.serve(answer)}", service_name = "s"}}]\n{arguments}\n}}\n'
         with self.confined(config) as alloy:
-            eventually(lambda: not alloy.alive() or not answers and "'up'" in str(alloy.component(name + ".a")["debugInfo"]), 60)
+            started.set_result(alloy)
+            eventually(lambda: not alloy.alive() or good_answers and UP in state(), 60)
+
+    def test_operators(self):
+        operators = ('[{type = "json_parser"}, {type = "flatten", field = "attributes.m"}, '
+                     '{type = "add", field = "attributes.a.b", value = 1}]')
+        for shape, line in LINES:
+            path = self.folder / shape
+            config = (f'otelcol.receiver.filelog "a" {{\ninclude = ["{path}"]\nstart_at = "beginning"\n'
+                      f'max_log_size = "8MiB"\noperators = {operators}\noutput {{ logs = {NOP} }}\n}}\n')
+            with self.subTest(shape), self.confined(config) as alloy:
+                path.write_bytes(line() + b'\n{"m":{}}\n')
+                eventually(lambda: not alloy.alive() or alloy.metric_sum("otelcol_receiver_accepted_log_records_total") == 2)
 
     def test_targets_with_metrics(self):
         arguments = (f'forward_to = [{NEXT["prometheus"]}]\nscrape_interval = "1s"\nscrape_timeout = "1s"\n'
                      "honor_metadata = true\nenable_type_and_unit_labels = true")
-        for shape, kind, body in PAGES:
+        for shape, expected, kind, body in PAGES:
             with self.subTest(shape):
-                self.scrape("prometheus.scrape", arguments, (kind, body()), (TEXT, b"good 1\n"))
+                self.scrape("prometheus.scrape", arguments, expected, (kind, body()), (TEXT, b"good 1\n"))
 
     def test_targets_with_profiles(self):
         others = "".join(f"profile.{kind} {{ enabled = false }}\n" for kind in ("block", "goroutine", "mutex", "process_cpu"))
         arguments = f'forward_to = []\nscrape_interval = "1s"\nprofiling_config {{\n{others}}}'
-        for shape, body in PROFILES:
+        for shape, expected, body in PROFILES:
             with self.subTest(shape):
-                self.scrape("pyroscope.scrape", arguments,
+                self.scrape("pyroscope.scrape", arguments, expected,
                             *(("application/octet-stream", gzip.compress(each, 1)) for each in (body(), field(6, b""))))
 
 

@@ -109,8 +109,8 @@ std::vector<Finding> Detector::find(std::string_view line,
     std::vector<Finding> found = apply(rule, line);
     if (!rule.required.empty()) keep_accompanied(rule, line, found);
     findings.insert(findings.end(), found.begin(), found.end());
-    if (findings.size() > findings_max(line)) return findings;
   }
+  if (findings.size() > findings_max(line)) return findings;
   // If a special rule has found a secret, generic rules don't have to find it again.
   const auto is_generic = [](const Finding& finding) {
     return to_lower(finding.rule).contains("generic");
@@ -133,7 +133,6 @@ std::vector<Finding> Detector::apply(const Rule& rule, std::string_view text) co
   Place place;
   size_t matches = 0;
   rule.expression->for_each_match(text, -1, [&](std::span<const std::string_view> found) {
-    if (findings.size() > findings_max(text)) return;
     std::string_view match = found[0];
     while (match.ends_with('\n')) match.remove_suffix(1);
     while (match.starts_with('\n')) match.remove_prefix(1);
@@ -174,7 +173,7 @@ void Detector::keep_accompanied(const Rule& rule, std::string_view text,
   for (const RequiredRule& required : rule.required) {
     const auto other = std::ranges::find(rules_.rules, required.id, &Rule::id);
     const auto others = other == rules_.rules.end() ? std::vector<Finding>() : apply(*other, text);
-    // A list that was cut short can't show that a secret stands alone.
+    // There are too many pairs to compare, and hiding too much is the smaller harm.
     if (std::max(findings.size(), others.size()) > findings_max(text)) continue;
     const auto is_near = [&](const Finding& one, const Finding& another) {
       return (!required.lines || std::abs(one.line - another.line) <= *required.lines) &&

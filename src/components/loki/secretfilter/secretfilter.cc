@@ -1,6 +1,7 @@
 // loki.secretfilter hides secrets in log lines: keys, tokens, passwords.
 #include <algorithm>
 #include <random>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -174,9 +175,23 @@ class Receiver final : public LogsRelay {
         arguments_.origin_label.empty()
             ? std::string()
             : origins_.of(abridged(store_.label(*entry.labels, arguments_.origin_label)));
-    std::string line(findings.size() > findings_max(entry.line) ? "REDACTED: too many secrets"
-                                                                : entry.line);
+    const auto count = [&](std::string_view rule) {
+      metrics_.redacted.add();
+      metrics_.registry
+          .counter("loki_secretfilter_secrets_redacted_by_category_total",
+                   "Number of secrets redacted, partitioned by rule name and origin label value.",
+                   {{"origin", origin}, {"rule", std::string(rule)}})
+          .add();
+    };
+    std::string line(entry.line);
+    std::set<std::string_view> hidden;
     for (const Finding& finding : findings) {
+      count(finding.rule);
+      if (!hidden.insert(finding.secret).second) continue;
+      if (hidden.size() > findings_max(entry.line)) {
+        count("too-many-secrets");
+        return "REDACTED: too many secrets";
+      }
       std::string replacement;
       if (arguments_.redact_with.empty()) {
         replacement = masked(finding.secret, static_cast<unsigned>(arguments_.redact_percent));
@@ -185,12 +200,6 @@ class Receiver final : public LogsRelay {
         replacement = replace_text(replacement, "$SECRET_HASH", sha1_hex(finding.secret), -1);
       }
       line = replace_text(line, finding.secret, replacement, -1);
-      metrics_.redacted.add();
-      metrics_.registry
-          .counter("loki_secretfilter_secrets_redacted_by_category_total",
-                   "Number of secrets redacted, partitioned by rule name and origin label value.",
-                   {{"origin", origin}, {"rule", std::string(finding.rule)}})
-          .add();
     }
     return line;
   }

@@ -11,6 +11,7 @@ namespace {
 // More than any real program has; what comes from outside must not grow without end.
 constexpr size_t contents_max = 200'000;
 constexpr size_t metadata_bytes_max = 64 << 20;
+constexpr size_t content_bytes_max = 32 << 10;
 
 uint64_t hash_of(const FamilyMetadata& metadata) {
   const auto seed = static_cast<uint64_t>(metadata.type);
@@ -22,6 +23,7 @@ uint64_t hash_of(const FamilyMetadata& metadata) {
 }  // namespace
 
 const FamilyMetadata* MetadataTable::intern(const FamilyMetadata& fresh) {
+  if (fresh.help.size() + fresh.unit.size() > content_bytes_max) return nullptr;
   const uint64_t hash = hash_of(fresh);
   const auto [first, last] = by_hash_.equal_range(hash);
   for (auto found = first; found != last; ++found) {

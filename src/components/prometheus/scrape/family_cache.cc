@@ -9,9 +9,11 @@
 
 namespace alloy::prometheus::scrape {
 
+constexpr size_t families_max = 200'000;
+
 void FamilyCache::begin(size_t body_bytes) {
   constexpr size_t spare_bytes = 1 << 20;
-  if (bytes() > 2 * body_bytes + spare_bytes) clear();
+  if (size() > families_max || bytes() > 2 * body_bytes + spare_bytes) clear();
   position_ = 0;
 }
 
@@ -27,6 +29,8 @@ FamilyCache::Family& FamilyCache::find_or_add(std::string_view name) {
   constexpr size_t searched_max = 512;
   const auto first = std::span(families_).first(std::min(families_.size(), searched_max));
   position_ = static_cast<size_t>(std::ranges::find(first, name, &Family::name) - first.begin());
+  // Further families share an entry without a name, to which no series belongs.
+  if (position_ == searched_max && size() >= families_max && !places_.contains(name)) name = {};
   if (position_ == searched_max)
     position_ = places_.try_emplace(std::string(name), families_.size()).first->second;
   if (position_ == families_.size()) {

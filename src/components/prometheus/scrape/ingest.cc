@@ -171,6 +171,7 @@ Result<> Ingest::read_entries(wire::ExpositionParser& parser, int64_t time_ms,
     if (may_be_known()) read_usual_lines(parser, time_ms, scratch, counts);
     SeriesCache::Entry* known = may_be_known() ? cache_.expected(parser.rest()) : nullptr;
     if (known != nullptr) [[likely]] {
+      if (known->is_duplicate) TRY(count_surplus_line(counts));
       const Entry kind = parser.next_known(known->size);
       if (kind == Entry::series) [[likely]] {
         ++counts.samples;

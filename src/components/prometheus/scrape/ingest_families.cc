@@ -73,6 +73,7 @@ Result<> Ingest::read_labelled(const wire::ExpositionParser& parser, int64_t tim
                               static_cast<size_t>(body_.data() + body_.size() - series.data()));
   SeriesCache::Entry* entry = cache_.expected(rest);
   if (entry != nullptr && entry->size == series.size()) {
+    if (entry->is_duplicate) TRY(count_surplus_line(counts));
     entry = &cache_.advance();
   } else {
     TRY(entry, read_new({series, parser.metric_name(), parser.raw_labels()}, scratch, counts));

@@ -167,7 +167,8 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
                            : self->now_ns();
   // All records of a request share one limit, however well they are compressed.
   size_t unpacked_bytes = 0;
-  otlp::RequestBudget budget(body->size());
+  constexpr size_t packing_ratio_usual = 32;
+  otlp::RequestBudget budget(std::min(body->size() * packing_ratio_usual, body_bytes_max));
   Result<> reserved;
   const auto make_room = [&](size_t bytes) -> Result<> {
     unpacked_bytes += bytes;

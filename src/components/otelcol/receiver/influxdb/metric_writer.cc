@@ -244,7 +244,8 @@ void MetricWriter::add(const Point& point, uint64_t time_ns) {
   constexpr size_t tag_bytes_min = 16;
   for (const Point::Tag& tag : point.tags)
     bytes_each += std::max(tag.key.size() + tag.value.size(), tag_bytes_min);
-  budget_.add_items(point.fields.size());
+  // Real fields are half as long as the items of other formats.
+  budget_.add_items((point.fields.size() + 1) / 2);
   for (size_t i = 0; i < point.fields.size(); ++i) {
     if (!budget_.add_repeated(bytes_each)) return;
   }

@@ -39,6 +39,12 @@ Result<std::vector<std::string>> split_keys(std::string_view text) {
 }
 
 void merge(Attributes& into, const AnyValue& map, Scratch& scratch) {
+  // A table only pays for many keys.
+  constexpr size_t searched_max = 256;
+  if (map.as_map().size() <= searched_max) {
+    for (const otlp::KeyValue& each : map.as_map()) into.set(scratch, each.key, each.value);
+    return;
+  }
   otlp::AttributesFiller filler(into, scratch);
   for (const otlp::KeyValue& each : map.as_map()) filler.set(each.key, each.value);
 }
