@@ -19,7 +19,7 @@ from entrance_test import ENTRANCES, TIMEOUT, TO, call, post
 from peers import Alloy, Story, eventually, free_port
 from products_test import MIB, field, peak_bytes, varint
 
-CPU_SECONDS = 8
+CPU_SECONDS = 6
 LONG, HEADER = b"x" * MIB, "x" * 30_000
 JSON, PACKED = {"Content-Type": "application/json"}, {"Content-Type": "application/msgpack"}
 THRIFT, GZIP = {"Content-Type": "application/x-thrift"}, {"Content-Encoding": "gzip"}
@@ -91,6 +91,7 @@ def script_with(source_map):
     return b"//# sourceMappingURL=data:;base64," + base64.b64encode(b'{"version":3,%s}' % source_map)
 
 
+TOKEN = b"ghp_aB3dE5gH7jK9mN1pQ2sT4vW6yZ8cFx#"
 DRAINED = b"35 <1>1 2024-01-01T00:00:00Z h a p i t"
 SERIES = pair(b"__name__", b"m") + pair(b"instance", b"i") + pair(b"job", b"j")
 SYSLOG = b"<1>1 2024-01-01T00:00:00Z h a p i %s t\n"
@@ -108,7 +109,7 @@ SENDERS = {
     ("loki.source.api", "http"): (JSON, push(b'"a":"b"', b'[["1","x"]]'), [
         ("labels to sort and map", 204, lambda: snappy(field(1, field(1, b"{%s}" % many(b'z#="v"', 200_000)) + field(2, b""))), "", {}),
         ("labels for many lines", 400, lambda: push(many(b'"a#":"v"', 20_000), times(b'["1","x"]', 500))),
-        ("many secrets", 204, lambda: push(b'"a":"b"', b'[["1","%s"]]' % many(b"ghp_aB3dE5gH7jK9mN1pQ2sT4vW6yZ8cFx#", 60_000, b" "))),
+        ("many secrets", 204, lambda: push(b'"a":"b"', b'[["1","%s"]]' % many(TOKEN, 60_000, b" "))),
         ("padded empty lines", 400, lambda: gzip.compress(push(b'"a":"b"', times(b"[]     ", 9_000_000)), 4), "", JSON | GZIP),
         ("numbers as lines", 204, lambda: snappy(field(1, field(1, b'{a="b"}') + b"\x10\0" * 12_000_000)), "", {})]),
     ("loki.source.awsfirehose", "http"): (JSON, records(b"{}", 1), [
@@ -121,7 +122,7 @@ SENDERS = {
     ("loki.source.heroku", "http"): ({}, DRAINED, [
         ("parameters for many lines", 400, lambda: DRAINED * 50_000, "/heroku/api/v1/drain?" + many(b"#=v", 5000, b"&").decode(), {})]),
     ("loki.source.syslog", "tcp"): ("loki_source_syslog_entries_total", SYSLOG % b"-", [
-        ("an id for many parameters", 1, lambda: SYSLOG % b"[%s %s]" % (HEADER.encode(), many(b'#="v"', 80_000, b" ")))]),
+        ("an id for many parameters", 2, lambda: SYSLOG % b"[%s %s]" % (HEADER.encode(), many(b'#="v"', 80_000, b" ")))]),
     ("otelcol.extension.jaeger_remote_sampling", "grpc"): ({}, field(1, b"s"), [
         ("many names", True, lambda: field(1, b"s") * 1_000_000)]),
     ("otelcol.receiver.cloudflare", "http"): (JSON, b"{}", [
@@ -157,7 +158,7 @@ SENDERS = {
     ("otelcol.receiver.syslog", "tcp"): ("otelcol_receiver_accepted_log_records_total", SYSLOG % b"-", [
         ("many elements", 2, lambda: SYSLOG % many(b'[# a="v"]', 70_000, b""))]),
     ("otelcol.receiver.tcplog", "tcp"): ("otelcol_receiver_accepted_log_records_total", b"m\n", [
-        ("empty lines", 1, lambda: b"\n" * MIB)]),
+        ("empty lines", MIB + 1, lambda: b"\n" * MIB)]),
     ("otelcol.receiver.zipkin", "http"): (JSON, b"[]", [
         ("numbers as annotations", 202, lambda: field(1, SPAN + b"\x50\0" * 10_000_000), "", {}),
         ("numbers as tags", 413, lambda: b'[{"traceId":"1","id":"1","binaryAnnotations":%s}]' % times(b"0", 8_000_000), "/api/v1/spans", JSON)]),
@@ -187,7 +188,7 @@ PAGES = [
     ("repeated labels", UP, TEXT, lambda: many(b"m#{%s} 1\n" % many(b'l#="",l#=""', 49_000), 5, b"")),
     ("a line of labels", "100000 labels", TEXT, lambda: b"m{%s} 1\n" % (b'a="",' * 200_000)),
     ("a repeated series", "repeat a series", TEXT, lambda: b"m 1\n" * 4_100_000),
-    ("a help for many scopes", "too large", TEXT, lambda: b"# HELP m %s\n" % LONG + many(b'm{otel_scope_name="#"} 1\n', 50_000, b"")),
+    ("a help for many scopes", UP, TEXT, lambda: b"# HELP m %s\n" % LONG + many(b'm{otel_scope_name="#"} 1\n', 50_000, b"")),
     ("a unit for many series", UP, OPEN_METRICS, lambda: b"# UNIT m_%s %s\n%s# EOF\n" % (LONG, LONG, many(b"m# 1\n", 100_000, b""))),
 ]
 LINES = [
@@ -283,6 +284,15 @@ class SenderShapes(Story):
         with self.confined(config) as alloy:
             started.set_result(alloy)
             eventually(lambda: not alloy.alive() or good_answers and UP in state(), 60)
+
+    def test_only_different_secrets_cost_a_line_its_text(self):
+        path = self.folder / "log"
+        path.write_bytes(b"%s kept\n%s lost\n" % ((TOKEN.replace(b"#", b"123456") + b" ") * 2000, many(TOKEN, 1001, b" ")))
+        config = (f'loki.source.file "a" {{\ntargets = [{{__path__ = "{path}"}}]\nforward_to = [loki.secretfilter.a.receiver]\n}}\n'
+                  'loki.secretfilter "a" { forward_to = [loki.echo.a.receiver] }\nloki.echo "a" { }\n')
+        with self.confined(config) as alloy:
+            eventually(lambda: 'entry="REDACTED: too many secrets"' in alloy.log())
+            self.assertIn("ghp_aB3d... " * 2000 + "kept", alloy.log())
 
     def test_operators(self):
         operators = ('[{type = "json_parser"}, {type = "flatten", field = "attributes.m"}, '
