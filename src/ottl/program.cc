@@ -57,9 +57,10 @@ std::string joined(const std::vector<std::string>& mistakes) {
 
 Result<> Tally::add(std::string_view statement, Error error, ErrorMode mode) {
   if (mode == ErrorMode::propagate) {
+    // The client gets the error, and a statement may have a secret in it, such as a salt.
+    logger_.warn("failed to execute statement", {{"statement", statement}, {"err", error}});
     // The same data would fail again, so a queue in front must not keep it.
-    return fail(fmt::format("failed to execute statement: {}: {}", statement, error.message()),
-                ErrorKind::invalid);
+    return fail("failed to execute statement: " + error.message(), ErrorKind::invalid);
   }
   if (mode == ErrorMode::silent) return {};
   const auto known = std::ranges::find_if(

@@ -12,6 +12,7 @@
 #include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
+#include "text/parsing_cost.h"
 #include "values/elements.h"
 #include "values/value_size.h"
 
@@ -44,6 +45,9 @@ struct Decoding : Evaluation {
     const uint64_t before = budget.bytes();
     auto value = evaluate(*attribute.value, evaluation);
     if (!value) return value;
+    // A component may parse any text that it gets.
+    if (value->is_string() && type.kind != MemberKind::any)
+      budget.require_bytes(value->as_string().size() * (parsed_bytes_per_byte / 2));
     // Lists of targets are passed on as they are, or become smaller.
     const bool is_copied =
         is_generated || (type.kind != MemberKind::any && type.kind != MemberKind::custom);

@@ -84,12 +84,11 @@ bool is_space(char32_t c) {
 
 std::string_view trim_code_points(std::string_view text, std::string_view removed, bool at_left,
                                   bool at_right) {
+  std::u32string sorted;
+  for (std::string_view rest = removed; !rest.empty();) sorted += next_code_point(rest);
+  std::ranges::sort(sorted);
   const auto is_removed = [&](char32_t c) {
-    if (removed.empty()) return is_space(c);
-    for (std::string_view rest = removed; !rest.empty();) {
-      if (next_code_point(rest) == c) return true;
-    }
-    return false;
+    return sorted.empty() ? is_space(c) : std::ranges::binary_search(sorted, c);
   };
   while (at_left && !text.empty()) {
     std::string_view rest = text;

@@ -39,6 +39,34 @@ class CostlyWork(Story):
         self.assertIn("a thread doesn't stop computing", alloy.log())
         self.assertEqual([note.stat().st_size for note in (alloy.storage / "crashes").iterdir()], [1])
 
+    def test_a_module_that_imports_itself_is_refused(self):
+        text = "".join(f'import.file "{label}" {{ filename = "{self.folder}/m" }}\n' for label in "ab")
+        (self.folder / "m").write_text(text)
+        alloy = self.enter(Alloy(self.folder, text))
+        eventually(lambda: "does one import itself?" in alloy.log())
+
+    def test_a_computed_text_is_charged_before_it_is_parsed(self):
+        alloy = self.enter(Alloy(self.folder, ""))
+        long = 'string.replace(string.format("%%999999d", 1), " ", "%s")'
+        stage = 'loki.process "a" {\nforward_to = []\nstage.template {\nsource = "a"\ntemplate = "{{" + %s + "}}"\n}\n}'
+        for text in (stage % (long % "1 1 "), 'prometheus.exporter.static "a" { text = %s }' % (long % "a 1\\na 1\\n")):
+            request = urllib.request.Request(alloy.url("/api/v1/configuration/check"), json.dumps({"text": text}).encode(),
+                                             {"Content-Type": "application/json"})
+            with urllib.request.urlopen(request, timeout=60 * BUSY) as answer:
+                self.assertIn(b"makes more than 64 MiB", answer.read())
+
+    def test_a_client_does_not_see_the_statement_that_fails(self):
+        config = QUADRATIC.replace('replace_pattern(log.body, "a*b|a", "x")', 'set(log.body, ParseJSON(log.body)) where log.body != "salt"')
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, RECEIVER % (port, "logs", "otelcol.processor.transform.t") + config,
+                                 ["--stability.level=experimental"]))
+        eventually(lambda: http(f"http://127.0.0.1:{port}/"))
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/v1/logs", json.dumps(LONG_LOG).encode(),
+                                                          {"Content-Type": "application/json"}), timeout=60 * BUSY)
+        self.assertRegex(refused.exception.read().decode(), "^(?!.*salt).*failed to execute statement")
+        eventually(lambda: "salt" in alloy.log())
+
     def test_a_stop_ends_a_write_that_nobody_reads(self):
         os.mkfifo(self.folder / "pipe")
         reader = os.open(self.folder / "pipe", os.O_RDONLY | os.O_NONBLOCK)

@@ -125,6 +125,13 @@ class Shapes(StageStory):
         self.push({}, [[json.dumps({"list": [f"{i:500}" for i in range(1000)]})]])
         eventually(lambda: len(sink.lines) == 1000)
 
+    def test_json_that_is_wide_or_deep(self):
+        stages = 'stage.json { regex = ".*" }\nstage.template {\nsource = "b"\ntemplate = "{{ fromJson .deep | toPrettyJson }}"\n}'
+        alloy = self.confine(self.enter(Alloy(self.folder, self.config(stages))))
+        deep = "[" * 900 + "1," * 400_000 + "1" + "]" * 900
+        self.push({}, [[json.dumps({f"k{i}": 1 for i in range(200_000)})], [json.dumps({"deep": deep})]])
+        self.assertLess(peak_bytes(alloy.child.pid), 400 * MIB)
+
     def test_long_labels_leave_room_for_other_series(self):
         stages = FIRST + "".join(f"stage.{name} {{\n{STAGES[name]}\n}}\n" for name in ("labels", "metrics"))
         alloy = self.confine(self.enter(Alloy(self.folder, self.config(stages), ["--stability.level=experimental"])))
@@ -151,14 +158,14 @@ class Shapes(StageStory):
 
 class HeldLines(StageStory):
     JOIN = 'stage.multiline {\nfirstline = "."\nmax_wait_time = "%s"\n}\n'
-    # It takes memory, and then each match looks at the whole rest of the text.
-    DEADLY = ('stage.template {\nsource = "b"\ntemplate = "{{ repeat 25 .Entry }}"\n}\n'
-              'stage.replace {\nsource = "b"\nexpression = "(a*b|a)"\n}\n')
+    # Each match looks at the whole rest of the line. The copies before that make the work run away at once.
+    DEADLY = ('stage.template {\nsource = "b"\ntemplate = "{{ .Entry }}"\n}\n' * 20
+              + 'stage.replace { expression = "(a*b|a)" }\n')
     LINE = "a" * 2_000_000
 
     def test_lines_that_end_two_starts_are_set_aside_and_can_be_sent(self):
         sink = self.enter(LogSink())
-        alloy = self.enter(Alloy(self.folder, self.config(self.JOIN % "1h", sink.url)))
+        alloy = self.enter(Alloy(self.folder, self.config(self.JOIN % "1h", sink.url), wrap=["env", "GOMEMLIMIT=100MiB"]))
         self.push({}, [[self.LINE]])
         for _ in range(3):
             alloy.kill()
@@ -169,7 +176,7 @@ class HeldLines(StageStory):
         alloy.config_path.write_text(self.config(self.JOIN % "10ms" + self.DEADLY, sink.url))
         for deaths in (1, 2):
             alloy.start_only()
-            eventually(lambda: [note.stat().st_size for note in (alloy.storage / "crashes").iterdir()] == [deaths], 60)
+            eventually(lambda: [note.stat().st_size for note in (alloy.storage / "crashes").iterdir()] == [deaths], 30)
             alloy.kill()
         alloy.start()
         self.push({}, [["good"]])

@@ -9,6 +9,7 @@
 #include "ottl/text/token.h"
 #include "text/go_string.h"
 #include "text/number_text.h"
+#include "text/parsing_cost.h"
 
 namespace alloy::ottl {
 namespace {
@@ -416,12 +417,15 @@ class Parser {
 }  // namespace
 
 Result<Statement> parse_statement(std::string_view text, uint32_t* error_at) {
+  TRY(charge_parsing(text));
   return Parser(text, error_at).statement();
 }
 Result<Node> parse_condition(std::string_view text, uint32_t* error_at) {
+  TRY(charge_parsing(text));
   return Parser(text, error_at).whole_condition();
 }
 Result<Node> parse_value(std::string_view text, uint32_t* error_at) {
+  TRY(charge_parsing(text));
   return Parser(text, error_at).whole_value();
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "text/jmespath/jmespath.h"
+#include "text/parsing_cost.h"
 
 namespace alloy::jmespath {
 
@@ -346,6 +347,7 @@ void Evaluator::slice(const Node& node, const JsonValue& value, JsonValue& out) 
 namespace alloy {
 
 Result<JmesPath> JmesPath::compile(std::string_view expression) {
+  TRY(charge_parsing(expression));
   TRY(auto root, jmespath::parse(expression));
   return JmesPath(std::make_shared<const jmespath::Node>(std::move(root)));
 }

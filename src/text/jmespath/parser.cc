@@ -8,6 +8,8 @@ namespace alloy::jmespath {
 namespace {
 
 constexpr int depth_max = 500;
+// A chain of operators makes a tree as deep as it is long.
+constexpr int operators_max = 2000;
 // Below it a token ends a projection.
 constexpr int projection_stop = 10;
 constexpr int power_flatten = 9;
@@ -111,6 +113,7 @@ class Parser {
   std::vector<Token> tokens_;
   size_t next_ = 0;
   int depth_ = 0;
+  int operators_ = 0;
 };
 
 Result<> Parser::match(TokenKind wanted) {
@@ -137,6 +140,8 @@ Result<Node> Parser::expression(int power) {
   ++next_;
   TRY(Node left, first(token));
   while (power < power_of(kind())) {
+    if (++operators_ > operators_max)
+      return syntax_error("the expression has more than 2000 operators");
     const TokenKind next = kind();
     ++next_;
     TRY(left, behind(next, std::move(left)));

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
+#include <map>
 #ifdef __SSE2__
 #include <emmintrin.h>
 #endif
@@ -303,16 +304,21 @@ bool JsonParser::members(Each each) {
 }
 
 bool JsonParser::object(JsonValue& into) {
+  constexpr size_t searched_max = 64;
   const size_t first = members_.size();
+  std::map<std::string_view, size_t> later_places;
   const bool is_fine = members([&](std::string_view name) {
     JsonValue member;
     if (!value(member)) return false;
-    for (size_t i = first; i < members_.size(); ++i) {
-      if (members_[i].name != name) continue;
-      members_[i].value = member;
-      return true;
-    }
-    members_.push_back({name, member});
+    size_t place = first;
+    const size_t end = std::min(members_.size(), first + searched_max);
+    while (place < end && members_[place].name != name) ++place;
+    if (place == first + searched_max)
+      place = later_places.try_emplace(name, members_.size()).first->second;
+    if (place == members_.size())
+      members_.push_back({name, member});
+    else
+      members_[place].value = member;
     return true;
   });
   if (is_fine) {

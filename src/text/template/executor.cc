@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "text/parsing_cost.h"
 #include "text/template/growth.h"
 #include "text/template/text_template.h"
 
@@ -437,6 +438,7 @@ bool Executor::lazy(const Function& function, Operands rest, const Value& dot, c
 namespace alloy {
 
 Result<TextTemplate> TextTemplate::parse(std::string_view text) {
+  TRY(charge_parsing(text));
   TextTemplate made;
   TRY(auto program, go_template::parse(text));
   made.text_ = text;

@@ -25,8 +25,8 @@ size_t count_stages(std::span<const StageArguments> stages) {
   return count;
 }
 
-// Returns a bound for how many copies of a line the JMESPath expressions can make. Each comma may
-// double the result, and some functions multiply two of their arguments.
+// Returns a bound for how many copies of a line the JMESPath expressions can make. Each comma or
+// to_string may double the result, and some functions multiply two of their arguments.
 size_t json_copies(std::span<const StageArguments> stages) {
   size_t copies = 0;
   for (const StageArguments& stage : stages) {
@@ -36,7 +36,10 @@ size_t json_copies(std::span<const StageArguments> stages) {
       const bool multiplies =
           text.contains('(') &&
           (text.contains("replace") || text.contains("join") || text.contains("pad_"));
-      const ptrdiff_t doublings = std::min<ptrdiff_t>(std::ranges::count(text, ','), 20);
+      const ptrdiff_t doublings =
+          std::min<ptrdiff_t>(std::ranges::count(text, ',') +
+                                  (text.contains("to_string") ? std::ranges::count(text, '(') : 0),
+                              20);
       copies += size_t{1} << (multiplies ? 20 : doublings);
     }
   }

@@ -307,11 +307,21 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
                     const Place& place) {
     Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
+    // Each event would search all attributes again.
+    const auto wanted_of = [&](const Attributes& all) {
+      const Attributes* only[] = {&all};
+      Attributes wanted;
+      for (const Dimensions* dimensions : {&program.common, &program.of_events})
+        for (const otlp::KeyValue& pair : joined({}, *dimensions, only, place.scratch))
+          if (all.find(pair.key) != nullptr) wanted.push_back(place.scratch, pair);
+      return wanted;
+    };
+    const Attributes of_span = wanted_of(span.read().attributes);
+    const Attributes of_resource = wanted_of(place.resource);
+    const Attributes defaults = default_dimensions(span.read(), place, place.scratch);
     for (const auto& event : span.read().events) {
       scratch.reset();
-      const Attributes defaults = default_dimensions(span.read(), place, scratch);
-      const Attributes* around[] = {&span.read().attributes, &event.read().attributes,
-                                    &place.resource};
+      const Attributes* around[] = {&of_span, &event.read().attributes, &of_resource};
       const Attributes common = joined(defaults, program.common, around, scratch);
       const Attributes all = joined(common, program.of_events, around, scratch);
       CountSeries& series = series_of(place.metrics.events, all, scratch);
