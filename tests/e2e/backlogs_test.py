@@ -74,6 +74,34 @@ class Tenants(StoreStory):
         self.assertEqual(self.listed(), {})
 
 
+class NewTenant(StoreStory):
+    def config(self, tenant, label="out"):
+        header = f'header {{\nkey = "X-Scope-OrgID"\nfrom_context = "tenant"\ndefault_value = "{tenant}"\n}}'
+        return (self.client.receiver(f"{SAMPLER}.all") + block("otelcol.auth.headers", label, header)
+                + processor(SAMPLER, "all", "spans", [f"{EXPORTER}.{label}"]).replace("20ms", "1h")
+                + exporter(label, self.backend.url("hosted")).replace("client {", f"client {{\nauth = otelcol.auth.headers.{label}.handler"))
+
+    def replace_tenant(self, **changes):
+        self.client = Client("spans")
+        self.backend.status = 200
+        self.alloy = self.enter(Alloy(self.folder, self.config("a"), FLAGS))
+        self.client.send(ITEMS)
+        self.reload(self.config("b", **changes))
+        self.client.send(ITEMS)
+        self.restart(self.config("b", **changes))
+        eventually(lambda: len(self.backend.taken["hosted/b"]) >= ITEMS, what="the new tenant's spans")
+        self.restart(self.config("a"))
+        eventually(lambda: len(self.backend.taken["hosted/a"]) >= ITEMS, what="the former tenant's spans")
+        self.assertCountEqual(self.backend.taken["hosted/a"], self.client.acknowledged[:ITEMS])
+        self.assertCountEqual(self.backend.taken["hosted/b"], self.client.acknowledged[ITEMS:])
+
+    def test_undecided_traces_stay_with_the_former_default_of_a_header(self):
+        self.replace_tenant()
+
+    def test_undecided_traces_stay_with_the_tenant_of_the_former_output(self):
+        self.replace_tenant(label="other")
+
+
 class Outputs(StoreStory):
     """A batch processor and a tail sampler each have a working output and one that is behind."""
 

@@ -115,7 +115,9 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   }
 
   void send_rest() override {
-    if (drop_all()) return;
+    if (!drop_all()) send_held();
+  }
+  void send_held() override {
     while (decide_batch(SteadyTime::max())) {
     }
   }

@@ -15,6 +15,13 @@ namespace {
 constexpr Duration tidy_interval = 1s;
 constexpr int tidies_per_thorough_one = 5;
 
+std::set<std::string> tenants_of(const std::vector<outgoing::DurableQueue::Output>& outputs) {
+  std::set<std::string> tenants;
+  for (const auto& output : outputs)
+    for (const auto& each : output.identity) tenants.insert(each.tenant + "\n" + each.account);
+  return tenants;
+}
+
 }  // namespace
 
 // Metrics read these without the queue's lock, which is held while others are counted.
@@ -122,10 +129,33 @@ bool SignalQueue::follow(Graph graph) {
   if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store()) {
     const auto outputs = outputs_of(settings_);
     if (graph == Graph::may_be_changing && !queue_.keeps_destinations(outputs)) return false;
+    if (options_.replaced != nullptr && running_ && replacement_ != Replacement::allowed &&
+        is_replacement(settings_)) {
+      if (std::exchange(replacement_, Replacement::announced) == Replacement::none)
+        options_.replaced->notify();
+      return false;
+    }
     set_outputs(outputs);
   }
   destinations_version_ = version;
   return true;
+}
+
+bool SignalQueue::is_replacement(const Settings& settings) const {
+  const std::set<std::string> next = tenants_of(outputs_of(settings));
+  return !std::ranges::includes(next, tenants_) && !std::ranges::includes(tenants_, next);
+}
+
+bool SignalQueue::replaces_tenant(const Settings& settings) const {
+  const MutexLock lock(mutex_);
+  return is_replacement(settings);
+}
+
+void SignalQueue::follow_replacement() {
+  const MutexLock lock(mutex_);
+  replacement_ = Replacement::allowed;
+  follow(context_.stored->is_loading() ? Graph::may_be_changing : Graph::complete);
+  replacement_ = Replacement::none;
 }
 
 void SignalQueue::settle(outgoing::Settling step) {
@@ -152,6 +182,7 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
+  tenants_ = tenants_of(outputs);
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{

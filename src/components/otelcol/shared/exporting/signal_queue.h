@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,9 @@ class SignalQueue final : private RecordResults {
     SendingObserver& observer;
     // Returns its folder in the storage that the settings name.
     std::function<std::string(const StorageHandler&)> claim_folder = nullptr;
+    // A processor that holds data hears there that one tenant or account has replaced another.
+    // Nothing is sent until it has added what it holds, and has called follow_replacement().
+    Event* replaced = nullptr;
   };
 
   explicit SignalQueue(Options options);
@@ -61,6 +65,8 @@ class SignalQueue final : private RecordResults {
   // Adds the size of the queue to the metrics, as the constructor does.
   void show_size();
   void configure(Settings settings);
+  bool replaces_tenant(const Settings& settings) const;
+  void follow_replacement();
   otlp::ClientKeys client_keys() const;
   // Only for a queue with a sender.
   outgoing::OutputIdentity destinations() const;
@@ -110,6 +116,7 @@ class SignalQueue final : private RecordResults {
   bool follow_destinations() override;
   enum class Graph : unsigned char { may_be_changing, complete };
   bool follow(Graph graph) REQUIRES(mutex_);
+  bool is_replacement(const Settings& settings) const REQUIRES(mutex_);
   void settle(outgoing::Settling step);
   std::vector<outgoing::DurableQueue::Output> outputs_of(const Settings& settings) const;
   void set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) REQUIRES(mutex_);
@@ -132,6 +139,7 @@ class SignalQueue final : private RecordResults {
   mutable Mutex mutex_;
   Settings settings_ GUARDED_BY(mutex_);
   std::vector<outgoing::DurableQueue::Outlet> outlets_ GUARDED_BY(mutex_);
+  std::set<std::string> tenants_ GUARDED_BY(mutex_);  // Those of the outlets, with their accounts.
   // These three are null until there is something to store.
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
@@ -145,6 +153,8 @@ class SignalQueue final : private RecordResults {
   StopSource log_ended_ GUARDED_BY(mutex_);   // Stops the task of `write_behind_`.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
+  enum class Replacement : unsigned char { none, announced, allowed };
+  Replacement replacement_ GUARDED_BY(mutex_) = Replacement::none;
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   bool has_ended_ GUARDED_BY(mutex_) = false;  // The folder may have another owner by now.
   bool was_used_ GUARDED_BY(mutex_) = false;   // Since the last call of tidy().

@@ -113,7 +113,9 @@ Result<> SignalQueue::hold(std::shared_ptr<std::string> encoded, size_t items,
 }
 
 bool SignalQueue::is_backed_up() {
+  follow_destinations();
   const MutexLock lock(mutex_);
+  if (replacement_ != Replacement::none) return true;
   if (!log_) return false;
   return !check_memory(*log_, 0) || std::ranges::all_of(outlets_, [](const auto& outlet) {
     return outlet.sender->is_failing() ||

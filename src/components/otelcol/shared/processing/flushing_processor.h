@@ -49,6 +49,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
     co_return Result<>();
   }
   void send_rest() final { flush(Flush::last); }
+  void send_held() final { flush(Flush::regular); }
 
   StopSource updated_;  // Asked to stop by the next update.
 };

@@ -17,13 +17,16 @@ outgoing::QueuePlace held_place_of(const Options& component, otlp::Signal signal
 
 }  // namespace
 
-HeldOutput::HeldOutput(const Options& component, otlp::Signal signal)
+HeldOutput::HeldOutput(const Options& component, otlp::Signal signal,
+                       std::function<void()> send_held)
     : component_(component),
       signal_(signal),
+      send_held_(std::move(send_held)),
       queue_({.signal = signal,
               .place = held_place_of(component, signal),
               .context = outgoing::QueueContext::of(component, component.executor.any()),
-              .observer = *this}) {
+              .observer = *this,
+              .replaced = &replaced_}) {
   const size_t damaged = move_unsent_files(held_place_of(component, signal), signal, component);
   if (damaged == 0) return;
   component.metrics
@@ -34,7 +37,16 @@ HeldOutput::HeldOutput(const Options& component, otlp::Signal signal)
 }
 
 void HeldOutput::set_consumers(const std::vector<ConsumerPointer>& consumers) {
-  queue_.configure(settings_for_outputs(consumers));
+  SignalQueue::Settings settings = settings_for_outputs(consumers);
+  if (queue_.replaces_tenant(settings)) send_held_();
+  queue_.configure(std::move(settings));
+}
+
+Task<> HeldOutput::follow_replacements(StopToken stop) {
+  while (co_await replaced_.wait(stop) != Wake::stopped) {
+    send_held_();
+    queue_.follow_replacement();
+  }
 }
 
 void HeldOutput::send(std::shared_ptr<std::string> encoded, size_t items,

@@ -15,8 +15,9 @@ namespace alloy::otelcol {
 // Its functions are called from any thread.
 class HeldOutput final : private SendingObserver {
  public:
-  // `component` outlives it.
-  HeldOutput(const Options& component, otlp::Signal signal);
+  // `component` outlives it. `send_held` is called on its strand before another tenant or account
+  // takes the place of one, since what the processor holds belongs to the former one.
+  HeldOutput(const Options& component, otlp::Signal signal, std::function<void()> send_held);
 
   void set_consumers(const std::vector<ConsumerPointer>& consumers);
   // `sender` is from otlp::encode_client().
@@ -27,6 +28,7 @@ class HeldOutput final : private SendingObserver {
   Result<> check_room() const;
   // Sends until it is asked to stop, and leaves the rest on disk for the next start.
   Task<> run(StopToken stop) { return queue_.run(std::move(stop)); }
+  Task<> follow_replacements(StopToken stop);
 
  private:
   void failed(otlp::Signal signal, size_t items, const Refusal& refusal) override;
@@ -35,6 +37,8 @@ class HeldOutput final : private SendingObserver {
 
   const Options& component_;
   const otlp::Signal signal_;
+  const std::function<void()> send_held_;
+  Event replaced_;
   mutable SignalQueue queue_;
 };
 

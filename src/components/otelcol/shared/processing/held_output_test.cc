@@ -61,7 +61,7 @@ struct HeldFixture : ComponentHost {
   }
 
   void start(const std::vector<ConsumerPointer>& consumers) {
-    held.emplace(options, otlp::Signal::logs);
+    held.emplace(options, otlp::Signal::logs, [] {});
     held->set_consumers(consumers);
     over = StopSource();
     tasks.spawn(held->run(over.get_token()));

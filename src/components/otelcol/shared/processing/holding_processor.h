@@ -17,7 +17,9 @@ class HoldingProcessor : public Processor<Arguments> {
  public:
   // It makes telemetry of this signal, traces or metrics.
   HoldingProcessor(const Options& options, otlp::Signal made)
-      : Processor<Arguments>(options), made_(made), held_(this->options(), made) {}
+      : Processor<Arguments>(options),
+        made_(made),
+        held_(this->options(), made, [this] { send_held(); }) {}
 
   void set_outputs(const OutputArguments& output) final {
     Processor<Arguments>::set_outputs(output);
@@ -28,6 +30,7 @@ class HoldingProcessor : public Processor<Arguments> {
     StopSource over;
     TaskGroup sending(this->options().strand, TaskGroup::Strands::shared);
     sending.spawn(held_.run(over.get_token()));
+    sending.spawn(held_.follow_replacements(over.get_token()));
     const Result<> worked = co_await work(std::move(stop));
     if (worked) {
       // Input that came after the last batch would be lost.
@@ -47,6 +50,8 @@ class HoldingProcessor : public Processor<Arguments> {
   virtual Task<Result<>> work(StopToken stop) = 0;
   // Sends everything that it still has.
   virtual void send_rest() = 0;
+  // The same, but it goes on afterwards.
+  virtual void send_held() = 0;
 
   // `sender` is from sender_of().
   void send(std::string encoded, size_t items, const std::string& sender) {
