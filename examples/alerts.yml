@@ -4,7 +4,7 @@ groups:
   - name: alloy
     rules:
       - alert: AlloyConfigurationNotLoaded
-        expr: alloy_config_last_load_successful == 0
+        expr: alloy_config_last_load_refused == 1 or alloy_config_last_load_successful == 0
         for: 5m
         labels: {severity: warning}
         annotations:

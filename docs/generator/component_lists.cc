@@ -166,7 +166,8 @@ std::string ComponentLists::labels_section(const ComponentType& type) const {
 std::string ComponentLists::family_links(const ComponentType& type) const {
   const auto links = family_links_.find(type.name);
   if (links == family_links_.end()) return "";
-  return fmt::format("\n\nDifferences from Grafana Alloy that it shares with its family: {}.",
+  return fmt::format("\n\n{} that it shares with its family: {}.",
+                     type.is_ours ? "Behaviour" : "Differences from Grafana Alloy",
                      fmt::join(links->second, ", "));
 }
 

@@ -265,6 +265,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
     // Grafana Alloy counts a load as successful once its text is parsed.
     state_->note_attempt(*hash, true);
     loaded = co_await state_->apply(*std::move(content), *std::move(locked));
+    if (!loaded) state_->metrics.note_refusal();
   }
   bool is_first = false;
   if (loaded || loaded.error().stage == Stage::evaluation) {

@@ -228,4 +228,18 @@ TEST_CASE("the configuration's metrics tell what was tried") {
   CHECK(text.find("alloy_config_load_failures_total 1") != std::string::npos);
 }
 
+TEST_CASE("a gauge shows a load that fails after its text was parsed") {
+  Program program;
+  const auto is_refused = [&](const std::string& text) {
+    (void)program.load(text);
+    MetricFamilies families;
+    MetricFamiliesSink sink(families);
+    program.controller().collect_metrics(sink);
+    return families.at("alloy_config_last_load_refused").samples.at(0).value == 1;
+  };
+  CHECK_FALSE(is_refused(""));
+  CHECK(is_refused("no.such \"a\" { }"));
+  CHECK_FALSE(is_refused(""));
+}
+
 }  // namespace alloy::runtime
