@@ -126,7 +126,8 @@ class Handler final : public AuthHandler, public otlp::ReadsClient {
   void identify(outgoing::DestinationIdentity& destination) const override {
     for (const HeaderRule& rule : arguments_.headers) {
       if (rule.value) destination.add_header(rule.key, value_of(rule, nullptr));
-      if (rule.default_value) destination.add_header(rule.key, rule.default_value->value);
+      if (rule.default_value && value_of(rule, nullptr).empty())
+        destination.add_header(rule.key, rule.default_value->value);
       if (rule.value_file)
         destination.add_header(rule.key,
                                trim(read_file(*rule.value_file, value_bytes_max).value_or("")));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/shared/outgoing/write_behind.h"
@@ -15,11 +16,12 @@ namespace {
 constexpr Duration tidy_interval = 1s;
 constexpr int tidies_per_thorough_one = 5;
 
-std::set<std::string> tenants_of(const std::vector<outgoing::DurableQueue::Output>& outputs) {
-  std::set<std::string> tenants;
+outgoing::OutputIdentity destinations_in(
+    const std::vector<outgoing::DurableQueue::Output>& outputs) {
+  outgoing::OutputIdentity all;
   for (const auto& output : outputs)
-    for (const auto& each : output.identity) tenants.insert(each.tenant + "\n" + each.account);
-  return tenants;
+    all.insert(all.end(), output.identity.begin(), output.identity.end());
+  return all;
 }
 
 }  // namespace
@@ -142,8 +144,15 @@ bool SignalQueue::follow(Graph graph) {
 }
 
 bool SignalQueue::is_replacement(const Settings& settings) const {
-  const std::set<std::string> next = tenants_of(outputs_of(settings));
-  return !std::ranges::includes(next, tenants_) && !std::ranges::includes(tenants_, next);
+  const outgoing::OutputIdentity next = destinations_in(outputs_of(settings));
+  for (const auto& gone : destinations_) {
+    if (contains(next, gone)) continue;
+    for (const auto& added : next) {
+      const bool is_other = added.tenant != gone.tenant || added.account != gone.account;
+      if (is_other && !contains(destinations_, added)) return true;
+    }
+  }
+  return false;
 }
 
 bool SignalQueue::replaces_tenant(const Settings& settings) const {
@@ -182,7 +191,7 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
-  tenants_ = tenants_of(outputs);
+  destinations_ = destinations_in(outputs);
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
@@ -284,6 +293,7 @@ Task<> SignalQueue::run(StopToken stop) {
   follow_destinations();
   const MutexLock lock(mutex_);
   is_stopping_ = has_ended_ = false;
+  replacement_ = Replacement::none;
   queue_.begin_run();
   if (!log_ && queue_.store() && !queue_.store()->logs().empty()) open_log();
   const StopToken over = running_.emplace().get_token();
@@ -324,6 +334,9 @@ Task<> SignalQueue::serve(StopToken stop) {
   for (int round = 1; co_await never.wait(stop, tidy_interval) != Wake::stopped;
        round = (round + 1) % tidies_per_thorough_one)
     tidy(/*is_thorough=*/round == 0);
+  // A processor has added all that it held before it stops its queue.
+  if (const MutexLock lock(mutex_); options_.replaced != nullptr)
+    replacement_ = Replacement::allowed;
   settle(outgoing::Settling::take_over_backlogs);
   {
     const MutexLock lock(mutex_);

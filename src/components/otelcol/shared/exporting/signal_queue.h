@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -139,7 +138,7 @@ class SignalQueue final : private RecordResults {
   mutable Mutex mutex_;
   Settings settings_ GUARDED_BY(mutex_);
   std::vector<outgoing::DurableQueue::Outlet> outlets_ GUARDED_BY(mutex_);
-  std::set<std::string> tenants_ GUARDED_BY(mutex_);  // Those of the outlets, with their accounts.
+  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);  // Those of all outlets.
   // These three are null until there is something to store.
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
