@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "components/otelcol/shared/batches/batcher.h"
 #include "components/otelcol/shared/exporting/queue_room.h"
 #include "components/shared/outgoing/write_behind.h"
@@ -14,6 +15,14 @@ namespace {
 
 constexpr Duration tidy_interval = 1s;
 constexpr int tidies_per_thorough_one = 5;
+
+outgoing::OutputIdentity destinations_in(
+    const std::vector<outgoing::DurableQueue::Output>& outputs) {
+  outgoing::OutputIdentity all;
+  for (const auto& output : outputs)
+    all.insert(all.end(), output.identity.begin(), output.identity.end());
+  return all;
+}
 
 }  // namespace
 
@@ -122,10 +131,40 @@ bool SignalQueue::follow(Graph graph) {
   if ((!settings_.sender || settings_.destinations) && !is_stopping_ && queue_.store()) {
     const auto outputs = outputs_of(settings_);
     if (graph == Graph::may_be_changing && !queue_.keeps_destinations(outputs)) return false;
+    if (options_.replaced != nullptr && running_ && replacement_ != Replacement::allowed &&
+        is_replacement(settings_)) {
+      if (std::exchange(replacement_, Replacement::announced) == Replacement::none)
+        options_.replaced->notify();
+      return false;
+    }
     set_outputs(outputs);
   }
   destinations_version_ = version;
   return true;
+}
+
+bool SignalQueue::is_replacement(const Settings& settings) const {
+  const outgoing::OutputIdentity next = destinations_in(outputs_of(settings));
+  for (const auto& gone : destinations_) {
+    if (contains(next, gone)) continue;
+    for (const auto& added : next) {
+      const bool is_other = added.tenant != gone.tenant || added.account != gone.account;
+      if (is_other && !contains(destinations_, added)) return true;
+    }
+  }
+  return false;
+}
+
+bool SignalQueue::replaces_tenant(const Settings& settings) const {
+  const MutexLock lock(mutex_);
+  return is_replacement(settings);
+}
+
+void SignalQueue::follow_replacement() {
+  const MutexLock lock(mutex_);
+  replacement_ = Replacement::allowed;
+  follow(context_.stored->is_loading() ? Graph::may_be_changing : Graph::complete);
+  replacement_ = Replacement::none;
 }
 
 void SignalQueue::settle(outgoing::Settling step) {
@@ -152,6 +191,7 @@ std::vector<outgoing::DurableQueue::Output> SignalQueue::outputs_of(
 void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>& outputs) {
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
+  destinations_ = destinations_in(outputs);
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
@@ -253,6 +293,7 @@ Task<> SignalQueue::run(StopToken stop) {
   follow_destinations();
   const MutexLock lock(mutex_);
   is_stopping_ = has_ended_ = false;
+  replacement_ = Replacement::none;
   queue_.begin_run();
   if (!log_ && queue_.store() && !queue_.store()->logs().empty()) open_log();
   const StopToken over = running_.emplace().get_token();
@@ -293,6 +334,9 @@ Task<> SignalQueue::serve(StopToken stop) {
   for (int round = 1; co_await never.wait(stop, tidy_interval) != Wake::stopped;
        round = (round + 1) % tidies_per_thorough_one)
     tidy(/*is_thorough=*/round == 0);
+  // A processor has added all that it held before it stops its queue.
+  if (const MutexLock lock(mutex_); options_.replaced != nullptr)
+    replacement_ = Replacement::allowed;
   settle(outgoing::Settling::take_over_backlogs);
   {
     const MutexLock lock(mutex_);
