@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "schema/fields.h"
+#include "signals/metrics/query_reader.h"
 
 namespace alloy::rules {
 
@@ -17,7 +18,7 @@ struct QueryMatcher {
   std::string match_type;
 };
 
-enum class QueryLanguage : unsigned char { promql, logql };
+using alloy::QueryLanguage;
 
 // The query with these matchers in each of its selectors, in place of those for the same labels.
 // Only selectors are changed. Fails where the query can't be taken apart.

@@ -30,6 +30,7 @@ TEST_CASE("every selector of a PromQL query gets the matchers, and nothing else 
         "{__name__=~\"n.*\"," + own + "} and ignoring (q) {\"up\"," + own + "}");
   CHECK(promql("label_replace(a, \"b\", \"$1\", \"c\", \"up{}\")") ==
         "label_replace(a{" + own + "}, \"b\", \"$1\", \"c\", \"up{}\")");
+  CHECK(promql("SUM BY\n(a) (x{z='it\\'s'})") == "SUM BY\n(a) (x{" + own + ",z=\"it's\"})");
   CHECK(promql("vector(1) > bool 1e5 * +Inf") == "vector(1) > bool 1e5 * +Inf");
   CHECK(promql("max_over_time(m[1h:5m] @ end())") ==
         "max_over_time(m{" + own + "}[1h:5m] @ end())");
