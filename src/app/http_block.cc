@@ -273,6 +273,8 @@ class HttpBlock final : public runtime::ConfiguredService {
     applied_ = arguments;
     const bool knows_nodes = arguments.tls && arguments.tls->client_auth_type.policy ==
                                                   net::ClientAuth::require_and_verify_client_cert;
+    using enum HttpService::NodeTrust;
+    http_.set_node_trust(arguments.auth && !knows_nodes ? none : as_clients);
     if (arguments.auth && http_.is_clustered() && !knows_nodes) {
       logger_.warn(
           "auth does not cover what nodes of the cluster tell each other: whoever reaches the port "

@@ -48,11 +48,11 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/validation/validate.h"
 #include "services/cluster/cluster_service.h"
+#include "services/cost/api.h"
 #include "services/http/http_service.h"
 #include "services/identity.h"
 #include "services/memory_watch.h"
 #include "services/own_logs.h"
-#include "services/pages/cost_api.h"
 #include "services/pages/page_files.h"
 #include "services/pages/recent_log.h"
 #include "services/program_metrics.h"
@@ -109,7 +109,7 @@ class Program {
     services_.add<Identity>(identity_);
     services_.add<OwnLogs>(own_logs_);
     services_.add<ScrapedTargets>(scraped_targets_);
-    services_.add<CostMeter>(cost_meter_);
+    services_.add<cost::Meter>(cost_meter_);
     services_.add<Tracer>(tracer_);
     options_.add_services(services_);
     add_series_metrics(series_, metrics_.registry());
@@ -191,7 +191,8 @@ class Program {
   OwnLogs own_logs_{log_sink_, series_, metrics_.registry()};
   pages::RecentLog recent_log_{*log_sink_};
   ScrapedTargets scraped_targets_;
-  CostMeter cost_meter_{series_, real_clock(), memory_};
+  cost::Meter cost_meter_{real_clock(), memory_limit_.bytes};
+  cost::ClusterRows cluster_costs_{cluster_, cluster_.calls()};
   ConfigurationApi configuration_api_{real_clock(), schema_of_block, scraped_targets_};
   StopSource stop_;
   const pages::ClientEvaluations clients_{executor_.blocking(), real_clock(), stop_.get_token()};
@@ -224,7 +225,7 @@ class Program {
        .add_more_routes =
            [this](HttpRouter& router, const std::string& api) {
              configuration_api_.add_routes(router, api, validation_, clients_);
-             pages::CostApi{cost_meter_, series_}.add_routes(router, api, clients_);
+             cost::add_routes(router, api, cost_meter_, cluster_costs_, clients_);
              add_trial_routes(router, api, series_, clients_);
              add_refused_route(router, api, options_.storage_path, executor_.blocking());
              const plan::PlanContext context{[this] { return controller_.get(); }, schema_of_block,
@@ -359,16 +360,16 @@ Task<> Program::live(Program* self) {
   if (auto listening = self->options_.listens ? self->http_.listen() : Result<>(); !listening)
     co_return self->give_up("failed to listen on " + self->options_.listen_address,
                             listening.error());
+  StopSource load_stop;
+  TaskGroup load_group(self->executor_.any());
   StopSource http_stop;
   TaskGroup http_group(self->executor_.any());
+  self->watch_load(load_group, load_stop.get_token());
   http_group.spawn(self->http_.run(http_stop.get_token()));
   self->log_of_server("now listening for http traffic");
   http_group.spawn(keep_storage(*std::move(storage), self->options_.storage_path,
                                 self->identity_.uid, self->executor_, self->logger_,
                                 http_stop.get_token()));
-  StopSource load_stop;
-  TaskGroup load_group(self->executor_.any());
-  self->watch_load(load_group, load_stop.get_token());
   TaskGroup remote_group(self->executor_.any());
   StopSource log_stop;
   TaskGroup log_group(self->executor_.any());
@@ -416,6 +417,8 @@ void Program::watch_load(TaskGroup& group, const StopToken& stop) {
   }
   group.spawn(memory_watch_.run(executor_.blocking(), stop));
   group.spawn(scrape_gate_.run(stop));
+  if (options_.cluster.enabled) group.spawn(cluster_costs_.run(&http_, stop));
+  group.spawn(cost_meter_.resume(options_.storage_path, executor_.blocking(), logger_, stop));
 }
 
 // Returns whether the program can run.

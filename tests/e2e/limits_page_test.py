@@ -26,6 +26,8 @@ LIMITS = [
     ("a plan for sharing", "cluster", "plan_pins_max"),
     ("gets from other nodes", "components/prometheus/aggregate", "surplus_inputs_max"),
     ("exceeds a `prometheus.budget`", "components/prometheus/budget", "parts_over_max"),
+    ("series that the page *Cost*", "services/cost", "series_table_bytes_max other_table_bytes_max set_labels_max set_bytes_max"),
+    ("files that the page *Cost*", "services/cost", "files_bytes_max query_bytes_max"),
     ("counters without a start", "components/otelcol/exporter/googlecloud", "state_bytes_max described_max"),
     ("`alloy lsp` proposes", "lsp", "proposals_bytes_max"),
     ("line of a log file", "components/shared/file_tail", "line_bytes_max"),

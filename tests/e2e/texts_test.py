@@ -141,7 +141,7 @@ EVALUATING_ROUTES = {
     "/api/v1/logs/try": lambda x: stages("stage.output {\nsource = %s\n}" % x),
 }
 OWNER_ROUTES = ["/-/reload/eval"]
-SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try"]
+SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try", "/api/v1/cost/savings"]
 # These take neither an expression nor a pattern from the client.
 OTHER_ROUTES = r"""
     /-/(ready|healthy|reload|reload/proof|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
@@ -246,6 +246,8 @@ class Routes(Story):
                            ("/api/v1/relabel/try", rules(generated)),
                            ("/api/v1/configuration/check", relabel),
                            ("/-/reload/plan", plan_of(relabel)),
+                           ("/api/v1/cost/savings", json.dumps([{"expr": urllib.parse.unquote(matchers)}] * 20)),
+                           ("/api/v1/cost/savings", json.dumps([{"expr": "a+" * 30_000 + "a"}] * 100)),
                            *((f"{path}?by=a&match={matchers}", None) for path in SELECTOR_ROUTES)]:
             with self.subTest((body or "")[:60], path=path[:30]):
                 self.assertRegex(self.ask(path, body), LIMIT)

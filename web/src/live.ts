@@ -57,12 +57,18 @@ export function useOverview(): typeof now {
 export interface Loaded<Data> {
   data?: Data;
   error?: string;
+  /** Changes with each answer or failure. */
+  outcome?: object;
   /** Asks again at once. */
   reload: () => void;
 }
 
-/** What `path` answers, asked anew at each event of the stream (or only once). */
-export function useData<Data>(path: string, how: 'live' | 'once' = 'live'): Loaded<Data> {
+/** What `path` answers, asked anew at each event of the stream (or only once). A body is posted. */
+export function useData<Data>(
+  path: string,
+  how: 'live' | 'once' = 'live',
+  body?: string,
+): Loaded<Data> {
   const [state, setState] = useState<{ path: string; data?: Data; error?: string }>({ path });
   const [round, reload] = useReducer((count: number) => count + 1, 0);
   const busy = useRef(false);
@@ -72,7 +78,11 @@ export function useData<Data>(path: string, how: 'live' | 'once' = 'live'): Load
       if (busy.current) return;
       busy.current = true;
       try {
-        const data = await ask<Data>(path, { signal: stop.signal });
+        const data = await ask<Data>(path, {
+          signal: stop.signal,
+          method: body ? 'POST' : 'GET',
+          body,
+        });
         setState({ path, data });
       } catch (error) {
         if (!stop.signal.aborted)
@@ -88,10 +98,11 @@ export function useData<Data>(path: string, how: 'live' | 'once' = 'live'): Load
       listeners.delete(load);
       stop.abort();
     };
-  }, [path, how, round]);
+  }, [path, how, body, round]);
   // What another path answered says nothing about this one, but keeps its place until then.
   return {
     data: state.data,
+    outcome: state,
     error: state.path === path ? state.error : undefined,
     reload: () => reload(undefined),
   };

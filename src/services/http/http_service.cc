@@ -93,6 +93,7 @@ struct HttpService::State {
   std::atomic<const ComponentDirectory*> remote_directory = nullptr;
   std::atomic<bool> is_open = false;
   std::atomic<bool> is_ready = false;
+  std::atomic<NodeTrust> node_trust = NodeTrust::none;
   StopSource closing;
   mutable std::mutex mutex;  // Guards everything below.
   std::shared_ptr<const HttpAuth> auth;
@@ -310,6 +311,10 @@ Task<> HttpService::run(StopToken stop) {
   if (state->server) co_await state->server->run(stop);
   co_await watching.join();
 }
+
+bool HttpService::trusts_nodes() const { return state_->node_trust == NodeTrust::as_clients; }
+
+void HttpService::set_node_trust(NodeTrust trust) { state_->node_trust = trust; }
 
 void HttpService::set_auth(std::optional<HttpAuth> auth) {
   auto shared = auth ? std::make_shared<const HttpAuth>(*std::move(auth)) : nullptr;

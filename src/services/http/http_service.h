@@ -77,6 +77,11 @@ class HttpService final : public ComponentHttp {
   uint16_t port() const;
   // Tells whether other nodes may reach it without credentials.
   bool is_clustered() const;
+  // Tells whether other nodes may see what the pages show. They may not if a stranger could get
+  // around `auth` by joining the cluster.
+  bool trusts_nodes() const;
+  enum class NodeTrust : unsigned char { none, as_clients };
+  void set_node_trust(NodeTrust trust);
 
   // From when on components can be asked for. They must outlive the service's last request.
   void set_components(const ComponentDirectory& directory, const ComponentDirectory& remote);

@@ -3,10 +3,13 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <snappy.h>
 
 #include "components/loki/write/lane_choice.h"
 #include "components/shared/tenant_name.h"
 #include "net/url.h"
+#include "services/cost/tally.h"
+#include "wire/loki_push_reader.h"
 
 namespace alloy::loki::write {
 namespace {
@@ -98,6 +101,32 @@ std::string_view EndpointObserver::prepare(const queue::Record& record,
 
 std::string EndpointObserver::tenant(const queue::Record& record) const {
   return std::string(parse_record(record.payload).tenant);
+}
+
+// Loki bills the lines and their structured metadata, but not the labels.
+void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) const {
+  const auto [tenant, body] = parse_record(record.payload);
+  std::string unpacked;
+  wire::LokiPushRequest request;
+  if (!snappy::Uncompress(body.data(), body.size(), &unpacked) ||
+      !request.read_protobuf(std::move(unpacked)))
+    return;
+  tally.begin(cost::Signal::logs, "loki", tenant);
+  const std::span<const LogEntry> entries = request.entries().entries();
+  for (const wire::LokiPushRequest::Stream& stream : request.streams()) {
+    cost::Tally::Level level(tally);
+    for (const Label& label : stream.labels) level.add(label);
+    size_t bytes = 0;
+    for (const LogEntry& entry : entries.subspan(stream.begin, stream.end - stream.begin)) {
+      bytes += entry.line.size();
+      for (const auto& [name, value] : entry.structured_metadata) {
+        bytes += name.size() + value.size();
+        tally.count_attribute(name, name.size() + value.size());
+      }
+    }
+    tally.count({.items = static_cast<uint32_t>(stream.end - stream.begin),
+                 .bytes = static_cast<double>(bytes)});
+  }
 }
 
 // Older versions queued requests of tenants that no header can name.

@@ -34,6 +34,7 @@ class EndpointObserver final : public outgoing::HttpObserver {
 
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
   std::string tenant(const queue::Record& record) const override;
+  void itemize(const queue::Record& record, cost::Tally& tally) const override;
   std::string example(const queue::Record& record) const override { return first_entry_of(record); }
   bool drop_outdated(queue::Record& record) override;
   std::vector<queue::Record> halve(const queue::Record& record,

@@ -75,21 +75,12 @@ Duration drain_time_of(const Arguments& arguments) {
   return longest > 0s ? longest : outgoing::Sender::drain_time_default;
 }
 
-std::set<Tenancy> tenancies_of(const Arguments& arguments) {
-  std::set<Tenancy> tenancies;
-  for (const EndpointArguments& endpoint : arguments.endpoints) {
-    const std::string& own = endpoint.tenant_id;
-    tenancies.insert({std::string(tenant_label), own.empty() ? tenant_in(endpoint.headers) : own});
-  }
-  return tenancies;
-}
-
 Write::Write(Options options)
     : ComponentWith(std::move(options)),
       series_(series_store(this->options())),
-      writer_input_(std::make_shared<WriterInput>(
-          this->options().global_id() + ".receiver", this->options().services.find<MemoryBudget>(),
-          this->options().services.find<CostMeter>(), this->options().metrics)),
+      writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
+                                                  this->options().services.find<MemoryBudget>(),
+                                                  this->options().metrics)),
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),
@@ -102,7 +93,6 @@ Result<> Write::update(Arguments arguments) {
   endpoint_set_.set_age_max(wal.enabled ? wal.max_segment_age : std::nullopt);
   endpoint_set_.set_drain_time(drain_time_of(arguments));
   show_queues(wal.enabled);
-  writer_input_->cost().set_tenancies(tenancies_of(arguments));
   set_exports({.receiver = writer_input_});
   return {};
 }

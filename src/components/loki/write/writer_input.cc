@@ -23,7 +23,6 @@ Result<> WriterInput::take(const LogBatch& batch) {
     using enum outgoing::DurableQueue::Source;
     TRY(admit(batch, std::ranges::all_of(outboxes, drops) ? cannot_wait : can_wait));
     for (const auto& outbox : outboxes) outbox->receive(batch);
-    cost_.count(batch);
     received_.add(static_cast<double>(batch.entries.size()));
     return {};
   });

@@ -7,29 +7,24 @@
 #include "base/metrics.h"
 #include "components/loki/write/outbox.h"
 #include "components/shared/outgoing/writer_input.h"
-#include "services/cost_meter.h"
 #include "signals/logs_receiver.h"
 
 namespace alloy::loki::write {
 
 class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox> {
  public:
-  WriterInput(std::string name, MemoryBudget* memory, CostMeter* cost, MetricRegistry& metrics)
+  WriterInput(std::string name, MemoryBudget* memory, MetricRegistry& metrics)
       : outgoing::WriterInput<LogBatch, Outbox>(std::move(name)),
         memory_(memory),
-        cost_(cost),
         metrics_(metrics),
         received_(metrics.counter("alloy_writer_received_entries_total",
                                   "Entries that were taken in.", flow::in(flow::logs))) {}
-
-  CostMeter::Writer& cost() { return cost_; }
 
  private:
   // Refuses while the queue or the memory is full, so that the sources wait.
   Result<> take(const LogBatch& batch) override;
 
   MemoryBudget* memory_;  // Null: never full.
-  CostMeter::Writer cost_;
   MetricRegistry& metrics_;
   Counter& received_;
 };

@@ -4,7 +4,7 @@
 
 #include "base/system/private_storage.h"
 #include "components/prometheus/aggregate/records.h"
-#include "components/prometheus/shared/checked_file.h"
+#include "services/checked_file.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {

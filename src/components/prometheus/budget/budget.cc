@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
-#include "components/prometheus/shared/checked_file.h"
+#include "services/checked_file.h"
 #include "signals/batch_target.h"
 #include "signals/metrics/active_series.h"
 #include "signals/metrics_receiver.h"

@@ -19,6 +19,7 @@ class EndpointObserver final : public outgoing::HttpObserver {
 
   std::string_view prepare(const queue::Record& record, net::Headers& headers) const override;
   std::string tenant(const queue::Record& record) const override;
+  void itemize(const queue::Record& record, cost::Tally& tally) const override;
   std::string example(const queue::Record& record) const override;
   std::vector<uint64_t> order_keys(const queue::Record& record,
                                    std::string& scratch) const override;

@@ -16,7 +16,6 @@
 #include "components/shared/outgoing/endpoint_set.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "net/url.h"
-#include "services/cost_meter.h"
 
 namespace alloy::prometheus::remote_write {
 namespace {
@@ -62,7 +61,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
 
   SeriesStore& series_;
   std::shared_ptr<WriterInput> writer_input_;
-  std::shared_ptr<CostMeter::Writer> cost_;
   QueueMetrics queue_metrics_;
   Executor& sending_;
   std::map<std::pair<std::string, std::string>, ShownEndpoint> shown_;
@@ -77,31 +75,17 @@ SeriesStore& series_store(const Options& options) {
   return *store;
 }
 
-std::set<Tenancy> tenancies_of(const Arguments& arguments) {
-  std::set<Tenancy> tenancies;
-  for (const EndpointArguments& endpoint : arguments.endpoints) {
-    const TenantArguments tenant = endpoint.tenant.value_or(TenantArguments());
-    tenancies.insert(
-        {tenant.label, tenant.fallback.empty() ? tenant_in(endpoint.headers) : tenant.fallback});
-  }
-  return tenancies;
-}
-
 RemoteWrite::RemoteWrite(Options options)
     : ComponentWith(std::move(options)),
       series_(series_store(this->options())),
       writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
                                                   series_, this->options().metrics,
                                                   this->options().services.find<MetricRegistry>())),
-      cost_(std::make_shared<CostMeter::Writer>(this->options().services.find<CostMeter>())),
       queue_metrics_(this->options().metrics, writer_input_),
       sending_(outgoing::sending_executor(this->options().services, this->options().executor)),
       endpoint_set_(*this, *writer_input_, this->options(), sending_.any(), finish_open_request) {
-  writer_input_->set_observer(
-      [live = LiveMetrics(this->options(), series_), cost = cost_](const MetricBatch& batch) {
-        live.show(batch);
-        cost->count(batch);
-      });
+  writer_input_->set_observer([live = LiveMetrics(this->options(), series_)](
+                                  const MetricBatch& batch) { live.show(batch); });
   if (auto* memory = this->options().services.find<MemoryBudget>()) {
     relief_ = memory->on_tight([weak = std::weak_ptr(writer_input_)] {
       const auto writer_input = weak.lock();
@@ -141,7 +125,6 @@ Result<> RemoteWrite::update(Arguments arguments) {
   if (is_first) queue_metrics_.set_store(endpoint_set_.store(), took.count());
   wal_ = arguments.wal;
   endpoint_set_.set_age_max(wal_.max_keepalive_time);
-  cost_->set_tenancies(tenancies_of(arguments));
   housekeep();
   set_exports({.receiver = writer_input_});
   return {};

@@ -9,6 +9,7 @@
 #include "components/shared/outgoing/http_destination.h"
 #include "net/http/client/connect_error.h"
 #include "net/http/client/retry_after.h"
+#include "services/cost/tally.h"
 #include "text/hex.h"
 
 namespace alloy::pyroscope::write {
@@ -44,6 +45,26 @@ std::string make_trace_ids() {
 std::vector<queue::Record> EndpointObserver::halve(const queue::Record& record,
                                                    const std::shared_ptr<void>&) const {
   return halve_push(record.header.info, profile_in(record));
+}
+
+void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) const {
+  const OutgoingProfile profile = profile_in(record);
+  tally.begin(cost::Signal::profiles, "pyroscope", tenant_);
+  if (profile.is_ingest) {
+    std::string service;
+    for (const auto& [parameter, value] : net::parse_query(profile.query))
+      if (parameter == "name") service = value.substr(0, value.find('{'));
+    cost::Tally::Level level(tally);
+    level.add({"service_name", service});
+    return tally.count({.bytes = static_cast<double>(profile.body.size())});
+  }
+  // A PushRequest has series, whose first field has the labels and whose second the profiles.
+  cost::Part{profile.body}.divide(1, [&](const cost::Part& series) {
+    cost::Tally::Level level(tally);
+    for (ProtobufReader in(series.message); in.next();)
+      if (in.field() == 1) level.add(cost::label_in(in.bytes()));
+    series.divide(2, [&](const cost::Part& one) { tally.count({.bytes = one.bytes}); });
+  });
 }
 
 std::string EndpointObserver::example(const queue::Record& record) const {

@@ -18,11 +18,15 @@ namespace alloy::pyroscope::write {
 class EndpointObserver final : public outgoing::SendObserver {
  public:
   EndpointObserver(std::shared_ptr<EndpointMetrics> metrics, std::shared_ptr<Outbox> outbox,
-                   Logger logger)
-      : metrics_(std::move(metrics)), outbox_(std::move(outbox)), logger_(std::move(logger)) {}
+                   Logger logger, std::string_view tenant)
+      : metrics_(std::move(metrics)),
+        outbox_(std::move(outbox)),
+        logger_(std::move(logger)),
+        tenant_(tenant) {}
 
   std::vector<queue::Record> halve(const queue::Record& record,
                                    const std::shared_ptr<void>& progress) const override;
+  void itemize(const queue::Record& record, cost::Tally& tally) const override;
   std::string example(const queue::Record& record) const override;
   void on_attempt(const queue::Record& record, int status, double seconds) override;
   void on_sent(const queue::Record& record) override;
@@ -35,6 +39,7 @@ class EndpointObserver final : public outgoing::SendObserver {
   const std::shared_ptr<EndpointMetrics> metrics_;
   const std::shared_ptr<Outbox> outbox_;
   const Logger logger_;
+  const std::string tenant_;
 };
 
 class PushTransport final : public outgoing::Transport {

@@ -15,6 +15,7 @@
 #include "components/shared/outgoing/writer_input.h"
 #include "components/shared/shown_url.h"
 #include "net/url.h"
+#include "services/cost/tenant.h"
 #include "services/identity.h"
 
 namespace alloy::pyroscope::write {
@@ -136,7 +137,8 @@ class Write final : public ComponentWith<Arguments, Exports>,
   void share(Outbox& outbox, const std::vector<Endpoint*>& endpoints) override;
   void observe(Endpoint& endpoint) override {
     endpoint.plan.destination->observer = std::make_shared<EndpointObserver>(
-        endpoint.metrics, endpoint.outbox, logger_of(endpoint.plan));
+        endpoint.metrics, endpoint.outbox, logger_of(endpoint.plan),
+        endpoint.plan.destination->headers.get(cost::tenant_header));
   }
   void count_abandoned(const queue::Counts& counts) override {
     options()

@@ -40,6 +40,7 @@ class Sender final {
         set_aside = nullptr;
     std::string crash_folder = {};  // See CrashNote. Without one, no record is watched.
     std::string component_id = {};
+    cost::Meter* cost = nullptr;
   };
   static constexpr Duration drain_time_default = 5s;
 
@@ -111,6 +112,7 @@ class Sender final {
   bool halve(Request& request, const Answer& answer, const Transport& transport);
   bool retry(const RequestPointer& request, const Answer& answer, const Transport& transport);
   void conclude_part(Request& request, Answer answer, const Transport& transport);
+  void count_cost(const queue::Record& record, const Transport& transport) const;
   void settle(Request& request);
   void abandon_unqueued(Request& request);
 

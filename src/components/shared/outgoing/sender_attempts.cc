@@ -7,7 +7,12 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/linux/crash_note.h"
+#include "components/shared/outgoing/http_destination.h"
 #include "components/shared/outgoing/sender.h"
+#include "components/shared/outgoing/storage/served_by.h"
+#include "services/cost/tally.h"
+#include "services/cost/tenant.h"
+#include "text/digest.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -37,6 +42,9 @@ bool has_crashed_too_often(const Request& request) {
 Answer harmful(std::string why) {
   return {.verdict = Answer::Verdict::refused, .error = std::move(why), .is_harmful = true};
 }
+
+// The name of a user may be a token. This tells two apart, but is too short to give one away.
+std::string masked(std::string_view text) { return "#" + sha256_hex(text).substr(0, 4); }
 
 bool take_next_part(Request& request) {
   if (request.later_parts.empty()) return false;
@@ -282,6 +290,7 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
   const std::string key = is_delivered ? std::string() : key_;
   lock.unlock();
+  if (is_delivered) count_cost(request.record, transport);
   if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
   if (is_delivered) return transport.listener().on_sent(request.record);
   answer.progress = request.progress;
@@ -292,6 +301,27 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
     options_.logger.warn("there is no memory to keep a refused request");
   }
   transport.listener().on_refused(request.record, answer);
+}
+
+// Components that send to the same account share a destination, as they share a bill.
+void Sender::count_cost(const queue::Record& record, const Transport& transport) const {
+  if (options_.cost == nullptr || !options_.cost->is_counting()) return;
+  try {
+    MutexLock lock(mutex_);
+    const DestinationIdentity destination = destination_of_reader(key_);
+    lock.unlock();
+    std::string name = destination.address.empty() ? options_.component_id : destination.address;
+    const std::string& account =
+        destination.account.empty() ? destination.secret : destination.account;
+    if (!account.empty()) name += " " + masked(account);
+    const auto* const http = dynamic_cast<const Destination*>(&transport);
+    std::string tenant(http != nullptr ? http->headers.get(cost::tenant_header) : "");
+    if (tenant.empty() && !destination.tenant.empty()) tenant = masked(destination.tenant);
+    cost::Tally tally(*options_.cost, {.name = std::move(name), .tenant = std::move(tenant)});
+    transport.listener().itemize(record, tally);
+  } catch (const std::bad_alloc&) {
+    options_.logger.warn("there is no memory to count a request for the page Cost");
+  }
 }
 
 void Sender::settle(Request& request) {

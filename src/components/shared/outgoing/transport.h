@@ -12,6 +12,11 @@
 #include "queue/log.h"
 #include "queue/record.h"
 
+namespace alloy::cost {
+class Meter;
+class Tally;
+}  // namespace alloy::cost
+
 namespace alloy::outgoing {
 
 // The result of an attempt to send a record. If an endpoint accepts only a part, the transport
@@ -52,6 +57,8 @@ class SendObserver {
   virtual std::string tenant(const queue::Record&) const { return {}; }
   // Returns the beginning of the record's data as text, for people who look at refused records.
   virtual std::string example(const queue::Record&) const { return {}; }
+  // Counts the items of a delivered record for the page "Cost", if it has left the program.
+  virtual void itemize(const queue::Record&, cost::Tally&) const {}
   // The hashes of the series in the record, so that records without a common one can be under way
   // together. If there are none, the record's lane decides. `scratch` is memory to work in.
   virtual std::vector<uint64_t> order_keys(const queue::Record&, std::string& /*scratch*/) const {

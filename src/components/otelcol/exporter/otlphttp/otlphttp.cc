@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/exporting/otlp_answer.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
+#include "services/cost/tenant.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol::exporter_otlphttp {
@@ -57,10 +58,11 @@ struct Arguments {
   }
 };
 
-class HttpSender final : public RequestSender {
+class HttpSender final : public RequestSender, public cost::ConfiguredTenant {
  public:
   HttpSender(std::unique_ptr<HttpPoster> poster, Arguments arguments, const Options& component)
-      : poster_(std::move(poster)),
+      : ConfiguredTenant(in(arguments.client.headers)),
+        poster_(std::move(poster)),
         arguments_(std::move(arguments)),
         is_compressed_(!arguments_.client.content_encoding().value_or("").empty()),
         clock_(component.clock),

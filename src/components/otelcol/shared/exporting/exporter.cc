@@ -23,13 +23,16 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type,
       outages_(outages ? std::move(outages) : outgoing::Outages::of(options)),
       channel_(options.services.find<LiveDebugging>(), id_of_part(options.global_id(), part)),
       metrics_(options.metrics, fmt::format("{}/{}", type, id_of_part(options.id, part))) {
+  auto context = outgoing::QueueContext::of(options, executor_, outages_);
+  // What a connector sends is counted by the exporters behind it.
+  if (options.id.starts_with("otelcol.connector.")) context.cost = nullptr;
   for (size_t i = 0; i < queues_.size(); ++i) {
     const auto signal = static_cast<otlp::Signal>(i);
     queues_[i] = std::make_unique<SignalQueue>(SignalQueue::Options{
         .signal = signal,
         .place = {options.data_path,
                   fmt::format("{}queue/{}", part.empty() ? "" : part + "/", otlp::name_of(signal))},
-        .context = outgoing::QueueContext::of(options, executor_, outages_),
+        .context = context,
         .observer = metrics_,
         .claim_folder = [options,
                          name = fmt::format("exporter_{}_{}_{}", type, id_of_part(options.id, part),

@@ -4,6 +4,7 @@
 
 #include "components/otelcol/shared/batches/resource_order.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "services/cost/tenant.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -69,11 +70,12 @@ std::shared_ptr<net::grpc::Client> make_plain_client(const GrpcSenderOptions& op
   return *std::move(client);
 }
 
-class GrpcSender final : public RequestSender {
+class GrpcSender final : public RequestSender, public cost::ConfiguredTenant {
  public:
   GrpcSender(std::shared_ptr<net::grpc::Client> client, const GrpcSenderOptions& options,
              const Options& component)
-      : client_(std::move(client)),
+      : ConfiguredTenant(in(options.client.headers)),
+        client_(std::move(client)),
         fallback_(make_plain_client(options, component)),
         calls_(options.calls),
         other_method_(options.method),

@@ -56,6 +56,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
   struct Progress;
 
   std::string tenant(const queue::Record& record) const override;
+  void itemize(const queue::Record& record, cost::Tally& tally) const override;
   std::string example(const queue::Record& record) const override;
   std::vector<uint64_t> order_keys(const queue::Record& record,
                                    std::string& scratch) const override;

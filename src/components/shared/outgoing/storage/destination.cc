@@ -230,6 +230,11 @@ bool is_served_by(std::string_view key, std::span<const std::string> others) {
   });
 }
 
+DestinationIdentity destination_of_reader(std::string_view key) {
+  const std::vector<KnownDestination> all = parse_reader_key(key);
+  return all.empty() ? DestinationIdentity() : static_cast<const DestinationIdentity&>(all.front());
+}
+
 std::vector<std::vector<size_t>> find_heirs(std::span<const std::string> former_keys,
                                             std::span<const NextOutput> next, Inheritance rule) {
   std::vector<std::vector<size_t>> heirs(former_keys.size());

@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "services/cost/meter.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -64,7 +65,8 @@ QueueContext QueueContext::of(const alloy::Options& component, AnyExecutor execu
           .outages = outages ? std::move(outages) : Outages::of(component),
           .grace = component.services.find<GracePeriod>(),
           .memory = component.services.find<MemoryBudget>(),
-          .stored = component.services.find<StoredData>()};
+          .stored = component.services.find<StoredData>(),
+          .cost = component.services.find<cost::Meter>()};
 }
 
 DurableQueue::DurableQueue(Options options)
@@ -239,6 +241,7 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
                                                   const std::string& key) const {
   Sender::Options options{context_.clock,   output.logger,  context_.executor,
                           context_.outages, context_.grace, context_.memory};
+  options.cost = context_.cost;
   options.finish = [store = store_](const auto& log, const std::string& reader) {
     store->finish(log, reader);
   };

@@ -41,6 +41,7 @@ struct QueueContext {
   MemoryBudget* memory = nullptr;
   StoredData* stored = nullptr;
   queue::FileSystem* files = &queue::real_file_system();
+  cost::Meter* cost = nullptr;
 };
 
 // Returns the size that a queue may have: half of what its disk could give, within bounds.

@@ -1,4 +1,4 @@
-// A file that a component replaces as a whole: a line with its kind and a checksum, then the
+// A file that is replaced as a whole: a line with its kind and a checksum, then the
 // content. All functions block.
 #pragma once
 
@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 
-namespace alloy::prometheus {
+namespace alloy {
 
 struct CheckedFile {
   std::string path;
@@ -21,4 +21,4 @@ struct CheckedFile {
   std::unexpected<Error> damaged() const;
 };
 
-}  // namespace alloy::prometheus
+}  // namespace alloy

@@ -1,19 +1,19 @@
-#include "components/prometheus/shared/checked_file.h"
+#include "services/checked_file.h"
 
 #include <filesystem>
+#include <xxhash.h>
 
 #include <fmt/format.h>
 
 #include "base/file.h"
 #include "base/system/private_storage.h"
-#include "queue/record.h"
 
-namespace alloy::prometheus {
+namespace alloy {
 namespace {
 
 // All first lines of a kind have the same length.
 std::string checked_line(std::string_view kind, std::string_view content) {
-  return fmt::format("{} {:016x}\n", kind, queue::checksum(content));
+  return fmt::format("{} {:016x}\n", kind, XXH3_64bits(content.data(), content.size()));
 }
 
 }  // namespace
@@ -44,4 +44,4 @@ std::unexpected<Error> CheckedFile::damaged() const {
   return fail(path + " is damaged, or was written by a later version");
 }
 
-}  // namespace alloy::prometheus
+}  // namespace alloy

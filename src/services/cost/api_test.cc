@@ -1,0 +1,265 @@
+// The API of the page "Cost", fed as the senders feed it.
+#include "services/cost/api.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "services/cost/tally.h"
+#include "text/json_document.h"
+
+namespace alloy::cost {
+namespace {
+
+struct CostFixture {
+  ManualClock clock;
+  std::optional<Meter> meter{std::in_place, clock, 0};
+  Tally::Destination destination{"backend", ""};
+  Signal signal = Signal::metrics;
+  std::string_view family = "prometheus";
+
+  CostFixture() { check("", R"("counted_seconds":0)"); }
+  void send(std::initializer_list<Label> labels, const Sent& sent = {.bytes = 46},
+            std::string_view attribute = "") {
+    Tally tally(*meter, destination);
+    tally.begin(signal, family, "");
+    Tally::Level level(tally);
+    for (const Label& label : labels) level.add(label);
+    tally.count(sent);
+    if (!attribute.empty()) tally.count_attribute(attribute, 10);
+  }
+  void scrape(std::string_view name, std::string_view pods) {
+    for (const char& pod : pods)
+      send({{"__name__", name}, {"pod", {&pod, 1}}}, {1, 46, to_unix_milliseconds(clock.wall())});
+  }
+  void end(std::string_view name, std::string_view pods) {
+    for (const char& pod : pods) send({{"__name__", name}, {"pod", {&pod, 1}}});
+  }
+  std::string ask(std::string_view path, std::string_view query, std::string_view files = "") {
+    const auto response = answer(*meter, {path, query, files});
+    return response ? response->body : "error: " + response.error().message();
+  }
+  void check(std::string_view query, std::string_view part) {
+    const std::string body = ask("cost", query);
+    CHECK_MESSAGE(body.contains(part), body);
+  }
+  double total(std::string_view query, std::string_view member) {
+    return JsonDocument::parse(ask("cost", query))->root()["total"][member].number();
+  }
+  bool breaks(std::string_view remedy, std::string_view expression) {
+    const std::string body = ask("cost/try", remedy, "alert: A\nexpr: " + quote(expression));
+    CHECK_MESSAGE(body.contains(R"("queries":1,"unchecked":[])"), body);
+    return body.contains(R"("broken":1)");
+  }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(CostFixture, "the cost is only counted for a while after somebody has looked") {
+  CHECK_FALSE(Meter(clock, 0).is_counting());
+  scrape("a", "123");
+  meter->tidy();
+  CHECK(total("", "series") == 3);
+  clock.advance(31min);
+  meter->tidy();
+  CHECK_FALSE(meter->is_counting());
+  CHECK(meter->items(signal).bytes() == 0);
+  CHECK(meter->save().empty());
+}
+
+TEST_CASE_FIXTURE(CostFixture, "the cost lists series, bytes and growth by any label") {
+  for (const Duration pause : {10s, 3s}) {
+    scrape("a", "123");
+    scrape("b", "12");
+    clock.advance(pause);
+  }
+  check("by=__name__", R"([{"name":"a","series":3,"growth":0,"values":0,"bytes":13.8,)"
+                       R"("sent_items":6,"sent_bytes":276},{"name":"b")");
+  check("sort=values&match=b", R"([{"name":"pod","series":2,"growth":0,"values":2,)");
+  check("by=job", R"([{"name":"","series":5,)");
+
+  clock.advance(2min);
+  scrape("b", "345");
+  end("a", "1");
+  check("by=__name__&sort=growth", R"([{"name":"b","series":5,"growth":3,)");
+  check("by=__name__&q=a", R"([{"name":"a","series":3,"growth":0,)");
+  clock.advance(19min);
+  scrape("a", "23");
+  clock.advance(2min);
+  check("by=__name__&q=a", R"([{"name":"a","series":2,"growth":-1,)");
+}
+
+TEST_CASE_FIXTURE(CostFixture, "series that come and go cost as long as they are on the bill") {
+  for (const std::string_view pods : {"12", "34", "56", "78", "9A"}) {
+    scrape("a", "123");
+    scrape("b", pods);
+    scrape("pushed", pods);
+    clock.advance(46s);
+    end("b", pods);
+  }
+  check("by=__name__", R"([{"name":"b","series":10,"growth":4,"values":0,"bytes":4,)");
+  check("by=__name__", R"({"name":"pushed","series":10,"growth":4,"values":0,"bytes":2,)");
+}
+
+TEST_CASE_FIXTURE(CostFixture, "a series costs each destination and tenant that gets it") {
+  scrape("a", "1");
+  for (const char* name : {"backend", "other"}) {
+    destination = {name, "shop"};
+    scrape("a", "12");
+  }
+  check("by=__tenant_id__", R"([{"name":"shop","series":4,)");
+  check("by=__destination__", R"([{"name":"backend","series":3,)");
+  check(R"(by=__name__&match={__tenant_id__=""})", R"([{"name":"a","series":1,)");
+  CHECK(ask("cost/try", "match=a&without=pod").contains(R"("after":{"series":3,)"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "the cost forgets old series and goes on with the others") {
+  scrape("old", "123");
+  const size_t bytes = meter->items(signal).bytes();
+  for (int minute = 0; minute < 32; ++minute) {
+    check("", "total");
+    scrape("a", "3");
+    clock.advance(1min);
+    meter->tidy();
+  }
+  CHECK(meter->items(signal).bytes() < bytes);
+  scrape("a", "34");
+  check("by=__name__", R"([{"name":"a","series":2,)");
+  check("", R"("sent_seconds":720,)");
+  CHECK(total("", "sent_items") == 14);
+}
+
+TEST_CASE_FIXTURE(CostFixture, "the cost survives a restart, whose time passes as on the bill") {
+  scrape("a", "123");
+  clock.advance(10min);
+  scrape("a", "34");
+  const std::string saved = meter->save();
+  clock.advance(11min);
+  REQUIRE(meter.emplace(clock, 0).restore(saved));
+  scrape("a", "45");
+  CHECK(total("match=a", "series") == 3);
+  CHECK(total("match=a", "sent_items") == 7);
+  clock.advance(10min);
+  CHECK(meter.emplace(clock, 0).restore(saved));
+  CHECK_FALSE(meter->is_counting());
+}
+
+TEST_CASE_FIXTURE(CostFixture, "a flood is counted within 2 % and within the memory") {
+  constexpr size_t memory = 10 << 20;
+  meter.emplace(clock, memory);
+  check("", "total");
+  scrape("steady", "123");
+  for (int i = 0; i < 120'000; ++i) send({{"__name__", "flood"}, {"id", std::to_string(i)}});
+  for (int i = 0; i < 2'000; ++i) {
+    destination.tenant = std::string(200, 'x') + std::to_string(i);
+    send({{"__name__", destination.tenant}, {"job", destination.tenant}});
+  }
+  CHECK(meter->items(signal).bytes() < memory / 10 + 4096);
+  const std::string saved = meter->save();
+  REQUIRE(meter.emplace(clock, memory).restore(saved));
+  CHECK(total("match=steady", "series") == 3);
+  CHECK(total("match=flood", "series") == doctest::Approx(120'000).epsilon(0.02));
+  CHECK(total("", "sent_bytes") == 122'003 * 46);
+}
+
+TEST_CASE_FIXTURE(CostFixture,
+                  "a tried rule leaves up alone unless it names it, and says what to check") {
+  for (const char* name : {"up", "build_info", "faults", "hits_total"}) scrape(name, "123");
+  const std::string body = ask("cost/try", R"(match={pod!=""}&without=pod)");
+  CHECK(body.contains(R"("after":{"series":6,)"));
+  CHECK(body.contains(R"(mean anything:\n// \"build_info\"\n)"));
+  CHECK(body.contains(R"(says otherwise:\n// \"faults\"\n)"));
+  CHECK(ask("cost/try", "match=up&without=pod").contains(R"("after":{"series":1,)"));
+  CHECK(ask("cost/try", R"(match={pod!=""}&action=drop)").contains(R"("after":{"series":3,)"));
+  CHECK_FALSE(breaks(R"(match={pod!=""}&without=pod)", "up == 0"));
+  CHECK(breaks("match=up&without=pod", "up == 0"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "a tried rule says what it would save, and how it is written") {
+  scrape("a", "123");
+  scrape("b", "12");
+  const std::string body = ask("cost/try", "match=a&without=pod");
+  CHECK(body.contains(R"("before":{"series":3,)"));
+  CHECK(body.contains(R"("after":{"series":1,"bytes":0.6})"));
+  CHECK(body.contains(R"(match   = \"a\"\n\twithout = [\"pod\"])"));
+  for (const char* wrong :
+       {"without=pod", "match=a", "match=a&without=le", "match={&by=pod", "match=a&action=keep",
+        "signal=logs&by=a", R"(match={__tenant_id__=""}&action=drop)"})
+    CHECK(ask("cost/try", wrong).starts_with("error: "));
+  for (const char* wrong : {"signal=events", "sort=age", "match={"}) check(wrong, "error: ");
+}
+
+TEST_CASE_FIXTURE(CostFixture,
+                  "an aggregation only spares the queries that add up the same labels") {
+  scrape("a_total", "123");
+  const std::string_view rule = R"(match=a_total{job=""}&without=pod)";
+  for (const std::string_view query :
+       {"sum(rate(a_total[5m])) > $limit", "SUM BY\n(job) (8 * rate(a_total{code='500'}[1h]) / 2)",
+        "sum(increase(a_total[$__range] offset $shift)) without (pod, x)", "absent(a_total)",
+        "topk($n, sum by (le) (rate({'a_total', pod=~'.*'}[5m])))", "a_total{job='other'}",
+        "b # a_total", "label_values(a_total, job)", "b / on (a_total) c{d='a_total'}"})
+    CHECK_MESSAGE(!breaks(rule, query), query);
+  for (const std::string_view query :
+       {"rate(a_total[5m])", "sum(rate(a_total[5m])) by (pod)",
+        "sum without (x) (rate(a_total[5m]))", "sum(rate(a_total{pod=~'$pod'}[5m]))",
+        "max(rate(a_total[5m]))", "sum(a_total)", "sum(rate(a_total[5m]) > 1)",
+        "sum(1 / rate(a_total[5m]))", "sum(rate(a_total[1m]))",
+        "sum(rate(a_total[5m]) * on (pod) b)", "sum by ($x) (rate(a_total[5m]))",
+        "sum(rate(a_total{$filter}[5m]))", "count({__name__=~'a_.*'})", "{pod='1'}", "a_${kind}",
+        "a_total{code='unseen'} > 0", "label_values(a_total, pod)"})
+    CHECK_MESSAGE(breaks(rule, query), query);
+}
+
+TEST_CASE_FIXTURE(CostFixture,
+                  "queries find OTLP metrics under the names that backends give them") {
+  family = otlp_family;
+  send({{"__name__", "http.duration"}, {"http.route", "/"}, {"user.id", "1"}});
+  const char* query = "sum by (http_route) (rate(http_duration_seconds_count[5m]))";
+  CHECK(breaks("match=http.duration&without=http.route", query));
+  CHECK_FALSE(breaks("match=http.duration&without=user.id", query));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "a stage breaks the queries of its streams") {
+  signal = Signal::logs;
+  family = "loki";
+  send({{"app", "shop"}, {"zone", "a"}}, {.bytes = 20}, "trace_id");
+  clock.advance(10s);
+  check("signal=logs&by=app", R"([{"name":"shop","series":1,"growth":0,"values":0,"bytes":2,)");
+  const char* drop = R"(signal=logs&match={__service__="shop"}&action=drop)";
+  CHECK(breaks(drop, R"(rate({zone="a"} |= "x" | json [5m]))"));
+  CHECK(breaks(drop, R"({app="shop", level="unseen"})"));
+  CHECK_FALSE(breaks(drop, R"({app="bank"})"));
+  CHECK(breaks(drop, R"({service_name="a"})"));
+  CHECK(ask("cost/try", drop, "expr: up == 0").contains(R"("queries":0,)"));
+  CHECK(ask("cost/try", R"(signal=traces&match={route!="/"}&action=drop)").starts_with("error"));
+  CHECK(breaks("signal=logs&without=trace_id", R"({app="shop"} | trace_id="1")"));
+  CHECK_FALSE(breaks("signal=logs&without=trace_id", R"({app="shop"})"));
+  CHECK(ask("cost/try", "signal=logs&without=trace_id").contains(R"("series":1,"bytes":1})"));
+}
+
+TEST_CASE_FIXTURE(CostFixture,
+                  "savings that break nothing come first, and the others name what breaks") {
+  scrape("single", "123456");
+  scrape("summed", "1234");
+  scrape("unused", "12");
+  const char* rules = "- record: top\n  expr: max(single)\n---\n- alert: High\n  expr: top > 1\n";
+  const char* dashboard = R"json({"title": "Shop", "panels": [{"title": "Row", "panels": [
+    {"title": "Load", "targets": [{"expr": "sum(summed)"}, {"expr": "rate($metric[5m])"}]}]}]})json";
+  const std::string body =
+      ask("cost/savings", "",
+          fmt::format(R"({{"files":[{{"name":"r","text":{}}},{{"name":"d","text":{}}}]}})",
+                      quote(rules), quote(dashboard)));
+  size_t place = 0;
+  for (const std::string_view part :
+       {R"(["d, Shop: panel \"Load\": a variable chooses the metric"])",
+        R"("match":"summed","without":["pod"])", R"("match":"unused","without":[])",
+        R"("match":"single")", R"("kind":"recording rule","name":"top","place":"r:2")",
+        R"("kind":"alert","name":"High","place":"r:5")", R"("match":"summed","without":[])",
+        R"("kind":"panel","name":"Load")"}) {
+    place = body.find(part, place);
+    REQUIRE_MESSAGE(place != std::string::npos, part, body);
+  }
+  CHECK(ask("cost/savings", "", "a: 1\n---\nb: c: d").starts_with("error: body: yaml: line 3"));
+}
+
+}  // namespace alloy::cost

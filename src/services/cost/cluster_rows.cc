@@ -1,0 +1,178 @@
+#include "services/cost/cluster_rows.h"
+
+#include <algorithm>
+#include <random>
+
+#include <boost/asio/this_coro.hpp>
+
+#include "base/contains.h"
+#include "net/url.h"
+#include "services/cost/rows.h"
+#include "services/cost/tally.h"
+#include "services/http/http_service.h"
+#include "text/json_document.h"
+
+namespace alloy::cost {
+namespace {
+
+constexpr const char* calls_id = "cost";
+constexpr size_t rounds_max = 8;
+constexpr size_t node_list_bytes_max = 1 << 20;
+constexpr Duration answers_time = 15s;
+
+// The bound keeps the sum of any number of nodes from overflowing.
+int64_t count_in(const JsonNode& node) {
+  return std::clamp(node.integer(), -(int64_t{1} << 40), int64_t{1} << 40);
+}
+
+Amount amount_in(const JsonNode& row) {
+  const auto size = [&](std::string_view name) {
+    return std::clamp(row[name].number(), 0.0, 1e18);
+  };
+  return {count_in(row["series"]), count_in(row["growth"]), size("bytes"), size("sent_items"),
+          size("sent_bytes")};
+}
+
+std::string only_parameters(std::string_view query, std::initializer_list<std::string_view> names) {
+  std::multimap<std::string, std::string> kept;
+  for (const auto& [name, value] : net::parse_query(query))
+    if (contains(names, name)) kept.emplace(name, value);
+  return net::encode_query(kept);
+}
+
+}  // namespace
+
+net::ServerResponse add_up(const NodeLists& lists, std::string_view query) {
+  Rows rows{};
+  std::map<std::string, Row> sums;
+  size_t nodes = 0;
+  pages::JsonWriter json;
+  json.open('{').key("missing_nodes").open('[');
+  for (const auto& [node, text] : lists) {
+    const auto document = JsonDocument::parse(text);
+    if (!document || !document->root()["total"]) {
+      json.text(node);
+      continue;
+    }
+    const JsonNode root = document->root();
+    const double now = root["counted_seconds"].number();
+    if (nodes++ == 0 || now < rows.times.now)
+      rows.times = {now, now - root["sent_seconds"].number(),
+                    now - root["growth_seconds"].number()};
+    rows.total += amount_in(root["total"]);
+    rows.overflow += amount_in(root["overflow"]);
+    for (const JsonNode& item : root["list"]["items"].elements()) {
+      Row& sum = sums[std::string(item["name"].text())];
+      sum.amount += amount_in(item);
+      sum.values = std::max(sum.values, count_in(item["values"]));
+    }
+  }
+  for (const auto& [name, sum] : sums) rows.list.push_back({name, sum.amount, sum.values});
+  json.close(']').key("nodes").count(nodes);
+  const Result<> written =
+      write_rows(json, std::move(rows), only_parameters(query, {"sort", "offset", "limit"}));
+  return written ? pages::json_answer(json.close('}'))
+                 : pages::error_answer(400, written.error().message());
+}
+
+net::Handler ClusterRows::around(net::Handler own) {
+  own_ = std::move(own);
+  return [this](net::ServerRequest request) {
+    return query_parameter(request.query, "cluster") == "true" ? gather(request.query)
+                                                               : own_(std::move(request));
+  };
+}
+
+Task<net::ServerResponse> ClusterRows::own_list(std::string query) {
+  net::ServerRequest request;
+  request.path = "cost";
+  request.query = "limit=1000&" + only_parameters(query, {"signal", "by", "match", "sort", "q"});
+  co_return co_await own_(std::move(request));
+}
+
+Task<net::ServerResponse> ClusterRows::gather(std::string query) {
+  const auto view = cluster_.view();
+  std::set<std::string> others(view->ring.names().begin(), view->ring.names().end());
+  others.erase(view->self);
+  const auto round = std::make_shared<Round>();
+  round->awaited = others;
+  for (const std::string& node : others) round->lists[node];
+  std::random_device random;
+  const uint64_t number = uint64_t{random()} << 32 | random();
+  {
+    const MutexLock lock(mutex_);
+    std::erase_if(rounds_, [](const auto& each) { return each.second.expired(); });
+    if (rounds_.size() >= rounds_max)
+      co_return pages::error_answer(503, "too many requests for the whole cluster at once");
+    rounds_[number] = round;
+  }
+  net::ServerResponse own = co_await own_list(query);
+  if (own.status != 200) co_return own;
+  TaskGroup sending(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
+  for (const std::string& node : others)
+    sending.spawn(send(node, {false, number, view->self, query}));
+  if (!others.empty()) co_await round->completed.wait(stop_.get_token(), answers_time);
+  co_await sending.join();
+  MutexLock lock(mutex_);
+  NodeLists lists = std::exchange(round->lists, {});
+  lock.unlock();
+  lists[view->self] = std::move(own.body);
+  co_return add_up(lists, query);
+}
+
+Task<> ClusterRows::send(std::string node, Message message) {
+  ProtobufWriter out;
+  out.number(1, message.is_answer ? 1 : 0);
+  out.number(2, message.round);
+  out.text(3, message.node);
+  out.text(4, message.text);
+  const Result<> sent = co_await calls_.send(node, calls_id, out.bytes());
+  if (!sent && !message.is_answer) note_answer({true, message.round, node, ""});
+}
+
+Result<> ClusterRows::take(std::string_view encoded, const HttpService& http) {
+  Message message{number_at(encoded, 1) != 0, number_at(encoded, 2),
+                  std::string(bytes_at(encoded, 3)),
+                  std::string(bytes_at(encoded, 4).substr(0, node_list_bytes_max))};
+  if (message.is_answer) {
+    note_answer(std::move(message));
+    return {};
+  }
+  if (!http.trusts_nodes()) return fail("the pages of this node need authentication");
+  if (!contains(cluster_.view()->ring.names(), message.node))
+    return fail("the sender is no member");
+  const MutexLock lock(mutex_);
+  if (questions_.size() >= rounds_max) return fail("too many questions", ErrorKind::full);
+  questions_.push_back(std::move(message));
+  asked_.notify();
+  return {};
+}
+
+void ClusterRows::note_answer(Message answer) {
+  const MutexLock lock(mutex_);
+  const auto found = rounds_.find(answer.round);
+  const auto round = found != rounds_.end() ? found->second.lock() : nullptr;
+  if (!round || round->awaited.erase(answer.node) == 0) return;
+  round->lists[answer.node] = std::move(answer.text);
+  if (round->awaited.empty()) round->completed.notify();
+}
+
+Task<> ClusterRows::run(const HttpService* http, StopToken stop) {
+  const auto serving =
+      calls_.serve(calls_id, [this, http](std::string_view text) { return take(text, *http); });
+  const auto take_questions = [this] {
+    const MutexLock lock(mutex_);
+    return std::exchange(questions_, {});
+  };
+  while (!stop.stop_requested()) {
+    for (const Message& question : take_questions()) {
+      net::ServerResponse list = co_await own_list(question.text);
+      co_await send(question.node,
+                    {true, question.round, cluster_.view()->self, std::move(list.body)});
+    }
+    co_await asked_.wait(stop);
+  }
+  stop_.request_stop();
+}
+
+}  // namespace alloy::cost

@@ -1,0 +1,159 @@
+#include "services/cost/meter.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/protobuf.h"
+#include "services/checked_file.h"
+#include "signals/metrics/active_series.h"
+
+namespace alloy::cost {
+namespace {
+
+constexpr size_t series_table_bytes_max = 192 << 20;
+constexpr size_t other_table_bytes_max = 16 << 20;
+constexpr double counting_seconds = 30 * 60;
+constexpr double active_seconds = std::chrono::duration<double>(active_series_window).count();
+// Before this, a series that is new to the meter may only be slow.
+constexpr double warm_up_seconds = 2 * 60;
+constexpr double period_seconds = 10 * 60;
+constexpr double sweep_seconds = 60;
+constexpr Duration tidy_interval = 5s;
+// Saving takes longer with more series, so it waits a second per this many bytes.
+constexpr size_t saved_bytes_per_second = 20'000;
+constexpr Duration save_pause_max = 10min;
+constexpr std::string_view file_kind = "cost 1";
+
+double wall_seconds(const Clock& clock) {
+  return std::chrono::duration<double>(clock.wall().time_since_epoch()).count();
+}
+
+}  // namespace
+
+Meter::Meter(Clock& clock, uint64_t memory_limit) : clock_(clock) {
+  const uint64_t memory = memory_limit == 0 ? UINT64_MAX : memory_limit;
+  tables_.emplace_back(std::min<uint64_t>(series_table_bytes_max, memory / 10));
+  while (tables_.size() < 2 * signal_names.size())
+    tables_.emplace_back(std::min<uint64_t>(other_table_bytes_max, memory / 100));
+}
+
+double Meter::seconds() const {
+  const SteadyTime began = began_;
+  return std::chrono::duration<double>(clock_.steady() - began).count();
+}
+
+void Meter::look(const std::function<void(const Times&)>& read) {
+  const MutexLock lock(turn_);
+  if (!is_counting_) clear();
+  is_counting_ = true;
+  looked_ = seconds();
+  read({.now = looked_,
+        .sums_begin = sums_begin_,
+        .growth_begin = std::min(looked_, std::max(warm_up_seconds, looked_ - period_seconds))});
+}
+
+void Meter::clear() {
+  is_counting_ = false;
+  for (Table& table : tables_) table.forget(UINT32_MAX);
+  began_ = clock_.steady();
+  swept_ = period_begin_ = sums_begin_ = 0;
+}
+
+void Meter::tidy() {
+  const MutexLock lock(turn_);
+  if (!is_counting_) return;
+  const double now = seconds();
+  if (now - looked_ >= counting_seconds) return clear();
+  if (now - period_begin_ >= period_seconds) {
+    sums_begin_ = std::exchange(period_begin_, now);
+    for (Table& table : tables_) table.begin_period();
+  }
+  if (now - swept_ < sweep_seconds) return;
+  swept_ = now;
+  for (Table& table : tables_)
+    table.forget(static_cast<uint32_t>(std::max(now - period_seconds - active_seconds, 0.0)));
+}
+
+// The text has five times, and then each table behind its size.
+std::string Meter::save() {
+  const MutexLock lock(turn_);
+  std::string out;
+  if (!is_counting_) return out;
+  size_t bytes = 0;
+  for (const Table& table : tables_) bytes += table.bytes();
+  out.reserve(bytes);
+  for (const double time : {wall_seconds(clock_), seconds(), looked_, period_begin_, sums_begin_})
+    protobuf::append_double(out, time);
+  for (const Table& table : tables_) {
+    const size_t begin = out.append(sizeof(uint64_t), '\0').size();
+    table.save(out);
+    const uint64_t size = out.size() - begin;
+    std::memcpy(&out[begin - sizeof size], &size, sizeof size);
+  }
+  return out;
+}
+
+bool Meter::restore(std::string_view saved) {
+  if (saved.empty()) return true;
+  ProtobufReader in(saved);
+  std::array<double, 5> times{};
+  for (double& time : times) {
+    time = std::bit_cast<double>(in.fixed(8));
+    const bool is_plausible = time >= 0 && time < 4e9;
+    if (!is_plausible) return false;
+  }
+  const auto [wall, then, looked, period_begin, sums_begin] = times;
+  const double now = then + std::max(wall_seconds(clock_) - wall, 0.0);
+  if (now - looked >= counting_seconds) return true;
+  const MutexLock lock(turn_);
+  for (Table& table : tables_) {
+    if (table.restore(in.take(in.fixed(8)))) continue;
+    clear();
+    return false;
+  }
+  began_ = clock_.steady() - std::chrono::round<Duration>(std::chrono::duration<double>(now));
+  looked_ = looked;
+  period_begin_ = period_begin;
+  sums_begin_ = sums_begin;
+  is_counting_ = true;
+  return true;
+}
+
+Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
+                     StopToken stop) {
+  const CheckedFile file{storage_path + "/alloy_cost", file_kind};
+  // A storage folder that can't be read is reported by others.
+  if (std::error_code ignored; std::filesystem::exists(file.path, ignored)) {
+    Result<std::string> saved = file.read();
+    if (saved && !restore(*saved)) saved = fail(file.path + " is too large for the memory limit");
+    if (!saved) logger.warn("the page Cost counts anew", {{"err", saved.error()}});
+    if (!is_counting_) std::filesystem::remove(file.path, ignored);
+  }
+  return run(file.path, std::move(blocking), std::move(logger), std::move(stop));
+}
+
+Task<> Meter::run(std::string path, AnyExecutor blocking, Logger logger, StopToken stop) {
+  SteadyTime next_save{};
+  bool has_warned = false;
+  for (bool is_last = false; !is_last;) {
+    is_last = co_await clock_.sleep(tidy_interval, stop) != Wake::elapsed;
+    if (!is_counting_) continue;
+    const Result<> saved = co_await run_blocking(blocking, [&]() -> Result<> {
+      try {
+        tidy();
+        if (is_counting_ && !is_last && clock_.steady() < next_save) return {};
+        std::string text = save();
+        next_save = clock_.steady() +
+                    std::min<Duration>(std::chrono::seconds(text.size() / saved_bytes_per_second),
+                                       save_pause_max);
+        return CheckedFile{path, file_kind}.write(std::move(text));
+      } catch (const std::bad_alloc&) {
+        return fail("there is no memory for that");
+      }
+    });
+    if (!saved && !std::exchange(has_warned, true))
+      logger.warn("can't save the counts of the page Cost", {{"err", saved.error()}});
+  }
+}
+
+}  // namespace alloy::cost

@@ -1,0 +1,56 @@
+// Measures what destinations accept, for the page "Cost". It only counts for a while after somebody
+// has looked, and goes on with that after a restart.
+#pragma once
+
+#include <atomic>
+
+#include "base/clock.h"
+#include "base/executor.h"
+#include "base/log.h"
+#include "services/cost/table.h"
+
+namespace alloy::cost {
+
+// All functions may be called from any thread.
+class Meter {
+ public:
+  // The clock outlives it. A memory limit of 0 means none.
+  Meter(Clock& clock, uint64_t memory_limit);
+
+  bool is_counting() const { return is_counting_; }
+  // Returns the time since the counting began.
+  double seconds() const;
+  Table& items(Signal signal) { return tables_[2 * static_cast<size_t>(signal)]; }
+  Table& attributes(Signal signal) { return tables_[2 * static_cast<size_t>(signal) + 1]; }
+
+  // Lets `read` visit the tables, and counts for the next half hour.
+  void look(const std::function<void(const Times&)>& read);
+
+  // Reads what the last run has left in the storage folder, and blocks for that. The task then
+  // tidies and saves until it is stopped.
+  Task<> resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
+                StopToken stop);
+
+  // Forgets what has ended, or everything if nobody has looked.
+  void tidy();
+  // Returns an empty text unless it counts.
+  std::string save();
+  // The time since save() passes for the series as it does on the bill. False: nothing is restored.
+  bool restore(std::string_view saved);
+
+ private:
+  Task<> run(std::string path, AnyExecutor blocking, Logger logger, StopToken stop);
+  void clear() REQUIRES(turn_);
+
+  Clock& clock_;
+  std::deque<Table> tables_;
+  std::atomic<bool> is_counting_ = false;
+  std::atomic<SteadyTime> began_;
+  Mutex turn_;  // Senders never wait for it.
+  double looked_ GUARDED_BY(turn_) = 0;
+  double swept_ GUARDED_BY(turn_) = 0;
+  double period_begin_ GUARDED_BY(turn_) = 0;
+  double sums_begin_ GUARDED_BY(turn_) = 0;
+};
+
+}  // namespace alloy::cost

@@ -1,0 +1,181 @@
+#include "services/cost/readers.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "base/text.h"
+#include "text/evaluation_budget.h"
+
+namespace alloy::cost {
+namespace {
+
+// Returns a name of OTLP as Prometheus and Loki store it.
+std::string stored_name(std::string_view name) {
+  std::string stored(name.substr(name.starts_with(resource_prefix) ? resource_prefix.size() : 0));
+  std::ranges::replace_if(stored, [](char c) { return !ascii::is_letter_or_digit(c); }, '_');
+  return stored;
+}
+
+// Backends may add the unit and the type to the name.
+bool reads_otlp_metric(const Use& use, std::string_view name) {
+  const std::string stored = stored_name(name);
+  for (const Matcher& matcher : use.matchers)
+    if (matcher.label == metric_name_label && matcher.operation == LogSelector::Operation::equal)
+      return (stored_name(matcher.value) + "_").starts_with(stored + "_");
+  for (const char* unit : {"", "_seconds", "_milliseconds", "_bytes", "_ratio"})
+    for (const char* type : {"", "_total", "_bucket", "_sum", "_count"})
+      if (use.accepts_name(stored + unit + type)) return true;
+  return use.accepts_name(name);
+}
+
+// Two selectors exclude each other if one demands a value that the other refuses.
+enum class Overlap : uint8_t { unknown, same_value, none };
+Overlap overlap_of(const Matchers& ours, const Matchers& theirs) {
+  Overlap overlap = Overlap::unknown;
+  const auto compare = [&](const Matcher& fixed, const Matcher& other) {
+    if (fixed.operation != LogSelector::Operation::equal) return;
+    if (!fixed.value.empty()) overlap = std::max(overlap, Overlap::same_value);
+    if (!other.accepts(fixed.value)) overlap = Overlap::none;
+  };
+  for (const Matcher& own : ours) {
+    if (own.label == metric_name_label || !has_time_for(theirs.size())) continue;
+    for (const Matcher& other : theirs) {
+      if (own.label != other.label) continue;
+      compare(own, other);
+      compare(other, own);
+    }
+  }
+  return overlap;
+}
+
+// Each of many remedies has its own lists.
+bool has_room_for_reader() {
+  EvaluationBudget* const budget = ThreadBudget::current();
+  return budget == nullptr || budget->take_bytes(128);
+}
+
+}  // namespace
+
+Readers::Readers(const Usage& usage, Signal signal) : usage_(usage), signal_(signal) {
+  for (const Use& use : usage.uses) {
+    if (usage.may_read(use, signal) && !use.has_name && has_room_for_reader())
+      nameless_.push_back(&use);
+  }
+}
+
+// The backend decides which labels OTLP gets, and the sums of overflow_label have lost theirs.
+void Readers::add_labels(std::span<const Label> labels) {
+  if (nameless_.empty()) return;
+  const bool is_otlp = value_of(labels, family_label) == otlp_family;
+  const bool is_complete = !is_otlp && value_of(labels, overflow_label).empty();
+  const auto may_accept = [&](const Matcher& matcher) {
+    const bool is_service = matcher.label == "service_name" && signal_ == Signal::logs;
+    const std::string_view value =
+        value_of(labels, is_service && is_otlp ? otlp_service_label : matcher.label);
+    if (matcher.accepts(value)) return true;
+    if (!value.empty()) return false;
+    // Loki takes a missing service from a label that its own configuration chooses.
+    const auto is_source = [&](const Label& label) {
+      return !is_about_sending(label.name) && matcher.accepts(label.value);
+    };
+    return !is_complete || (is_service && (matcher.accepts("unknown_service") ||
+                                           std::ranges::any_of(labels, is_source)));
+  };
+  std::erase_if(nameless_, [&](const Use* use) {
+    if (!has_time_for(use->matchers.size()) || !std::ranges::all_of(use->matchers, may_accept))
+      return false;
+    found_.insert(use);
+    return true;
+  });
+}
+
+// Alerts often wait for series that don't exist yet, so this compares the selectors themselves.
+void Readers::add_branch(const Branch& branch) {
+  for (const Use* use : nameless_) {
+    const auto reads = [&](std::string_view name) { return use->accepts_name(name); };
+    if (overlap_of(branch.matchers, use->matchers) == Overlap::same_value &&
+        (signal_ == Signal::logs || std::ranges::any_of(branch.metrics, reads)))
+      found_.insert(use);
+  }
+  if (signal_ != Signal::metrics) return;
+  has_totals_ |= branch.family != otlp_family;
+  const Use own{.matchers = branch.matchers};
+  const bool has_own_name = std::ranges::any_of(own.matchers, [](const Matcher& each) {
+    return each.label == metric_name_label && !each.accepts("");
+  });
+  for (const Use& use : usage_.uses) {
+    if (!has_time_for(branch.metrics.size())) return;
+    const Overlap overlap =
+        use.has_name ? overlap_of(branch.matchers, use.matchers) : Overlap::none;
+    if (overlap == Overlap::none) continue;
+    const auto reads = [&](std::string_view name) {
+      return branch.family == otlp_family ? reads_otlp_metric(use, name) : use.accepts_name(name);
+    };
+    const auto names_unsent = [&](const Matcher& each) {
+      return (has_own_name || overlap == Overlap::same_value) && each.label == metric_name_label &&
+             each.operation == LogSelector::Operation::equal && each.value != "up" &&
+             own.accepts_name(each.value);
+    };
+    if ((std::ranges::any_of(branch.metrics, reads) ||
+         std::ranges::any_of(use.matchers, names_unsent)) &&
+        has_room_for_reader())
+      found_.insert(&use);
+  }
+}
+
+std::optional<std::string> Readers::objection(const Use& use, std::string_view label) const {
+  const std::string& text = usage_.queries[use.query].text;
+  if (!has_time_for(text.size() / 16)) return "wasn't checked in time";
+  const std::string stored = stored_name(label);
+  if (signal_ == Signal::metrics) {
+    const auto why = use.objection(text.contains(label) ? label : stored);
+    return why || !has_totals_ ? why : use.objection_to_totals();
+  }
+  if (!text.contains(stored) && !text.contains(label)) return std::nullopt;
+  return "mentions " + quote_abridged(label);
+}
+
+bool Readers::can_spare(std::string_view label) const {
+  return std::ranges::none_of(found_,
+                              [&](const Use* use) { return objection(*use, label).has_value(); });
+}
+
+std::map<size_t, std::string> Readers::broken_by_drop() const {
+  std::map<size_t, std::string> broken;
+  for (const Use* use : found_) broken.emplace(use->query, "reads it");
+  return with_dependents(std::move(broken));
+}
+
+std::map<size_t, std::string> Readers::broken_without(const Names& removed) const {
+  std::map<size_t, std::string> broken;
+  for (const Use* use : found_) {
+    for (const std::string_view label : removed) {
+      if (broken.contains(use->query)) break;
+      if (auto why = objection(*use, label)) broken.emplace(use->query, *std::move(why));
+    }
+  }
+  return with_dependents(std::move(broken));
+}
+
+std::map<size_t, std::string> Readers::with_dependents(std::map<size_t, std::string> broken) const {
+  std::vector<size_t> open;
+  open.reserve(broken.size());
+  for (const auto& [query, why] : broken) open.push_back(query);
+  while (!open.empty() && has_time_for(usage_.uses.size())) {
+    const Query& source = usage_.queries[open.back()];
+    open.pop_back();
+    if (source.kind != recording_rule) continue;
+    for (const Use& use : usage_.uses) {
+      if (!use.has_name || !use.accepts_name(source.name) || broken.contains(use.query) ||
+          !has_room_for_reader())
+        continue;
+      broken.emplace(use.query, fmt::format("reads {}, whose rule breaks", source.name));
+      open.push_back(use.query);
+    }
+  }
+  return broken;
+}
+
+}  // namespace alloy::cost

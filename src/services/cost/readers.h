@@ -1,0 +1,35 @@
+// Finds the queries that read what a remedy takes. When in doubt, a query counts.
+#pragma once
+
+#include <map>
+
+#include "services/cost/remedy.h"
+
+namespace alloy::cost {
+
+class Readers {
+ public:
+  // The usage outlives it.
+  Readers(const Usage& usage, Signal signal);
+
+  // Is called with each series or stream that the remedy takes, and then with each branch.
+  void add_labels(std::span<const Label> labels);
+  void add_branch(const Branch& branch);
+
+  bool can_spare(std::string_view label) const;
+  // Returns the index of each query that breaks, with the reason.
+  std::map<size_t, std::string> broken_by_drop() const;
+  std::map<size_t, std::string> broken_without(const Names& removed) const;
+
+ private:
+  std::optional<std::string> objection(const Use& use, std::string_view label) const;
+  std::map<size_t, std::string> with_dependents(std::map<size_t, std::string> broken) const;
+
+  const Usage& usage_;
+  const Signal signal_;
+  std::vector<const Use*> nameless_;  // Those that haven't been found yet.
+  std::set<const Use*> found_;
+  bool has_totals_ = false;  // Some of the series would go through prometheus.aggregate.
+};
+
+}  // namespace alloy::cost

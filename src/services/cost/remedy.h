@@ -1,0 +1,40 @@
+// A way to send less, and its text for the configuration.
+#pragma once
+
+#include <set>
+
+#include "services/cost/labels.h"
+#include "services/cost/usage.h"
+
+namespace alloy::cost {
+
+using Names = std::set<std::string_view>;
+
+// A selector has this many matchers at most, and a grouping this many labels. Each is tried with
+// every series.
+inline constexpr size_t names_max = 100;
+
+struct Remedy {
+  Signal signal = Signal::metrics;
+  Matchers matchers;
+  // Without it, the data is dropped. Metrics are added up; other signals lose these attributes.
+  std::optional<Grouping> grouping = {};
+};
+
+bool accepts_all(const Matchers& matchers, std::span<const Label> labels);
+std::string selector_text(const Matchers& matchers);
+
+// The part of the matched data that one text can deal with. The views belong to the table.
+struct Branch {
+  Branch(const Remedy& remedy, std::span<const Label> first);
+
+  std::string_view family;
+  Matchers matchers;  // Those of the remedy, in terms of labels that the data really has.
+  Names metrics;
+  Names labels;  // Those of metrics, or the attributes that other signals lose.
+};
+
+// Returns the rule, stage or statement, with a comment that says where it goes.
+Result<std::string> text_of(const Remedy& remedy, const Branch& branch);
+
+}  // namespace alloy::cost

@@ -1,0 +1,116 @@
+// Counts items and bytes per set of labels, within a fixed amount of memory.
+//
+// A set that finds no room is added to a sum with only its main labels, so items and bytes stay
+// exact. The number of such sets is estimated from those whose hash begins with enough zeros.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/mutex.h"
+#include "services/cost/labels.h"
+#include "signals/id_table.h"
+
+namespace alloy::cost {
+
+inline constexpr size_t set_labels_max = 256;
+inline constexpr size_t set_bytes_max = 64 << 10;
+
+struct Amount {
+  int64_t series = 0;  // The sets of labels that are active.
+  int64_t growth = 0;
+  double bytes_per_second = 0;
+  // These two were sent since Times::sums_begin.
+  double items = 0;
+  double bytes = 0;
+
+  Amount& operator+=(const Amount& more);
+};
+
+// All times of a table are seconds since the counting began.
+struct Times {
+  double now = 0;
+  double sums_begin = 0;
+  double growth_begin = 0;
+};
+
+struct Sent {
+  uint32_t items = 1;
+  double bytes = 0;
+  std::optional<int64_t> time_ms = {};  // That of the last sample, unless it ends its series.
+};
+
+// add() may be called from any thread at any time. The other functions must take turns.
+class Table {
+ public:
+  explicit Table(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  void add(std::span<const Label> labels, uint64_t hash, const Sent& sent, uint32_t now);
+
+  // The texts stay valid until forget(). Equal labels have the same address. False ends the visit.
+  using Visit = std::function<bool(std::span<const Label>, const Amount&)>;
+  void visit(const Times& times, const Visit& take) const;
+
+  // The sums cover the present period and the one before it.
+  void begin_period();
+  void forget(uint32_t last_before);
+  size_t bytes() const;
+
+  void save(std::string& out) const;
+  // The table must be empty. Returns false if the text is malformed or too large.
+  bool restore(std::string_view saved);
+
+ private:
+  struct Pair {
+    std::string name;
+    std::string value;
+  };
+  // This is stored as it is in memory.
+  struct Counts {
+    uint64_t hash = 0;
+    std::array<double, 2> bytes = {};  // The present period is the first.
+    std::array<uint32_t, 2> items = {};
+    uint32_t first = 0;
+    uint32_t last = 0;
+    // These three give the interval of a series. The timestamps wrap around.
+    uint32_t samples = 0;
+    uint32_t first_ms = 0;
+    uint32_t last_ms = 0;
+    uint32_t weight = 1;  // It is 0 for the sums of what had no room.
+  };
+  struct Entry {
+    Counts counts;
+    std::vector<uint32_t> pairs;
+  };
+  // Stands for 2^level sets that had no room. It is stored in the same way.
+  struct Witness {
+    uint64_t sum_hash = 0;
+    uint32_t first = 0;
+    uint32_t last = 0;
+    uint64_t level = 0;
+  };
+
+  Counts* find(uint64_t hash) REQUIRES(mutex_);
+  Counts& insert(std::span<const Label> labels, const Counts& counts) REQUIRES(mutex_);
+  Counts& sum_for(std::span<const Label> labels, uint32_t now) REQUIRES(mutex_);
+  void note_witness(uint64_t hash, uint64_t sum_hash, uint32_t now) REQUIRES(mutex_);
+  void index_pair(uint32_t index) REQUIRES(mutex_);
+  void index_entry(uint32_t index) REQUIRES(mutex_);
+  static Amount amount_of(const Counts& counts, const Times& times);
+
+  const size_t bytes_max_;
+  mutable Mutex mutex_;
+  size_t bytes_ GUARDED_BY(mutex_) = 0;  // Without the witnesses.
+  std::deque<Pair> pairs_ GUARDED_BY(mutex_);
+  std::deque<Entry> entries_ GUARDED_BY(mutex_);
+  IdTable pair_numbers_ GUARDED_BY(mutex_);  // A number is an index plus one.
+  IdTable entry_numbers_ GUARDED_BY(mutex_);
+  std::unordered_map<uint64_t, Witness> witnesses_ GUARDED_BY(mutex_);
+  uint64_t level_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace alloy::cost

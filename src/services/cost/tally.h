@@ -1,0 +1,86 @@
+// Takes the items of one request that a destination has accepted. Each protocol has a function
+// that walks through its requests and calls this; see SendObserver::itemize().
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/protobuf.h"
+#include "services/cost/meter.h"
+
+namespace alloy::cost {
+
+// The labels form a stack, so what many items share is looked at only once.
+class Tally {
+ public:
+  struct Destination {
+    std::string name;
+    std::string tenant;
+  };
+  Tally(Meter& meter, Destination destination)
+      : meter_(meter), destination_(std::move(destination)) {}
+
+  // This is the first call. An empty tenant stands for that of the destination.
+  void begin(Signal signal, std::string_view family, std::string_view tenant);
+
+  // Its labels describe what is counted while it lives. Their texts must outlive it.
+  class Level {
+   public:
+    explicit Level(Tally& tally) : tally_(tally), size_(tally.labels_.size()), hash_(tally.hash_) {}
+    ~Level() {
+      tally_.labels_.resize(size_);
+      tally_.hash_ = hash_;
+    }
+    Level(const Level&) = delete;
+    Level& operator=(const Level&) = delete;
+
+    void add(const Label& label);
+
+   private:
+    Tally& tally_;
+    const size_t size_;
+    const uint64_t hash_;
+  };
+
+  void count(const Sent& sent) { meter_.items(signal_).add(labels_, hash_, sent, now_); }
+  // Says how many of the counted bytes belong to an attribute that is no label.
+  void count_attribute(std::string_view key, size_t bytes);
+
+ private:
+  void push(const Label& label);
+
+  Meter& meter_;
+  const Destination destination_;
+  const uint32_t now_ = static_cast<uint32_t>(meter_.seconds());
+  Signal signal_ = Signal::metrics;
+  std::vector<Label> labels_;
+  uint64_t hash_ = 0;
+};
+
+// A protobuf message, and its size together with its share of the messages around it.
+struct Part {
+  std::string_view message;
+  double bytes = static_cast<double>(message.size());
+
+  // Calls `take` with each field of this number. They share the other bytes evenly.
+  void divide(uint32_t field, const auto& take) const {
+    double rest = bytes;
+    double count = 0;
+    for (ProtobufReader in(message); in.next();) {
+      if (in.field() != field) continue;
+      rest -= static_cast<double>(in.whole_field().size());
+      ++count;
+    }
+    for (ProtobufReader in(message); in.next();)
+      if (in.field() == field)
+        take(Part{in.bytes(), static_cast<double>(in.whole_field().size()) + rest / count});
+  }
+};
+
+// These return the first field with this number, or else what is empty.
+std::string_view bytes_at(std::string_view message, uint32_t field);
+uint64_t number_at(std::string_view message, uint32_t field);
+// Reads a message that has a name and a value, as all protocols have them.
+Label label_in(std::string_view message);
+
+}  // namespace alloy::cost

@@ -1,0 +1,25 @@
+// Works out what a remedy would save and which queries it would break, and finds the best remedies.
+#pragma once
+
+#include <map>
+
+#include "services/cost/remedy.h"
+#include "services/cost/rows.h"
+
+namespace alloy::cost {
+
+struct Saving {
+  Remedy remedy;
+  Amount before = {};
+  Amount after = {};
+  std::string text = {};
+  std::map<size_t, std::string> breaks = {};  // The index of each query, and the reason.
+};
+
+Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage);
+// Returns remedies for the largest items among the matched ones: first those that break nothing,
+// and then by their saving.
+std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matchers,
+                                 const Usage& usage);
+
+}  // namespace alloy::cost

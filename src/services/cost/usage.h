@@ -1,0 +1,66 @@
+// Says which series and streams the user's rule files and dashboards read, and how.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "services/cost/labels.h"
+#include "signals/metrics/series_grouping.h"
+
+namespace alloy::cost {
+
+using Matcher = LogSelector::Matcher;
+using Matchers = std::vector<Matcher>;
+// These are in the order of LogSelector::Operation.
+inline constexpr std::array<std::string_view, 4> operations = {"=", "!=", "=~", "!~"};
+// Reads a selector whose names may also be quoted, as those with dots must be.
+Result<Matchers> parse_selector(std::string_view text);
+
+struct Query {
+  std::string_view kind;  // A literal, such as "alert" or "panel".
+  std::string name;
+  std::string place;  // The file, with the line or the title of the dashboard.
+  std::string text;
+  bool may_be_promql = true;
+  bool may_be_logql = true;
+};
+inline constexpr std::string_view recording_rule = "recording rule";
+
+// One selector in a query.
+struct Use {
+  // Returns why the query's result changes if the metric is added up over the label, or nothing.
+  std::optional<std::string> objection(std::string_view label) const;
+  // The same for what the results of prometheus.aggregate lack, whichever labels they lose.
+  std::optional<std::string> objection_to_totals() const;
+  bool accepts_name(std::string_view name) const;
+
+  size_t query = 0;
+  Matchers matchers = {};  // Without those whose value depends on a variable.
+  std::set<std::string, std::less<>> selecting = {};
+  bool has_name = false;
+  std::optional<Grouping> sum = {};  // Set if only a sum of the series matters.
+  bool reads_values = true;          // Otherwise, only their increase or presence matters.
+  bool has_short_range = false;
+  bool has_counter_name = false;
+};
+
+// All of it charges the budget of the thread.
+struct Usage {
+  // Takes a file in YAML or JSON. What it can't read in it is added to `unchecked`.
+  Result<> add_file(std::string_view name, std::string_view text);
+  Result<> add_query(Query query);
+
+  bool may_read(const Use& use, Signal signal) const;
+
+  std::vector<Query> queries;
+  std::vector<Use> uses;
+  std::vector<std::string> unchecked;
+};
+
+// Returns false once the thread's budget is spent. The work counts as time, not as steps, since
+// it grows with what the program sends.
+bool has_time_for(size_t steps);
+
+}  // namespace alloy::cost
