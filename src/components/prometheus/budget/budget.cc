@@ -12,6 +12,7 @@
 #include "services/checked_file.h"
 #include "signals/batch_target.h"
 #include "signals/metrics/active_series.h"
+#include "signals/metrics/series_grouping.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::prometheus::budget {
@@ -24,6 +25,7 @@ constexpr size_t accounts_shown_max = 100;
 
 struct Arguments {
   std::vector<MetricsReceiverPointer> forward_to;
+  std::vector<MetricsReceiverPointer> overflow_to;
   std::string label;
   int64_t max_series = 0;
   std::map<std::string, int64_t> overrides;
@@ -37,6 +39,8 @@ struct Arguments {
         required<&T::label>("label", "Label whose values each have a budget."),
         required<&T::max_series>("max_series", "Number of active series for each value."),
         optional<&T::overrides>("overrides", "Other numbers for single values."),
+        optional<&T::overflow_to>("overflow_to",
+                                  "Components that receive the series over a budget."),
         optional<&T::enforce>("enforce", "Whether series over a budget are dropped."),
         optional<&T::stale_after>("stale_after", "How long a series without samples counts."));
   }
@@ -75,7 +79,7 @@ struct AccountInfo {
                   required<&T::max_series>("max_series", "The budget."),
                   required<&T::series_over>("series_over", "Active series over the budget."),
                   optional<&T::metric>("metric", "Metric that most series over the budget have."),
-                  optional<&T::label>("label", "A label in which those differ."));
+                  optional<&T::label>("label", "The label with most values among those."));
   }
 };
 
@@ -86,6 +90,32 @@ struct DebugInfo {
     return fields(blocks<&DebugInfo::budgets>(
         "budget", "The first 100 values: those over their budget, then the largest."));
   }
+};
+
+// The part of a batch that is on one side of the budgets.
+struct BatchSide {
+  void add(const MetricBatch& batch, const auto& belongs) {
+    const auto copy = [&](auto items, auto& out) {
+      for (const auto& item : items)
+        if (belongs(*item.series)) out.push_back(item);
+    };
+    copy(batch.samples, samples);
+    copy(batch.histograms, histograms);
+    copy(batch.exemplars, exemplars);
+    copy(batch.created, created);
+    copy(batch.metadata, metadata);
+  }
+  size_t size() const { return samples.size() + histograms.size(); }
+  MetricBatch in_place_of(const MetricBatch& batch) const {
+    return {samples,  histograms,   exemplars,           created,
+            metadata, batch.source, batch.news_begin_ms, batch.delivery};
+  }
+
+  std::vector<Sample> samples;
+  std::vector<HistogramSample> histograms;
+  std::vector<Exemplar> exemplars;
+  std::vector<CreatedTimestamp> created;
+  std::vector<SeriesMetadata> metadata;
 };
 
 class Limiter final : public MetricsRelay, public CountTolerance {
@@ -101,9 +131,14 @@ class Limiter final : public MetricsRelay, public CountTolerance {
 
   void configure(const Arguments& arguments) {
     fanout().set_receivers(arguments.forward_to);
+    overflow_.set_receivers(arguments.overflow_to);
     const MutexLock lock(mutex_);
     is_enforced_ = arguments.enforce;
     ledger_.set_limits({arguments.label, arguments.max_series, arguments.overrides});
+  }
+  void end() {
+    close();
+    overflow_.set_receivers({});
   }
   void release_idle(SteadyTime last_seen_before) {
     const MutexLock lock(mutex_);
@@ -113,10 +148,12 @@ class Limiter final : public MetricsRelay, public CountTolerance {
     const MutexLock lock(mutex_);
     return ledger_.restore(places, clock_.steady());
   }
-  // Returns nothing if they haven't changed since the last call.
+  // Returns nothing if they haven't changed since the last call. Idle times only count as a change
+  // at the end.
   std::optional<std::string> take_places() {
     const MutexLock lock(mutex_);
-    if (std::exchange(taken_version_, ledger_.version()) == ledger_.version()) return std::nullopt;
+    if (std::exchange(taken_version_, ledger_.version()) == ledger_.version() && !is_closed())
+      return std::nullopt;
     return ledger_.places(clock_.steady());
   }
   std::vector<AccountInfo> largest_accounts();
@@ -124,19 +161,14 @@ class Limiter final : public MetricsRelay, public CountTolerance {
 
  private:
   Result<> take(const MetricBatch& batch) override;
-  bool admit_all(const MetricBatch& batch) REQUIRES(mutex_);
+  size_t pass_overflow(MetricBatch excess, std::span<const Sample> markers);
+  bool note_all(const MetricBatch& batch) REQUIRES(mutex_);
   void exempt_reports(const MetricBatch& batch, SteadyTime now) REQUIRES(mutex_);
-  template <class Item>
-  std::vector<Item> within_budget(std::span<const Item> items) REQUIRES(mutex_) {
-    std::vector<Item> kept;
-    for (const Item& item : items)
-      if (!ledger_.is_refused(*item.series)) kept.push_back(item);
-    return kept;
-  }
 
   Clock& clock_;
   Counter& dropped_;
   SeriesStore& store_;
+  Fanout<MetricBatch> overflow_;
   Mutex mutex_;
   uint64_t taken_version_ GUARDED_BY(mutex_) = 0;
   Ledger ledger_ GUARDED_BY(mutex_);
@@ -145,30 +177,46 @@ class Limiter final : public MetricsRelay, public CountTolerance {
 
 Result<> Limiter::take(const MetricBatch& batch) {
   MutexLock lock(mutex_);
-  if (admit_all(batch) || !is_enforced_) {
+  const bool all_fit = note_all(batch);
+  using enum Ledger::Histograms;
+  // A series that gets a place ends in the overflow, or it would count twice.
+  const std::vector<Sample> markers = ledger_.admit_noted(
+      clock_.steady(), current_batch_facts().reports.empty() ? may_arrive_apart : arrive_whole);
+  if (all_fit || !is_enforced_) {
     lock.unlock();
     return fanout().receive(batch);
   }
-  const auto samples = within_budget(batch.samples);
-  const auto histograms = within_budget(batch.histograms);
-  const auto exemplars = within_budget(batch.exemplars);
-  const auto created = within_budget(batch.created);
-  const auto metadata = within_budget(batch.metadata);
+  BatchSide within;
+  BatchSide over;
+  within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
+  if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
   lock.unlock();
-  dropped_.add(static_cast<double>(batch.samples.size() - samples.size() + batch.histograms.size() -
-                                   histograms.size()));
-  return fanout().receive({.samples = samples,
-                           .histograms = histograms,
-                           .exemplars = exemplars,
-                           .created = created,
-                           .metadata = metadata,
-                           .source = batch.source,
-                           .news_begin_ms = batch.news_begin_ms,
-                           .delivery = batch.delivery});
+  const size_t overflowed =
+      overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
+  dropped_.add(static_cast<double>(batch.samples.size() + batch.histograms.size() - within.size() -
+                                   overflowed));
+  return fanout().receive(within.in_place_of(batch));
+}
+
+// Returns the number of samples that were taken.
+size_t Limiter::pass_overflow(MetricBatch excess, std::span<const Sample> markers) {
+  // An aggregation would pass on what it can't add up, and so undo the budget.
+  std::vector<Label> labels;
+  const auto can_be_added = [&](const Series& series) {
+    store_.labels_of(series, labels);
+    return SeriesSelector().aggregates(labels);
+  };
+  BatchSide added;
+  added.add(excess, can_be_added);
+  const size_t count = added.size();
+  added.add({.samples = markers}, can_be_added);
+  // The excess must never make a source repeat or hold back what is within the budget.
+  excess.delivery = nullptr;
+  return overflow_.receive(added.in_place_of(excess)) ? count : 0;
 }
 
 // Returns true if all series had a place already.
-bool Limiter::admit_all(const MetricBatch& batch) {
+bool Limiter::note_all(const MetricBatch& batch) {
   const SteadyTime now = clock_.steady();
   exempt_reports(batch, now);
   bool all_fit = true;
@@ -180,7 +228,6 @@ bool Limiter::admit_all(const MetricBatch& batch) {
     all_fit &= is_stale_marker(histogram->sum) ? ledger_.note_marker(*series, now)
                                                : ledger_.note_sample(*series, time_ms, now);
   }
-  ledger_.admit_noted(now);
   return all_fit;
 }
 
@@ -209,7 +256,7 @@ std::vector<AccountInfo> Limiter::largest_accounts() {
     const bool is_over = account->series_over > 0;
     largest.push_back({account->value, account->series, account->series_max, account->series_over,
                        is_over ? account->offender.metric : "",
-                       is_over ? account->offender.label : ""});
+                       is_over ? account->offender.label() : ""});
   }
   return largest;
 }
@@ -240,7 +287,7 @@ class Budget final : public AwaitingComponentWith<Arguments, Exports> {
   }
   // Others may keep the receiver for longer than the store of series lives.
   ~Budget() override {
-    limiter_->close();
+    limiter_->end();
     limiter_->release_idle(SteadyTime::max());
   }
 
@@ -284,7 +331,7 @@ Task<> Budget::run(StopToken stop) {
     const size_t bytes = co_await save();
     next_save = now + std::chrono::seconds(std::min<size_t>(bytes / saved_bytes_per_second, 60));
   }
-  limiter_->close();
+  limiter_->end();
   co_await save();
 }
 

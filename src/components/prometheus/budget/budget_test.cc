@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.budget keeps a place for as long as its s
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget names the metric and the label that overflow") {
   REQUIRE(update("max_series = 0").has_value());
-  passing("quiet flood,a=1,id=1 flood,a=1,id=2 flood,a=1,id=3 other");
+  passing("quiet flood,a=1,id=1 flood,a=1,id=2 flood,a=2,id=3 other");
   CHECK(harness.shown_debug_info().contains(R"("value":"flood")"));
   CHECK(harness.shown_debug_info().contains(R"("value":"id")"));
 }
@@ -131,6 +131,26 @@ TEST_CASE_FIXTURE(Fixture, "the places in a budget survive a restart, and the fl
   after.release_idle(now + 65min);
   CHECK(admits(after, "flood", now + 85min));
   CHECK_FALSE(Ledger(store).restore(places.substr(0, places.size() - 1), now));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a scraped histogram never exceeds a budget") {
+  REQUIRE(update("max_series = 2").has_value());
+  const SeriesRef up = series_named(store, "up");
+  const Sample report{up.get(), time_ms, 1};
+  const BatchTargetScope scope(nullptr, nullptr, {.reports = {&report, 1}});
+  CHECK(passing("h_bucket,le=1 h_count h_sum s_count s_sum up") == "s_count s_sum up");
+}
+
+TEST_CASE_FIXTURE(Fixture, "a series goes to overflow_to until it gets a place") {
+  const auto excess = std::make_shared<sample_text::Recorder>(store);
+  harness.variables().set("excess", encapsulate<MetricsReceiver>(excess));
+  REQUIRE(update("max_series = 1\noverflow_to = [excess]").has_value());
+  CHECK(passing("a b c") == "a");
+  CHECK(excess->take() == Texts{{"b", "1"}, {"c", "1"}});
+  REQUIRE(update("max_series = 2\noverflow_to = [excess]").has_value());
+  CHECK(passing("a b c s,quantile=1 s_created") == "a b");
+  CHECK(excess->take() == Texts{{"b", "stale"}, {"c", "1"}});
+  CHECK(harness.metric("alloy_prometheus_budget_dropped_samples_total") == 2);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.budget can count without enforcing") {

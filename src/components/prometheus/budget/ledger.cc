@@ -23,15 +23,31 @@ void Offender::note(const Series& series, const SeriesStore& store) {
   const std::string_view name = store.label(series, metric_name_label);
   if (name != metric) {
     if (--lead > 0) return;
-    *this = {.metric = std::string(name), .label = {}, .lead = 0, .last_labels = {}};
+    *this = {.metric = std::string(name), .lead = 0, .values = {}};
   }
   constexpr int64_t lead_max = 10'000;
   lead = std::min(lead + 1, lead_max);
-  std::vector<LabelId> labels;
-  for (const LabelId id : series.labels()) labels.push_back(id);
-  const auto [own, last] = std::ranges::mismatch(labels, last_labels);
-  if (own != labels.end() && last != last_labels.end()) label = store.pool().name(*own);
-  last_labels = std::move(labels);
+  constexpr size_t labels_max = 32;
+  constexpr size_t hashes_max = 16;
+  for (const LabelId id : series.labels()) {
+    const Label label = store.pool().label(id);
+    auto known = values.find(label.name);
+    if (known == values.end() && values.size() < labels_max)
+      known = values.try_emplace(std::string(label.name)).first;
+    if (known == values.end()) continue;
+    std::vector<uint32_t>& lowest = known->second;
+    const auto hash = static_cast<uint32_t>(stable_hash({&label, 1}));
+    if (std::ranges::binary_search(lowest, hash)) continue;
+    if (lowest.size() == hashes_max && hash < lowest.back()) lowest.pop_back();
+    if (lowest.size() < hashes_max) lowest.insert(std::ranges::lower_bound(lowest, hash), hash);
+  }
+}
+
+std::string Offender::label() const {
+  const auto most = std::ranges::max_element(values, {}, [](const auto& each) {
+    return std::pair(each.second.size(), ~each.second.back());
+  });
+  return most != values.end() && most->second.size() > 1 ? most->first : "";
 }
 
 void Ledger::set_limits(Limits limits) {
@@ -79,7 +95,9 @@ bool Ledger::note_marker(const Series& series, SteadyTime now) {
 }
 
 // A histogram with missing buckets gives wrong quantiles, so its parts are decided together.
-void Ledger::admit_noted(SteadyTime now) {
+std::vector<Sample> Ledger::admit_noted(SteadyTime now, Histograms histograms) {
+  const int64_t parts_over = histograms == Histograms::arrive_whole ? 0 : parts_over_max;
+  std::vector<Sample> markers;
   struct Whole {
     int64_t parts = 0;
     std::optional<bool> fits;
@@ -95,17 +113,20 @@ void Ledger::admit_noted(SteadyTime now) {
     if (entry.hash != 0) {
       Whole& whole = wholes[entry.hash];
       if (!whole.fits)
-        whole.fits = fits && account.series + whole.parts - parts_over_max <= account.series_max;
+        whole.fits = fits && account.series + whole.parts - parts_over <= account.series_max;
       fits = *whole.fits;
       if (fits) admissions_[entry.hash] = {time_ms, now};
     }
     if (fits) {
       --account.series_over;
       admit(entry, *series);
+      if (!is_new || account.offender.lead > 0)
+        markers.push_back({series, time_ms - 1, stale_marker()});
     } else if (is_new) {
       account.offender.note(*series, store_);
     }
   }
+  return markers;
 }
 
 bool Ledger::has_room(const Entry& entry, int64_t time_ms) const {

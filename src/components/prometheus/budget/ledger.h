@@ -7,11 +7,12 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "signals/series.h"
+#include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::budget {
 
-// A classic histogram or summary may exceed a budget by this many series, so that it stays whole.
+// A pushed classic histogram or summary may exceed a budget by this many series, since its parts
+// can arrive apart and it must stay whole.
 inline constexpr int64_t parts_over_max = 64;
 
 struct Limits {
@@ -20,14 +21,16 @@ struct Limits {
   std::map<std::string, int64_t> overrides;
 };
 
-// Finds the metric that most refused series have, and a label in which they differ.
+// Finds the metric that most refused series have, and its label with most values.
 struct Offender {
   void note(const Series& series, const SeriesStore& store);
+  std::string label() const;
 
   std::string metric;
-  std::string label;
-  int64_t lead = 0;                  // How far the metric is ahead of all others together.
-  std::vector<LabelId> last_labels;  // They are only compared.
+  int64_t lead = 0;  // How far the metric is ahead of all others together.
+  // The lowest few hashes of each label's values, in order. They are lower if there are more
+  // values.
+  std::map<std::string, std::vector<uint32_t>, std::less<>> values;
 };
 
 // The budget of one label value.
@@ -55,7 +58,11 @@ class Ledger {
   // These return false if the series isn't admitted so far. A marker never takes a new place.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, SteadyTime now);
-  void admit_noted(SteadyTime now);
+  // Returns a marker for each admitted series that may have been refused before. It is dated just
+  // before the sample, so that the two never collide.
+  enum class Histograms : uint8_t { arrive_whole, may_arrive_apart };
+  std::vector<Sample> admit_noted(SteadyTime now,
+                                  Histograms histograms = Histograms::may_arrive_apart);
   // Tells whether a series is known to have no place.
   bool is_refused(const Series& series) const;
 
