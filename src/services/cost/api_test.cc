@@ -244,7 +244,8 @@ TEST_CASE_FIXTURE(CostFixture,
   scrape("unused", "12");
   const char* rules = "- record: top\n  expr: max(single)\n---\n- alert: High\n  expr: top > 1\n";
   const char* dashboard = R"json({"title": "Shop", "panels": [{"title": "Row", "panels": [
-    {"title": "Load", "targets": [{"expr": "sum(summed)"}, {"expr": "rate($metric[5m])"}]}]}]})json";
+    {"title": "Load", "targets":
+      [{"expr": "sum(summed)"}, {"expr": "rate($metric[5m])"}]}]}]})json";
   const std::string body =
       ask("cost/savings", "",
           fmt::format(R"({{"files":[{{"name":"r","text":{}}},{{"name":"d","text":{}}}]}})",

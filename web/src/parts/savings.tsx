@@ -147,7 +147,7 @@ export function TriedRule({ signal, match, without, files }: Subject & { without
         This node would send {perDay(after.bytes)} of it per day instead of {perDay(before.bytes)}.
         See <a href="manual/cost">Sending less</a>.
       </p>
-      <pre>{data.text}</pre>
+      <pre class="offer">{data.text}</pre>
       {data.queries > 0 && (
         <p class={data.broken > 0 ? 'bad' : 'good'}>
           It would break{' '}
