@@ -56,6 +56,8 @@ Balance::Balance(const Plan& plan, const Reports& reports) : plan_(plan), report
     const LoadReport& report = *reports.at(bin.name);
     bin.share = load * report.profile.weight / weight;
     for (const Piece& piece : report.pieces) add(bin, {&piece, &bin});
+    // What is in no piece, such as the targets of singletons, can't make room for a large one.
+    bin.large_load += std::max(static_cast<double>(report.load) - bin.load, 0.0);
     bin.load = static_cast<double>(report.load);
     zones_[""].push_back(&bin);
     if (!bin.zone.empty()) zones_[bin.zone].push_back(&bin);

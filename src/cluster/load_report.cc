@@ -39,12 +39,16 @@ std::string shown_name(const std::string& name) {
 LoadReport make_load_report(std::vector<TargetCost> costs, const Placement& placement,
                             std::string_view node) {
   const auto& pins = placement.plan().pins;
-  std::erase_if(
-      costs, [&](const TargetCost& cost) { return *placement.owner(cost.key, cost.zone) != node; });
+  Load fixed = 0;
+  for (const TargetCost& cost : costs) fixed += cost.is_fixed ? cost.load : 0;
+  std::erase_if(costs, [&](const TargetCost& cost) {
+    return cost.is_fixed || *placement.owner(cost.key, cost.zone) != node;
+  });
   costs = join_equal_keys(std::move(costs));
   LoadReport report{.profile = {},
                     .plan = placement.plan().id,
-                    .participants = hash_of_participants(placement.participants())};
+                    .participants = hash_of_participants(placement.participants()),
+                    .load = fixed};
   size_t pending = 0;
   for (TargetCost& cost : costs) {
     // A large target keeps its room while it is down or has just arrived.

@@ -12,6 +12,7 @@ struct TargetCost {
   std::string name = {};  // For people.
   uint64_t load = 0;  // Samples per minute; zero if that is unknown, as for a target that is down.
   bool is_pending = false;  // Its first measurement is yet to come.
+  bool is_fixed = false;    // It belongs to a singleton, and no plan can move it.
 };
 
 }  // namespace alloy::cluster

@@ -24,6 +24,25 @@ bool is_lifecycle(const syntax::Statement* statement) {
   return block != nullptr && block->name == "lifecycle";
 }
 
+bool may_be_singleton(syntax::Body body) {
+  for (const syntax::Statement* statement : body) {
+    if (!is_lifecycle(statement)) continue;
+    for (const auto* inner : static_cast<const syntax::BlockStatement*>(statement)->body) {
+      const auto* attribute = syntax::as<syntax::AttributeStatement>(*inner);
+      if (attribute == nullptr || attribute->name.name != "singleton") continue;
+      const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
+      return literal == nullptr || literal->text != "false";
+    }
+  }
+  return false;
+}
+
+std::string describe_use_of_singleton(std::string_view id) {
+  return std::string(id) +
+         " is a singleton, so in a cluster only a component with lifecycle { singleton = true } "
+         "can refer to it";
+}
+
 std::vector<const syntax::Statement*> without_lifecycle(syntax::Body body) {
   std::vector<const syntax::Statement*> own;
   std::ranges::remove_copy_if(body, std::back_inserter(own), is_lifecycle);

@@ -23,6 +23,10 @@ struct Lifecycle {
 };
 
 bool is_lifecycle(const syntax::Statement* statement);
+// Tells from the text of a component's body whether it can be a singleton.
+bool may_be_singleton(syntax::Body body);
+// Returns the message for a block that refers to a singleton without being one.
+std::string describe_use_of_singleton(std::string_view id);
 // Returns the statements that are the component's own.
 std::vector<const syntax::Statement*> without_lifecycle(syntax::Body body);
 // Takes the body of a component. Without such a block, the defaults apply.

@@ -89,8 +89,8 @@ Module::Module(Environment& environment, ModuleOptions options)
                          {"controller_id", controller_id(options_.id)}})),
       metrics_(options_.id),
       tasks_(environment.options.executor.any()),
-      election_(std::make_unique<SingletonElection>(environment.options.services.find<Cluster>())) {
-}
+      election_(std::make_unique<SingletonElection>(environment.options.services.find<Cluster>(),
+                                                    options_.id)) {}
 
 Module::~Module() = default;
 
@@ -110,6 +110,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   const StructurePointer next = *std::move(built);
   if (auto refusal = take_room(*next)) co_return std::unexpected(*std::move(refusal));
   log_warnings(*next);
+  election_->find_groups(*next);
 
   const ObservedLoad observed(environment_.options.services);
   bool may_pass = false;
@@ -117,6 +118,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (is_outermost) environment_.load_budget.begin_load();
   syntax::Diagnostics diagnostics = co_await evaluate_all(next, next->content.occasion, &may_pass);
   if (is_outermost) environment_.load_budget.end_load();
+  election_->withdraw_removed(*next);
   trees = {};
   replace_structure(next);
   publish_exports();
@@ -213,7 +215,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                        .declares = structure->declares,
                        .arguments = structure->content.arguments,
                        .occasion = occasion,
-                       .is_singleton = structure->content.is_singleton,
+                       .singleton = election_->context_of(*structure, index),
                        .budget = share.budget};
   const bool has_lifecycle =
       member.node->is_component() && std::ranges::any_of(block->body, is_lifecycle);
@@ -230,7 +232,9 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
     request_evaluation_of_all();
     co_return Outcome();
   }
-  if (lacks_switched_off) {
+  if (lacks_switched_off && election_->is_elsewhere(*awaited)) {
+    outcome = failed(describe_use_of_singleton(awaited->id()));
+  } else if (lacks_switched_off) {
     outcome = failed(fmt::format(
         "{} is of a component that is switched off; refer to it under the same condition",
         lacking));
@@ -258,7 +262,11 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
                                               Extent extent) {
   const auto lifecycle = decode_lifecycle(context.block->body, context.evaluation());
   if (!lifecycle) co_return std::unexpected(Failure::decoding(lifecycle.error()));
-  const bool runs = lifecycle->is_enabled && (!lifecycle->is_singleton || election_->is_elected());
+  const bool is_candidate =
+      lifecycle->is_enabled && lifecycle->is_singleton && !context.singleton.is_inside;
+  if (!is_candidate) election_->withdraw(*node);
+  const bool runs =
+      is_candidate ? election_->is_elected(*node, context.singleton) : lifecycle->is_enabled;
   if (runs == node->is_switched_off()) {
     if (extent == Extent::one_node) {
       request_evaluation_of_all();
@@ -271,7 +279,7 @@ Task<Outcome> Module::evaluate_with_lifecycle(NodePointer node, BlockContext con
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;
   context.block = &block;
-  context.is_singleton = context.is_singleton || lifecycle->is_singleton;
+  if (lifecycle->is_singleton) context.singleton.is_inside = true;
   co_return co_await node->evaluate(std::move(context));
 }
 

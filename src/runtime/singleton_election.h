@@ -1,33 +1,55 @@
-// Decides whether this node of a cluster runs the singletons. They all run on the same node, so
-// that they can refer to each other, and one can be inside another.
+// Decides which singletons of a module this node of a cluster runs. Those that depend on each other
+// form a group, and each group has its own node.
 #pragma once
 
 #include <functional>
-#include <optional>
+#include <map>
 
 #include "base/mutex.h"
+#include "cluster/singletons.h"
+#include "runtime/graph/structure.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy::runtime {
 
+// Thread-safe, except for follow() and end().
 class SingletonElection {
  public:
   // Without a cluster, this node is always elected.
-  explicit SingletonElection(Cluster* cluster) : cluster_(cluster) {}
+  SingletonElection(Cluster* cluster, std::string module_id)
+      : cluster_(cluster), module_id_(std::move(module_id)) {}
 
-  // After the first call, the answer only changes together with a call of `changed`. Thread-safe.
-  bool is_elected();
+  // Takes the structure that is evaluated from now on.
+  void find_groups(const Structure& structure);
+  SingletonContext context_of(const Structure& structure, uint32_t index);
+  // Offers the singleton to the cluster. After the first call for a group, the answer only changes
+  // together with a call of `changed`.
+  bool is_elected(const Node& node, const SingletonContext& context);
+  // These take back the offer of one component, or of those that the structure no longer has.
+  void withdraw(const Node& node);
+  void withdraw_removed(const Structure& structure);
+  bool is_elsewhere(const Node& node);
   // Until end(), `changed` is called when an answer that was given has become wrong. It must only
   // queue work.
   void follow(std::function<void()> changed);
-  void end() { subscription_ = {}; }
+  void end();
 
  private:
-  bool look() const;
+  struct Candidacy {
+    cluster::SingletonGroup group;
+    Cluster::Subscription offer;
+    bool is_elected = false;
+  };
+
+  uint64_t key_of(const Node& node) const;
 
   Cluster* const cluster_;
+  const std::string module_id_;
   Mutex mutex_;
-  std::optional<bool> answer_ GUARDED_BY(mutex_);
+  // The key is the index of a member. Those that are on their own are missing.
+  std::map<uint32_t, std::shared_ptr<const cluster::SingletonGroup>> groups_ GUARDED_BY(mutex_);
+  // The key is the id of a singleton. Those of a group share their candidacy.
+  std::map<std::string, std::shared_ptr<Candidacy>> candidacies_ GUARDED_BY(mutex_);
   Cluster::Subscription subscription_;
 };
 

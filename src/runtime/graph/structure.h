@@ -39,7 +39,7 @@ struct ModuleContent {
   std::shared_ptr<const SearchableScope> variables;
   ObjectPointer arguments;             // Null where there can't be any.
   Occasion occasion = Occasion::load;  // The reason for loading it. Later evaluations are changes.
-  bool is_singleton = false;           // It is the body of a singleton, or inside one.
+  SingletonContext singleton = {};
 };
 
 // The statements of a body.

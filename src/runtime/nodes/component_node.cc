@@ -71,7 +71,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
   auto decoded = decode(*type_.arguments, context.block->body, context.evaluation());
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
-  is_singleton_ = context.is_singleton;
+  is_singleton_ = context.singleton.is_inside;
   if (environment_.preparation != nullptr)
     co_return co_await prepare(*std::move(decoded), borrowed);
   std::shared_ptr<Instance> instance;

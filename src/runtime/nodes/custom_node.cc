@@ -72,7 +72,7 @@ Task<Outcome> CustomNode::evaluate(BlockContext context) {
                                       .variables = variables,
                                       .arguments = *std::move(arguments),
                                       .occasion = context.occasion,
-                                      .is_singleton = context.is_singleton});
+                                      .singleton = context.singleton});
   if (!loaded)
     co_return std::unexpected(
         failure_of(std::move(loaded).error(),

@@ -123,7 +123,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
                                          .module_path = context.declares->module_path(),
                                          .variables = variables,
                                          .occasion = context.occasion,
-                                         .is_singleton = context.is_singleton});
+                                         .singleton = context.singleton});
     is_full = is_full || (!loaded && loaded.error().is_hopeless);
     if (!loaded && outcome)
       outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));

@@ -36,6 +36,13 @@ class NodeOwner {
   virtual void node_changed(Node& node) = 0;
 };
 
+// What a block hands down to the singletons inside it.
+struct SingletonContext {
+  bool is_inside = false;  // It is a singleton, or inside one.
+  // The components that they must run together with (cluster/singletons.h), or null.
+  std::shared_ptr<const std::vector<uint64_t>> group = nullptr;
+};
+
 // The context of an evaluation.
 struct BlockContext {
   const syntax::BlockStatement* block;  // Null: the configuration has none, defaults apply.
@@ -45,7 +52,7 @@ struct BlockContext {
   DeclareScopePointer declares;
   ObjectPointer arguments;  // The arguments from the user of the module; null at the root.
   Occasion occasion = Occasion::load;
-  bool is_singleton = false;  // It is a singleton, or inside one.
+  SingletonContext singleton = {};
   std::shared_ptr<EvaluationBudget> budget;
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }

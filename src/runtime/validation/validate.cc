@@ -246,6 +246,12 @@ void Validator::check_reference(const ValidatedModule& module, size_t from,
     }
     if (target->is_here) {
       graph.add_edge(static_cast<uint32_t>(from), static_cast<uint32_t>(target->index));
+      // It is only a note, because it works without a cluster. A declare may be used as a
+      // singleton.
+      if (options_.finds_notes && module.kind == ValidatedModule::Kind::root &&
+          may_be_singleton(module.nodes[target->index].lifecycle) &&
+          !may_be_singleton(node.lifecycle))
+        warning(node, reference.span(), describe_use_of_singleton(id));
     }
     return;
   }

@@ -20,7 +20,8 @@ namespace alloy {
 class ClusterLoad;
 namespace cluster {
 class Placement;
-}
+struct SingletonOffers;
+}  // namespace cluster
 
 // A part of time in which a piece of work is ours: `from` counts, `until` doesn't any more.
 struct ClusterTerm {
@@ -50,8 +51,8 @@ struct ClusterView {
   std::shared_ptr<const cluster::Placement> placement = nullptr;
   std::string zone_label = {};  // The label that names the zone of a target; empty: none.
   bool has_had_peers = false;   // This process has seen another node take part.
-  // These nodes have said that they have no singletons, or are of a kind that can't have any.
-  std::set<std::string, std::less<>> without_singletons = {};
+  bool is_cut_off = false;      // Other nodes may be going on without these (cluster/losses.h).
+  std::shared_ptr<const cluster::SingletonOffers> singletons = nullptr;
 
   template <class Labels>
   std::string_view zone_of(const Labels& target) const {
@@ -74,9 +75,8 @@ struct ClusterView {
     return leader != nullptr ? *leader == self : is_ready;
   }
 
-  // Returns all nodes that take part. The first one that has singletons runs them.
-  std::vector<std::string> singleton_candidates() const;
-  bool runs_singletons() const;
+  // Tells whether this node runs a group of singletons that it has (cluster/singletons.h).
+  bool runs_singletons(const std::vector<uint64_t>& group) const;
 
   // From when until when the key is ours; nothing while that is not in sight. For work at
   // intervals, where the old owner and the new one can divide the moments exactly between them.
@@ -114,8 +114,8 @@ class Cluster {
   // announced are reported at most once per second. In a cluster it is also called at once, since
   // the view may have changed since the caller looked at it.
   [[nodiscard]] virtual Subscription subscribe(std::function<void()> changed) = 0;
-  // Tells the other nodes from now on that this one has singletons. From any thread.
-  virtual void offer_singletons() {}
+  // Tells the other nodes that this one has the group, while the result lives. From any thread.
+  [[nodiscard]] virtual Subscription offer_singletons(const std::vector<uint64_t>&) { return {}; }
   // Null unless this node was started to share the work by load.
   virtual ClusterLoad* load() const { return nullptr; }
 };

@@ -7,6 +7,7 @@
 #include "cluster/placement.h"
 #include "services/cluster/cluster_service.h"
 #include "services/cluster/load_sharing.h"
+#include "services/cluster/singleton_exchange.h"
 
 namespace alloy {
 namespace {
@@ -71,7 +72,15 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
                                                         .unannounced = announcements_.unaware()});
   for (const std::string& name : taking_part) has_had_peers_ |= name != options_.node_name;
   view->has_had_peers = has_had_peers_;
-  view->without_singletons = without_singletons_;
+  cluster::Losses::Names participants;
+  cluster::Losses::Names bystanders;
+  for (const cluster::Peer& peer : peers)
+    (peer.role == NodeRole::participant ? participants : bystanders).insert(peer.name);
+  // A node that says goodbye is still on its side of a split.
+  if (has_begun_) participants.insert(options_.node_name);
+  losses_.follow(std::move(participants), bystanders, clock_.steady());
+  view->is_cut_off = losses_.is_cut_off();
+  if (singletons_) add_singletons(*view);
   for (size_t i = 1; i < timeline.size(); ++i)
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});
   // In a large cluster each takes a megabyte.
@@ -82,6 +91,16 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   }
   next_step_ = view->steps.empty() ? std::nullopt : std::optional(view->steps.front().from);
   return view;
+}
+
+void ClusterService::add_singletons(ClusterView& view) {
+  view.singletons = singletons_->offers();
+  if (view.singletons->of_others.empty()) return;
+  const std::string claimant = view.singletons->claimant(view.ring);
+  if (std::exchange(singleton_claimant_, claimant) == claimant || claimant.empty()) return;
+  logger_.warn(
+      "the singletons belong to a node of an older release, and don't run if it lacks them",
+      {{"peer", claimant}});
 }
 
 // The next plan is one more step, and each step gets the plan that will be in force then.

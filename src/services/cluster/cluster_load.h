@@ -24,13 +24,6 @@ class ClusterLoad {
   virtual ClusterLoadState state() const = 0;
 };
 
-// Has the cluster call `measure` for as long as the result lives, if it shares by load.
-[[nodiscard]] inline Cluster::Subscription measure_load(const Cluster* cluster,
-                                                        ClusterLoad::Measure measure) {
-  if (cluster == nullptr || cluster->load() == nullptr) return {};
-  return cluster->load()->add_measure(std::move(measure));
-}
-
 // The load of so many samples in each interval. It is never zero, which stands for "unknown".
 inline uint64_t load_of_samples(double samples, Duration interval) {
   return 1 + static_cast<uint64_t>(samples * (1.0min / std::max<Duration>(interval, 1ms)));

@@ -4,6 +4,7 @@
 
 #include "cluster/addresses.h"
 #include "services/cluster/load_sharing.h"
+#include "services/cluster/singleton_exchange.h"
 
 namespace alloy {
 namespace {
@@ -45,7 +46,22 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
   // Without a cluster everything is ours; with one nothing, until we take part.
   snapshot_.view = std::make_shared<const ClusterView>(
       ClusterView{.ring = {}, .self = options_.node_name, .is_ready = !options_.is_enabled});
-  if (!options_.is_enabled || !options_.load_profile) return;
+  if (!options_.is_enabled) return;
+  singletons_ = std::make_unique<SingletonExchange>(SingletonExchange::Options{
+      .name = options_.node_name,
+      .process = random_() | 1U,
+      .strand = strand_,
+      .clock = clock_,
+      .calls = calls_,
+      .others = [this] { return others(); },
+      .is_own_release = [this](Address address) { return is_own_release(std::move(address)); },
+      .changed =
+          [this] {
+            update_view();
+            has_work_moved_ = true;
+            peers_changed_.notify();
+          }});
+  if (!options_.load_profile) return;
   load_ = std::make_unique<LoadSharing>(LoadSharing::Options{
       .name = options_.node_name,
       .profile = *options_.load_profile,
@@ -65,6 +81,18 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
 }
 
 ClusterLoad* ClusterService::load() const { return load_.get(); }
+
+Cluster::Subscription ClusterService::offer_singletons(const cluster::SingletonGroup& group) {
+  return singletons_ ? singletons_->offer(group) : Subscription();
+}
+
+// Grafana Alloy doesn't know this notice.
+Task<Result<bool>> ClusterService::is_own_release(Address address) {
+  const cluster::ConfigurationNotice notice{options_.node_name, comparison_.own()};
+  co_return co_await transport_.say(address, cluster::OwnKind::configuration,
+                                    cluster::label_header(options_.cluster_name) + encode(notice),
+                                    1s);
+}
 
 ClusterService::~ClusterService() = default;
 
@@ -124,6 +152,8 @@ Task<> ClusterService::open() {
           },
       .on_refused =
           [this](const Address& address) {
+            for (const cluster::Peer& peer : others())
+              if (peer.address == address) losses_.note_refusal(peer.name, clock_.steady());
             node_->on_refused(address);
             wake();
           },
@@ -141,7 +171,7 @@ Task<> ClusterService::run(StopToken stop) {
     loops.spawn(tick_loop(loops_stop.get_token()));
     loops.spawn(join_loop(stop));
     loops.spawn(compare_loop(stop));
-    loops.spawn(singleton_loop(stop));
+    loops.spawn(singletons_->run(stop));
   }
   TaskGroup sharing(load_strand_, TaskGroup::Strands::shared);
   if (load_) sharing.spawn(load_->run(loops_stop.get_token()));

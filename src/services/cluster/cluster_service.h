@@ -17,6 +17,7 @@
 #include "cluster/configuration_notice.h"
 #include "cluster/gossip/http_transport.h"
 #include "cluster/handover.h"
+#include "cluster/losses.h"
 #include "cluster/minimum_size.h"
 #include "cluster/node.h"
 #include "cluster/plan.h"
@@ -26,6 +27,7 @@
 namespace alloy {
 
 class LoadSharing;
+class SingletonExchange;
 
 struct ClusterServiceOptions {
   bool is_enabled = false;  // Otherwise, this is a cluster of one node that no other node can join.
@@ -70,7 +72,7 @@ class ClusterService final : public Cluster {
 
   std::shared_ptr<const ClusterView> view() const override;
   Subscription subscribe(std::function<void()> changed) override;
-  void offer_singletons() override;
+  Subscription offer_singletons(const std::vector<uint64_t>& group) override;
   ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
@@ -112,14 +114,14 @@ class ClusterService final : public Cluster {
   Result<> on_configuration_notice(std::string_view content);
   void note_configuration(const cluster::ConfigurationNotice& notice);
   Task<> compare_loop(StopToken stop);
-  Task<> singleton_loop(StopToken stop);
-  Task<Result<bool>> has_singletons(cluster::Peer peer, bool is_news);
+  Task<Result<bool>> is_own_release(cluster::Address address);
   Task<> use_configuration(std::string hash);
   std::vector<cluster::Peer> others() const;
   void wake();
   void refresh();
   void update_view();
   std::shared_ptr<const ClusterView> make_view(const std::vector<cluster::Peer>& peers);
+  void add_singletons(ClusterView& view);
   void add_placements(ClusterView& view, WallTime now);
   std::shared_ptr<const cluster::Placement> placement_of(
       const std::shared_ptr<const cluster::Plan>& plan, const cluster::Ring& ring);
@@ -158,7 +160,9 @@ class ClusterService final : public Cluster {
   bool has_begun_ = false;             // We take part, or have: before that nothing is ours.
   bool are_peers_logged_ = true;
   bool has_had_peers_ = false;
-  std::set<std::string, std::less<>> without_singletons_;
+  cluster::Losses losses_;
+  std::unique_ptr<SingletonExchange> singletons_;  // Null without clustering.
+  std::string singleton_claimant_;
   std::vector<cluster::Ring> recent_rings_;
   std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;
   std::atomic<bool> has_new_plan_ = false;
@@ -169,7 +173,6 @@ class ClusterService final : public Cluster {
 
   mutable std::mutex mutex_;  // Guards everything below.
   Snapshot snapshot_;
-  std::optional<Subscription> singleton_offer_;
   cluster::OtherConfigurations other_configurations_;
   std::mutex listeners_mutex_;  // Guards the listeners, also while they are called.
   std::list<Listener> listeners_;

@@ -1,5 +1,6 @@
 // From when until when a key is ours, as far as a view of the cluster knows.
 #include "cluster/placement.h"
+#include "cluster/singletons.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy {
@@ -8,16 +9,10 @@ const std::string* ClusterView::owner(uint64_t key, std::string_view zone) const
   return placement ? placement->owner(key, zone) : ring.owner(key);
 }
 
-std::vector<std::string> ClusterView::singleton_candidates() const {
-  return ring.owners(cluster::string_key("singletons"), ring.names().size()).value();
-}
-
 // A node waits for --cluster.wait-for-size, which keeps the smaller side of a split from running
 // its own singletons.
-bool ClusterView::runs_singletons() const {
-  for (const std::string& name : singleton_candidates())
-    if (!without_singletons.contains(name)) return is_ready && name == self;
-  return is_ready && ring.names().empty();
+bool ClusterView::runs_singletons(const cluster::SingletonGroup& group) const {
+  return is_ready && (singletons ? singletons->is_runner(self, group, ring) : leads(group.front()));
 }
 
 std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone) const {

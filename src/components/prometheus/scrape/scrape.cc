@@ -7,6 +7,7 @@
 #include "components/prometheus/scrape/target_info.h"
 #include "components/prometheus/scrape/target_set.h"
 #include "components/prometheus/shared/live_metrics.h"
+#include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
 #include "services/cluster/cluster.h"
@@ -144,9 +145,10 @@ Task<> Scrape::run(StopToken stop) {
       cluster_has_changed_ = true;
       targets_.wake();
     });
-    measuring_ = measure_load(service, [this](const ClusterView& view, auto& costs) {
-      if (is_clustered_) targets_.add_costs(view, cluster_key, costs);
-    });
+    measuring_ =
+        measure_load(options(), is_clustered_, [this](const ClusterView& view, auto& costs) {
+          targets_.add_costs(view, cluster_key, costs);
+        });
   }
   return targets_.run(std::move(stop), [this] { return look(); });
 }

@@ -6,6 +6,7 @@
 #include "components/pyroscope/scrape/target_loop.h"
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/pyroscope/shared/profiling_loops.h"
+#include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
 #include "services/cluster/cluster.h"
 #include "services/http/component_http.h"
@@ -144,12 +145,10 @@ void Scrape::distribute() {
 Task<> Scrape::run(StopToken stop) {
   if (auto* cluster = options().services.find<Cluster>())
     subscription_ = cluster->subscribe([this] { cluster_changed_.notify(); });
-  measuring_ = measure_load(
-      options().services.find<Cluster>(), [this](const ClusterView& view, auto& costs) {
-        if (!is_clustered_) return;
-        loops_.for_each(
-            [&](const std::string&, const TargetLoop& loop) { costs.push_back(loop.cost(view)); });
-      });
+  measuring_ = measure_load(options(), is_clustered_, [this](const ClusterView& view, auto& costs) {
+    loops_.for_each(
+        [&](const std::string&, const TargetLoop& loop) { costs.push_back(loop.cost(view)); });
+  });
   loops_.start();
   while (co_await cluster_changed_.wait(stop) != Wake::stopped)
     if (arguments_.clustering.enabled) distribute();

@@ -3,6 +3,7 @@
 #include "components/loki/shared/pod_tail/pod_tailers.h"
 #include "components/loki/shared/saved_positions.h"
 #include "components/shared/clustering_arguments.h"
+#include "components/shared/measure_load.h"
 #include "components/shared/share_of_targets.h"
 #include "services/cluster/cluster.h"
 
@@ -109,11 +110,10 @@ Task<> SourceKubernetes::run(StopToken stop) {
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { cluster_changed_.notify(); });
-  const auto measuring = measure_load(options().services.find<Cluster>(),
-                                      [this](const ClusterView& view, auto& costs) {
-                                        if (is_clustered_)
-                                          tailers_.add_costs(view, key_in_cluster, costs);
-                                      });
+  const auto measuring =
+      measure_load(options(), is_clustered_, [this](const ClusterView& view, auto& costs) {
+        tailers_.add_costs(view, key_in_cluster, costs);
+      });
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(follow_cluster(stop));

@@ -6,6 +6,7 @@
 #include "components/loki/shared/saved_positions.h"
 #include "components/loki/source/podlogs/pod_logs.h"
 #include "components/shared/clustering_arguments.h"
+#include "components/shared/measure_load.h"
 #include "services/cluster/cluster.h"
 
 namespace alloy::loki::source_podlogs {
@@ -149,11 +150,10 @@ Task<> SourcePodLogs::run(StopToken stop) {
   Cluster::Subscription subscription;
   if (auto* cluster = options().services.find<Cluster>())
     subscription = cluster->subscribe([this] { changed_.notify(); });
-  const auto measuring = measure_load(options().services.find<Cluster>(),
-                                      [this](const ClusterView& view, auto& costs) {
-                                        if (is_clustered_)
-                                          tailers_.add_costs(view, key_in_cluster, costs);
-                                      });
+  const auto measuring =
+      measure_load(options(), is_clustered_, [this](const ClusterView& view, auto& costs) {
+        tailers_.add_costs(view, key_in_cluster, costs);
+      });
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(Forwarder::run(forwarder_, stop));
   tasks.spawn(follow(stop));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "components/shared/measure_load.h"
 #include "services/http/component_json.h"
 
 namespace alloy::prometheus::operators {
@@ -156,7 +157,10 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
     session.news.notify();
   });
   auto* cluster = setup->arguments.clustering.enabled ? options_.services.find<Cluster>() : nullptr;
-  const Cluster::Subscription measuring = pools_.measure_for(cluster);
+  const std::atomic<bool> is_clustered = cluster != nullptr;
+  const auto measuring =
+      measure_load(options_, is_clustered,
+                   [this](const ClusterView& view, auto& costs) { pools_.add_costs(view, costs); });
   Cluster::Subscription subscription;
   if (cluster != nullptr)
     subscription = cluster->subscribe([&session] {

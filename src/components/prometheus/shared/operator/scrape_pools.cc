@@ -166,12 +166,11 @@ void ScrapePools::set_targets(const std::string& job, const std::vector<Target>&
   count_targets();
 }
 
-Cluster::Subscription ScrapePools::measure_for(const Cluster* cluster) const {
-  return measure_load(cluster, [this](const ClusterView& view, auto& costs) {
-    const std::lock_guard lock(mutex_);
-    for (const auto& [name, pool] : pools_)
-      pool->targets->add_costs(view, operator_cluster_key, costs);
-  });
+void ScrapePools::add_costs(const ClusterView& view,
+                            std::vector<cluster::TargetCost>& costs) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, pool] : pools_)
+    pool->targets->add_costs(view, operator_cluster_key, costs);
 }
 
 void ScrapePools::count_targets() {

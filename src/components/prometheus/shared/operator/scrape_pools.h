@@ -34,8 +34,7 @@ class ScrapePools {
 
   // From any thread.
   std::vector<scrape::TargetInfo> infos() const;
-  // Tells the cluster, if there is one, what the targets cost, for as long as the result lives.
-  [[nodiscard]] Cluster::Subscription measure_for(const Cluster* cluster) const;
+  void add_costs(const ClusterView& view, std::vector<cluster::TargetCost>& costs) const;
 
  private:
   struct Pool;

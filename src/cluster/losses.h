@@ -1,0 +1,37 @@
+// Tells from the nodes that have vanished whether the cluster may be going on without this node.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/clock.h"
+
+namespace alloy::cluster {
+
+class Losses {
+ public:
+  using Names = std::set<std::string>;
+
+  // `others` are the nodes that are there without taking part, such as those that say goodbye.
+  void follow(Names participants, const Names& others, SteadyTime now);
+  // A node whose address refuses connections has ended, and isn't behind a split.
+  void note_refusal(const std::string& node, SteadyTime now) { refusals_[node] = now; }
+  // Of the sides of a split, all but one are cut off. That lasts until enough nodes have joined.
+  bool is_cut_off() const { return is_cut_off_; }
+
+ private:
+  struct Loss {
+    SteadyTime time;
+    bool has_ended = false;
+  };
+
+  bool is_outweighed() const;
+
+  bool is_cut_off_ = false;
+  Names participants_;
+  std::map<std::string, Loss> lost_;
+  std::map<std::string, SteadyTime> refusals_;
+};
+
+}  // namespace alloy::cluster

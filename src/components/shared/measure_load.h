@@ -1,0 +1,29 @@
+// Lets a component tell a cluster that shares by load what its targets cost.
+#pragma once
+
+#include <span>
+
+#include "component/singleton_host.h"
+#include "services/cluster/cluster_load.h"
+
+namespace alloy {
+
+// Has the cluster call `measure` for as long as the result lives, if the component shares its
+// targets or is a singleton. What every node does alike isn't measured.
+[[nodiscard]] inline Cluster::Subscription measure_load(const Options& component,
+                                                        const std::atomic<bool>& is_clustered,
+                                                        ClusterLoad::Measure measure) {
+  const auto* const service = component.services.find<Cluster>();
+  if (service == nullptr || service->load() == nullptr) return {};
+  return service->load()->add_measure(
+      [&host = component.host, &is_clustered, measure = std::move(measure)](
+          const ClusterView& view, std::vector<cluster::TargetCost>& costs) {
+        const bool is_fixed = !is_clustered;
+        if (is_fixed && !is_singleton(host)) return;
+        const size_t first = costs.size();
+        measure(view, costs);
+        for (cluster::TargetCost& cost : std::span(costs).subspan(first)) cost.is_fixed = is_fixed;
+      });
+}
+
+}  // namespace alloy
