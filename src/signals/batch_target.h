@@ -21,16 +21,19 @@ struct BatchTarget {
 };
 
 // What the sender of a batch knows, whether or not it passes on metadata and start times. The spans
-// belong to the sender, and name the series as they were before any relabelling.
+// belong to the sender, and name the series as sent_series() returns them.
 struct BatchFacts {
   std::span<const CreatedTimestamp> starts = {};
-  // The rest is set only by a scrape. These are its samples about itself, such as `up`.
+  // The next five are set only by a scrape. These are its samples about itself, such as `up`.
   std::span<const Sample> reports = {};
   Duration scrape_interval{};
   // These series weren't in the scrape before, which succeeded at `previous_scrape_ms`.
   std::span<const Series* const> added = {};
   int64_t previous_scrape_ms = 0;
   bool is_shared = false;  // The nodes of a cluster share the targets.
+  // The samples are results of prometheus.aggregate. They needn't have a job or an instance, and a
+  // series may have several of them.
+  bool is_aggregated = false;
 };
 
 // While this exists, the batches that this thread passes on are from the target. Both
@@ -53,6 +56,31 @@ class BatchTargetScope {
   const BatchTargetScope* const before_;
 };
 
+// While this exists, the batches that this thread passes on have series under new labels.
+class RelabelledScope {
+ public:
+  struct Change {
+    const Series* after;
+    const Series* before;
+  };
+
+  // The changes belong to the caller. The first question sorts them.
+  explicit RelabelledScope(std::span<Change> changes);
+  ~RelabelledScope();
+  RelabelledScope(const RelabelledScope&) = delete;
+  RelabelledScope& operator=(const RelabelledScope&) = delete;
+
+ private:
+  friend const Series& sent_series(const Series& series);
+
+  const std::span<Change> changes_;
+  bool is_sorted_ = false;
+  const BatchTargetScope* const sender_;
+  RelabelledScope* const before_;
+};
+
+// Returns the series of a sample as the current batch's sender had it, before any relabelling.
+const Series& sent_series(const Series& series);
 // Null if the current batch isn't from a target, or its scrape doesn't pass on metadata.
 const BatchTarget* current_batch_target();
 const BatchFacts& current_batch_facts();

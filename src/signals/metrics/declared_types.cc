@@ -29,9 +29,14 @@ bool is_of_family(std::string_view name, std::string_view family, FamilyType typ
   }
 }
 
-FamilyType DeclaredTypes::type_of(std::string_view name) {
-  if (!is_sorted_) std::ranges::sort(families_, {}, &Family::name);
+void DeclaredTypes::sort() {
+  if (is_sorted_) return;
+  std::ranges::sort(families_, {}, &Family::name);
   is_sorted_ = true;
+}
+
+FamilyType DeclaredTypes::type_of(std::string_view name) {
+  sort();
   // A family has either the name of its series, or that name without its suffix.
   for (const std::string_view family : {name, name.substr(0, name.rfind('_'))}) {
     const auto found = std::ranges::lower_bound(families_, family, {}, &Family::name);

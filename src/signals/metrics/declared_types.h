@@ -14,21 +14,24 @@ bool is_of_family(std::string_view name, std::string_view family, FamilyType typ
 
 class DeclaredTypes {
  public:
+  struct Family {
+    std::string_view name;  // The text belongs to the caller of add().
+    FamilyType type;
+  };
+
   void add(std::string_view family, FamilyType type) {
     families_.push_back({family, type});
     is_sorted_ = false;
   }
   void clear() { families_.clear(); }
+  std::span<const Family> families() const { return families_; }
 
+  // After this, and until the next change, several threads may ask at once.
+  void sort();
   // Returns the type of the family that a series with this name belongs to.
   FamilyType type_of(std::string_view name);
 
  private:
-  struct Family {
-    std::string_view name;  // The text belongs to the body of the scrape.
-    FamilyType type;
-  };
-
   std::vector<Family> families_;
   bool is_sorted_ = true;
 };

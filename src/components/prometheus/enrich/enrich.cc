@@ -104,6 +104,7 @@ class Receiver final : public MetricsRelay, public CountTolerance {
     }
     MetricBatch enriched = mapped.batch();
     enriched.delivery = batch.delivery;
+    const RelabelledScope scope = mapped.scope();
     auto result = fanout().receive(enriched);
     const std::lock_guard lock(cache_.mutex());
     if (--in_flight_ == 0) cache_.release_forgotten();

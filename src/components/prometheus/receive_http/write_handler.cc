@@ -183,7 +183,8 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
     return response;
   }
   DeclaredTypes types = wire::declared_types(parsed, message, protocol);
-  const BatchTargetScope scope(nullptr, &types);
+  const auto earlier = is_v2 ? nullptr : types_.add(types);
+  const BatchTargetScope scope(nullptr, earlier ? earlier.get() : &types);
   return store(parsed, protocol);
 }
 

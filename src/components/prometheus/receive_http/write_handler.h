@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "components/prometheus/receive_http/arguments.h"
+#include "components/prometheus/receive_http/remembered_types.h"
 #include "components/prometheus/shared/series_keeper.h"
 #include "net/http/http_message.h"
 
@@ -58,6 +59,7 @@ class WriteHandler {
   const Logger logger_;
   Counter& invalid_;
   SeriesKeeper keeper_;
+  RememberedTypes types_;
   MetricsFanout fanout_;
   mutable std::mutex mutex_;  // Guards everything below.
   Settings settings_;

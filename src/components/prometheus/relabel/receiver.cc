@@ -64,7 +64,10 @@ Result<> Receiver::take(const MetricBatch& batch) {
   MetricBatch out = relabeled->batch();
   out.delivery = batch.delivery;
   Result<> result;
-  if (!out.empty()) result = fanout().receive(out);
+  if (!out.empty()) {
+    const RelabelledScope scope = relabeled->scope();
+    result = fanout().receive(out);
+  }
 
   const std::lock_guard lock(cache_.mutex());
   if (--in_flight_ == 0) cache_.release_forgotten();

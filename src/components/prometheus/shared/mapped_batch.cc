@@ -2,19 +2,20 @@
 
 namespace alloy::prometheus {
 
-namespace {
-
 template <class Item>
-void map_items(std::span<const Item> items, RelabelCache& cache, std::vector<Item>& out) {
+void MappedBatch::map_items(std::span<const Item> items, RelabelCache& cache,
+                            std::vector<Item>& out) {
   out.clear();
-  for (Item item : items) {
-    if ((item.series = cache.find(*item.series))) out.push_back(item);
+  for (const Item& item : items) {
+    const Series* const series = cache.find(*item.series);
+    if (series == nullptr) continue;
+    out.emplace_back(item).series = series;
+    if (series != item.series) changes_.push_back({.after = series, .before = item.series});
   }
 }
 
-}  // namespace
-
 RelabelCache::Counts MappedBatch::assign(const MetricBatch& batch, RelabelCache& cache) {
+  changes_.clear();
   map_items(batch.samples, cache, samples_);
   map_items(batch.histograms, cache, histograms_);
   const RelabelCache::Counts counts = cache.counts();

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "signals/metrics/metric_batch.h"
+#include "signals/batch_target.h"
 #include "signals/relabel_cache.h"
 
 namespace alloy::prometheus {
@@ -23,8 +23,14 @@ class MappedBatch {
             .source = source_,
             .news_begin_ms = news_begin_ms_};
   }
+  // Lets the sender's types and start times be found under the new labels, while the result lives.
+  RelabelledScope scope() { return RelabelledScope(changes_); }
 
  private:
+  template <class Item>
+  void map_items(std::span<const Item> items, RelabelCache& cache, std::vector<Item>& out);
+
+  std::vector<RelabelledScope::Change> changes_;
   std::vector<Sample> samples_;
   std::vector<HistogramSample> histograms_;
   std::vector<Exemplar> exemplars_;
