@@ -7,8 +7,10 @@ import time
 import unittest
 import urllib.request
 
+from browser import MISSING, Browser
 from http_targets import Quiet, Server, Sink
 from peers import Alloy, Prometheus, Story, eventually, free_port, has
+from write_requests import write
 
 EXPERIMENTAL = "--stability.level=experimental"
 LIFE = 1_000_000
@@ -45,6 +47,40 @@ otelcol.receiver.otlp "pods" {
   output { metrics = [otelcol.exporter.prometheus.pods.input] }
 }
 otelcol.exporter.prometheus "pods" { forward_to = [prometheus.aggregate.a.receiver] }
+"""
+
+RECEIVE = """
+prometheus.receive_http "in" {
+  http {
+    listen_address = "127.0.0.1"
+    listen_port    = %d
+  }
+  forward_to = [prometheus.aggregate.a.receiver]
+}
+"""
+
+RENAME = """
+prometheus.relabel "rename" {
+  forward_to = [prometheus.aggregate.a.receiver]
+  rule {
+    source_labels = ["__name__"]
+    target_label  = "__name__"
+    replacement   = "new_$1"
+  }
+}
+"""
+
+AS_OTLP = """
+otelcol.receiver.prometheus "out" {
+  output { metrics = [otelcol.exporter.otlphttp.out.input] }
+}
+otelcol.exporter.otlphttp "out" {
+  encoding = "json"
+  client {
+    endpoint    = "http://%s"
+    compression = "none"
+  }
+}
 """
 
 SCRAPE = """
@@ -98,48 +134,86 @@ def push_stored_series(port, counter, observations):
          {"name": "h", "exponentialHistogram": {"aggregationTemporality": 2, "dataPoints": [histogram]}})
 
 
-def field(number, content):
-    """Encodes a short field of a protobuf message."""
-    assert len(content) < 128
-    return bytes([number << 3 | 2, len(content)]) + content
-
-
-def varint(number):
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
 class Sources(Story):
     def start(self, source, more=""):
         self.sink = self.enter(Sink())
         return self.enter(Alloy(self.folder, source + AGGREGATE % more + WRITER % self.sink.write_url, [EXPERIMENTAL]))
 
     def test_otlp_brings_types_and_start_times(self):
+        self.check_otlp(OTLP, "")
+
+    def test_types_and_start_times_survive_relabelling(self):
+        self.check_otlp(OTLP.replace("aggregate.a", "relabel.rename") + RENAME, "new_")
+
+    def check_otlp(self, source, prefix):
         port = free_port()
-        self.start(OTLP % port)
+        self.start(source % port)
         started = time.time_ns() - 2 * 10**9
 
         def sums():
             push(port, otlp_sum("thread.count", [point(pod, asDouble=40) for pod in "ab"], is_monotonic=False),
                  otlp_sum("jobs", [point(pod, asDouble=100, startTimeUnixNano=started) for pod in "abcdef"]))
-            return self.sink.values("thread_count") and 600 in self.sink.values("jobs_total")
+            return self.sink.values(prefix + "thread_count") and 600 in self.sink.values(prefix + "jobs_total")
         eventually(sums, 120, "both sums")
-        self.assertEqual(set(self.sink.values("thread_count")), {80})
+        self.assertEqual(set(self.sink.values(prefix + "thread_count")), {80})
 
     def test_remote_write_brings_types(self):
         port = free_port()
-        self.start(f'prometheus.receive_http "in" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\n'
-                   'forward_to = [prometheus.aggregate.a.receiver]\n}\n')
+        self.start(RECEIVE % port)
+        url = f"http://127.0.0.1:{port}/api/v1/metrics/write"
 
-        def sums():
-            labels = (field(1, field(1, name) + field(2, value))
-                      for name, value in ((b"__name__", b"idle_count"), (b"pod", b"a")))
-            sample = b"\x09" + bytes(7) + b"\x40\x10" + varint(time.time_ns() // 10**6)  # The value is 2.
-            message = field(1, b"".join(labels) + field(2, sample)) + field(3, b"\x08\x02" + field(2, b"idle_count"))
-            packed = varint(len(message)) + bytes([60 << 2, len(message) - 1]) + message
-            post(f"http://127.0.0.1:{port}/api/v1/metrics/write", packed,
-                 {"Content-Type": "application/x-protobuf", "Content-Encoding": "snappy"})
-            return self.sink.values("idle_count")
-        self.assertEqual(set(eventually(sums, 120, "a sum")), {2})
+        def sums(name, gauges=()):
+            write(url, [({"__name__": name, "pod": "a"}, [(time.time_ns() // 10**6, 2)])], gauges)
+            return self.sink.values(name)
+        self.assertEqual(set(eventually(lambda: sums("idle_count", ["idle_count"]), 120, "a sum")), {2})
+        # Prometheus sends the types once a minute, in requests of their own.
+        self.assertEqual(set(eventually(lambda: sums("busy_count"), 120, "a guess")), {0})
+        write(url, [], ["busy_count"])
+        eventually(lambda: sums("busy_count")[-1] == 2, 120, "the gauge")
+
+    def test_sums_across_instances_leave_as_otlp(self):
+        metrics = {}
+
+        class Backend(Quiet):
+            def do_POST(self):
+                for resource in json.loads(self.rfile.read(int(self.headers["Content-Length"])))["resourceMetrics"]:
+                    if [one["key"] for one in resource["resource"]["attributes"]] == ["service.name"]:
+                        metrics.update((one["name"], one) for one in resource["scopeMetrics"][0]["metrics"])
+                self.answer(200, b"{}", "application/json")
+        count = 0
+        pages = self.enter(Pages(lambda _: 'q 5\nc_total {0}\nh_bucket{{le="1"}} {0}\nh_bucket{{le="+Inf"}} {0}\n'
+                                           'h_sum {0}\nh_count {0}\n'.format(count)))
+        config = (SCRAPE % (pages.targets("ab", "shop"), "prometheus.aggregate.a", "") + AS_OTLP % self.enter(Server(Backend)).address +
+                  AGGREGATE.replace("prometheus.remote_write", "otelcol.receiver.prometheus") % "")
+        alloy = self.enter(Alloy(self.folder, config, [EXPERIMENTAL]))
+
+        def last(name, kind):
+            return metrics[name][kind]["dataPoints"][-1]
+        eventually(lambda: last("q", "gauge")["asDouble"] == 10, 120, "the gauge")
+        started = eventually(lambda: last("c_total", "sum")["startTimeUnixNano"], 120, "the counter")
+        alloy.stop()
+        alloy.start()
+        count = 7
+        eventually(lambda: last("c_total", "sum")["asDouble"] == 14 and last("h", "histogram")["bucketCounts"] == ["14", "0"],
+                   120, "the totals")
+        self.assertEqual(last("c_total", "sum")["startTimeUnixNano"], started)
+        self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_dropped_samples_total"), 0)
+
+    @unittest.skipIf(MISSING, MISSING)
+    def test_the_page_shows_each_rule(self):
+        value = 5
+        pages = self.enter(Pages(lambda _: f"# TYPE q gauge\nq {value}\nc_total {value}\nfaults {time.time()}\n"))
+        alloy = self.start(SCRAPE % (pages.targets("abc", "shop"), "prometheus.aggregate.a", ""), 'rule {\nmatch = "q"\nby = []\n}')
+        page = self.enter(Browser(self.folder))
+        page.open(alloy.url("/component/prometheus.aggregate.a"))
+        page.click("q", of="tbody button")
+        for text in ('q{job="shop"} = 15 from 3 series', '{pod!=""} without (pod, instance)', "gauge, declared by the sender",
+                     "Its values don't fit", "faults doesn't behave like a gauge", "It has got no series"):
+            page.wait_text(text)
+        value = 1
+        page.wait_text('q{job="shop"} = 3 from')
+        page.wait(r"/c_total\s+counter, guessed from the name\s+3\s+1\s+[\d.]+ ?m?s\s+3\s+0/.test(document.body.innerText)")
+        self.assertEqual(page.complaints(), [])
 
     def test_a_scrape_brings_new_counters_and_keeps_its_up(self):
         scrapes = []

@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         input = table.add_input(id, table.find_or_add_group(record.labels), 0);
       table.offer_rule(table.group_of(input), record);
       if (!table.group_of(input).rule) table.match_rule(table.group_of(input), rule);
-      table.count(input, sample, histogram ? &*histogram : nullptr);
+      table.count(input, sample, histogram ? &*histogram : nullptr, record.replica);
     }
   });
   for (const auto occasion : {Closings::Occasion::usual, Closings::Occasion::stop})

@@ -12,6 +12,7 @@ import {
 import { clock, itemsOf, short, words } from '../format';
 import { useData } from '../live';
 import { Ago, Badge, ComponentLink, Health, Line, State } from '../parts/basics';
+import { Rules } from '../parts/rules';
 import { Stages } from '../parts/stages';
 import { Body } from '../parts/values';
 
@@ -104,7 +105,11 @@ function documentation(name: string): string | undefined {
 
 export function Component({ id }: { id: string }) {
   const page = useData<ComponentPage>(`components/${id}`);
-  const values = useData<ComponentValues>(`components/${id}?with=values`, 'once');
+  const hasRules = page.data?.state.name === 'prometheus.aggregate';
+  const values = useData<ComponentValues>(
+    `components/${id}?with=values`,
+    hasRules ? 'live' : 'once',
+  );
   if (!page.data || page.data.state.id !== id) return <State error={page.error} />;
   const { state, log, health } = page.data;
   const manual = documentation(state.name);
@@ -164,6 +169,11 @@ export function Component({ id }: { id: string }) {
             <Stages details={values.data.details} />
           </Panel>
         )}
+        {hasRules && values.data && values.data.details.length > 0 && (
+          <Panel title="Rules" wide>
+            <Rules details={values.data.details} />
+          </Panel>
+        )}
         {health.length > 0 && (
           <Panel title="How it has been">
             <ol class="log">
@@ -201,7 +211,9 @@ export function Component({ id }: { id: string }) {
           <>
             <Values title="Arguments" of={values.data.arguments} />
             <Values title="Exports" of={values.data.exports} />
-            {state.name !== 'loki.process' && <Values title="Details" of={values.data.details} />}
+            {state.name !== 'loki.process' && !hasRules && (
+              <Values title="Details" of={values.data.details} />
+            )}
           </>
         )}
       </div>

@@ -1,15 +1,6 @@
 // The stages of a running loki.process: which one drops lines, and which one finds nothing in them.
-import type { LeftOut, Statement } from '../api';
 import { short, words } from '../format';
-
-type Body = (Statement | LeftOut)[];
-
-function attribute(body: Body, name: string): unknown {
-  for (const one of body)
-    if ('type' in one && one.type === 'attr' && one.name === name && 'value' in one.value)
-      return one.value.value;
-  return undefined;
-}
+import { attribute, type Body, blocks } from './details';
 
 function Stage({ body }: { body: Body }) {
   const count = (name: string) => Number(attribute(body, name) ?? 0);
@@ -39,9 +30,7 @@ function Stage({ body }: { body: Body }) {
 }
 
 export function Stages({ details }: { details: Body }) {
-  const bodies = details.flatMap((one) =>
-    'type' in one && one.type === 'block' ? [one.body] : [],
-  );
+  const bodies = blocks(details);
   return (
     <table>
       <thead>

@@ -1,6 +1,8 @@
 // prometheus.aggregate replaces many series by their sums, or other results, before they are sent.
 #include <set>
 
+#include <fmt/format.h>
+
 #include "component/component.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
@@ -19,11 +21,14 @@ struct Exports {
 };
 
 struct DebugInfo {
+  std::vector<RuleView> rules;
   std::vector<GuessedType> guessed_types;
 
   static constexpr auto schema() {
-    return fields(blocks<&DebugInfo::guessed_types>(
-        "guessed_type", "The first 100 metrics whose type neither a rule nor a sender has named."));
+    return fields(blocks<&DebugInfo::rules>("rule", "What each rule does, in order."),
+                  blocks<&DebugInfo::guessed_types>(
+                      "guessed_type",
+                      "The first 100 metrics whose type neither a rule nor a sender has named."));
   }
 };
 
@@ -35,12 +40,11 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   Task<Result<>> update(Arguments arguments) override;
   Task<> run(StopToken stop) override;
   std::optional<Described> debug_info() const override {
-    return described(DebugInfo{aggregator_->guessed_types()});
+    return described(DebugInfo{aggregator_->rule_views(), aggregator_->guessed_types()});
   }
 
  private:
-  void warn_of_hidden_rules(const std::vector<RuleArguments>& rules);
-  void warn_of_results();
+  std::string find_doubts();
   Task<> restore();
   Task<> send(Aggregator::Closed closed);
   Task<Result<>> save(std::string records);
@@ -49,8 +53,9 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
   Sharing::Mode mode_ = Sharing::Mode::off;
   bool is_restored_ = false;
-  bool has_warned_of_cluster_ = false;
+  std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
+  std::string last_doubts_;
   std::string last_problem_;
 };
 
@@ -69,7 +74,14 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
     CO_TRY(Rule rule, Rule::create(written));
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
-  warn_of_hidden_rules(arguments.rules);
+  hidden_rule_.clear();
+  std::set<std::string_view> matches;
+  for (const RuleArguments& rule : arguments.rules) {
+    if (matches.insert(rule.match).second) continue;
+    hidden_rule_ = rule.match;
+    logger().warn("a rule gets no samples, because an earlier one has the same match",
+                  {{"match", rule.match}});
+  }
   aggregator_->configure(std::move(rules), arguments);
   mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered
           : is_singleton(options().host) ? Sharing::Mode::singleton
@@ -78,15 +90,6 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   if (sharing_) sharing_->configure(mode_, arguments.stale_after);
   set_exports({.receiver = aggregator_});
   co_return Result<>();
-}
-
-void Aggregate::warn_of_hidden_rules(const std::vector<RuleArguments>& rules) {
-  std::set<std::string_view> matches;
-  for (const RuleArguments& rule : rules) {
-    if (matches.insert(rule.match).second) continue;
-    logger().warn("a rule gets no samples, because an earlier one has the same match",
-                  {{"match", rule.match}});
-  }
 }
 
 // Another node may have gone on with a result meanwhile. The backend would take a return to the
@@ -129,19 +132,23 @@ Task<> Aggregate::run(StopToken stop) {
 Task<> Aggregate::send(Aggregator::Closed closed) {
   const Result<> saved = co_await save(std::move(closed.state));
   const Result<> sent = aggregator_->send(closed.results);
-  warn_of_results();
+  const std::string doubts = find_doubts();
 
   std::string problem = sharing_ ? sharing_->take_problem() : "";
   if (!closed.problem.empty()) problem = std::move(closed.problem);
   if (!saved) problem = "can't save the totals: " + saved.error().message();
   if (!sent) problem = "results were refused: " + sent.error().message();
   if (std::exchange(last_problem_, problem) != problem && !problem.empty()) logger().warn(problem);
-  problem.empty() ? report_healthy("sent the results") : report_unhealthy(std::move(problem));
+  problem.empty() ? report_healthy("sent the results" + doubts)
+                  : report_unhealthy(std::move(problem));
 }
 
-void Aggregate::warn_of_results() {
+// Returns what is probably a mistake, as the end of a sentence. It may be meant, so the component
+// stays healthy.
+std::string Aggregate::find_doubts() {
   constexpr size_t logged_guesses_max = 1000;
-  for (const GuessedType& guess : aggregator_->guessed_types()) {
+  const std::vector<GuessedType> guesses = aggregator_->guessed_types();
+  for (const GuessedType& guess : guesses) {
     if (logged_guesses_.size() >= logged_guesses_max) break;
     if (!logged_guesses_.emplace(guess.metric, guess.is_doubtful).second) continue;
     logger().log(guess.is_doubtful ? LogLevel::warn : LogLevel::info,
@@ -150,13 +157,27 @@ void Aggregate::warn_of_results() {
                      : "the type of a metric was guessed from its name",
                  {{"metric", guess.metric}, {"type", guess.type}});
   }
-  if (has_warned_of_cluster_ || !sharing_ || mode_ != Sharing::Mode::off ||
-      !sharing_->has_other_members() || !aggregator_->has_shared_targets())
-    return;
-  has_warned_of_cluster_ = true;
-  logger().warn(
-      "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "
-      "overwrite each other's results unless each has a label of its own");
+  std::string doubts;
+  const auto warn = [&](const std::string& doubt) {
+    doubts += "; " + doubt;
+    if (!last_doubts_.contains(doubt)) logger().warn(doubt);
+  };
+  if (sharing_ && mode_ == Sharing::Mode::off && sharing_->has_other_members() &&
+      aggregator_->has_shared_targets()) {
+    warn(
+        "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "
+        "overwrite each other's results unless each has a label of its own");
+  }
+  if (const std::string label = aggregator_->summed_replica_label(); !label.empty())
+    warn(fmt::format(
+        "a rule adds up over {0}, so replicas count twice: set replica_label = \"{0}\"", label));
+  if (!guesses.empty() && guesses.front().is_doubtful)
+    doubts += fmt::format("; {} doesn't behave like a {}: give its rule a type",
+                          guesses.front().metric, guesses.front().type);
+  if (!hidden_rule_.empty())
+    doubts += fmt::format("; the second rule for {} gets no samples", hidden_rule_);
+  last_doubts_ = doubts;
+  return doubts;
 }
 
 Task<Result<>> Aggregate::save(std::string records) {

@@ -209,7 +209,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate says when a result has two writ
                    "rule {\nmatch = `g{pod=\"a\"}`\nby = []\noutputs = [\"max\"]\n}"));
     harness.start();
     scrape({{"g,pod=a", 1}, {"g,pod=b", 2}});
-    next_interval();
+    CHECK(next_interval() == Texts{{"g:max", "1"}, {"g,pod=b", "2"}});
     CHECK(harness.health().message.contains("two rules with different outputs"));
   }
   CHECK(harness.health().state == HealthState::unhealthy);
@@ -219,7 +219,8 @@ TEST_CASE_FIXTURE(Fixture,
                   "prometheus.aggregate shows the types that it guessed, and doubts them") {
   start();
   for (int i = 0; i < 25; ++i) scrape({{"faults,pod=a", i}, {"hits_total,pod=a", i}});
-  const std::string shown = harness.shown_debug_info();
+  std::string shown = harness.shown_debug_info();
+  shown.erase(0, shown.find("guessed_type"));
   CHECK(shown.find("faults") < shown.find("true"));
   CHECK(shown.find("true") < shown.find("hits_total"));
   CHECK(shown.find("hits_total") < shown.find("false"));
@@ -251,11 +252,7 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate gives the places of ended serie
   start("", "max_series = 1");
   scrape({{"g,pod=a", 1}});
   scrape({{"g,pod=a", stale_marker()}, {"g,pod=b", 2}});
-  next_interval();
-  scrape({{"g,pod=b", 2}});
-  next_interval();
-  scrape({{"g,pod=b", 2}});
-  next_interval();
+  CHECK(next_interval() == Texts{{"g", "2"}});
   CHECK(harness.metric("alloy_prometheus_aggregate_input_series") == 1);
   CHECK(harness.health().state == HealthState::healthy);
 }
@@ -270,6 +267,17 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate refuses new series at its limit
   CHECK(next_interval() == Texts{{"g", "3"}});
   CHECK(harness.health().state == HealthState::unhealthy);
   CHECK(harness.health().message.contains("new series are dropped"));
+}
+
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate names likely mistakes in its health") {
+  REQUIRE(update("match = `g`\nby = [`pod`]", "rule {\nmatch = `g`\nby = []\n}"));
+  harness.start();
+  scrape({{"g,__replica__=a", 1}});
+  next_interval();
+  CHECK(harness.health().message.contains(R"(set replica_label = "__replica__")"));
+  CHECK(harness.health().message.contains("the second rule for g gets no samples"));
+  CHECK_FALSE(update("match = `g`\nby = [`r`]", "replica_label = `r`"));
+  CHECK_FALSE(update("match = `g`\nby = []", "replica_label = `le`"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate names the mistakes in a rule") {

@@ -1,7 +1,10 @@
 #include "components/prometheus/aggregate/aggregator.h"
 
 #include <algorithm>
+#include <cmath>
 #include <unordered_set>
+
+#include <fmt/format.h>
 
 #include "signals/batch_target.h"
 
@@ -40,6 +43,9 @@ Aggregator::Aggregator(const Options& options)
       absorbed_(options.metrics.counter("alloy_prometheus_aggregate_replaced_samples_total",
                                         "Samples that a rule has matched and not passed on.",
                                         flow::left_out(flow::metrics, "aggregated"))),
+      duplicates_(options.metrics.counter(
+          "alloy_prometheus_aggregate_duplicate_samples_total",
+          "Samples that didn't count, because those of another replica did.")),
       late_(dropped_counter(options.metrics, "late")),
       invalid_(dropped_counter(options.metrics, "invalid")),
       refused_(dropped_counter(options.metrics, "too_many_series")),
@@ -61,13 +67,18 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
   fanout().set_receivers(arguments.forward_to);
   const MutexLock lock(mutex_);
   begin_batch();
-  if (!std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
+  if (std::exchange(replica_label_, arguments.replica_label) != arguments.replica_label ||
+      !std::ranges::equal(rules, table_.rules().rules(), [](const auto& one, const auto& other) {
         return one->key == other->key && one->keeps_input == other->keeps_input;
       })) {
     former_places_.resize(std::max(former_places_.size(), places_.size()));
     for (size_t slot = 0; slot < places_.size(); ++slot)
       if (places_[slot].generation != 0) former_places_[slot] = places_[slot];
     places_.clear();
+    matched_rules_.clear();
+    viewed_ms_ = 0;
+    rules_problem_.clear();
+    summed_replica_label_.clear();
     rules_changed_ms_ = now_ms_;
     table_.set_rules(std::move(rules));
   }
@@ -85,6 +96,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
     const MutexLock lock(mutex_);
     begin_batch();
     sort_out_descriptions(batch, passed);
+    count_known_starts(batch);
     count_new_counters(batch);
     sort_out_samples(batch, passed);
     inputs_.set(static_cast<double>(table_.inputs_count()));
@@ -112,8 +124,17 @@ size_t Aggregator::room() {
 }
 
 // The last batch that finds room may exceed the limit, so that its histograms stay whole.
-bool Aggregator::admits_input() const {
+bool Aggregator::admits_input() {
   constexpr size_t surplus_inputs_max = 100'000;
+  // Ended series give up their places. A larger table is searched for them less often.
+  const auto sweep_interval_ms = static_cast<int64_t>(table_.inputs_count() / 5000);
+  if (!has_room_ && has_ended_inputs_ && table_.inputs_count() >= inputs_max_ &&
+      std::abs(now_ms_ - swept_ms_) > sweep_interval_ms) {
+    has_ended_inputs_ = false;
+    swept_ms_ = now_ms_;
+    table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000), Table::Room::lacking);
+    has_room_ = room() > 0;
+  }
   return has_room_ && table_.inputs_count() < inputs_max_ + surplus_inputs_max;
 }
 
@@ -123,7 +144,7 @@ void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed)
     if (place.is_passed) passed.metadata.push_back(item);
     if (place.input == 0) continue;
     Group& group = table_.group_of(place.input);
-    group.declare(kind_of(item.metadata.type));
+    table_.declare(group, kind_of(item.metadata.type), now_ms_);
     if (std::ranges::count(group.outputs, group.result.get(), &SeriesRef::get) > 0)
       passed.metadata.push_back({passed.described.emplace_back(group.result).get(), item.metadata});
   }
@@ -131,16 +152,28 @@ void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed)
     if (find(*item.series).is_passed) passed.created.push_back(item);
     count_start(item, StartSource::batch);
   }
-  if (const auto starts = current_batch_facts().starts; !starts.empty()) {
-    // A component before this one may have dropped or replaced some of the series.
-    std::unordered_set<const Series*> present;
-    for (const Sample& sample : batch.samples) present.insert(sample.series);
-    for (const HistogramSample& sample : batch.histograms) present.insert(sample.series);
-    for (const CreatedTimestamp& item : starts)
-      if (present.contains(item.series)) count_start(item, StartSource::facts);
-  }
   for (const Exemplar& item : batch.exemplars)
     if (find(*item.series).is_passed) passed.exemplars.push_back(item);
+}
+
+// A component before this one may have dropped or relabelled some of the sender's series.
+void Aggregator::count_known_starts(const MetricBatch& batch) {
+  const auto starts = current_batch_facts().starts;
+  if (starts.empty()) return;
+  std::unordered_map<const Series*, const Series*> news;
+  const auto note_if_new = [&](const Series& series) {
+    mutex_.assume_held();
+    const InputNumber input = find(series).input;
+    if (input != 0 && table_.input(input).reading.time_ms == never)
+      news[&sent_series(series)] = &series;
+  };
+  for (const Sample& sample : batch.samples) note_if_new(*sample.series);
+  for (const HistogramSample& sample : batch.histograms) note_if_new(*sample.series);
+  for (const CreatedTimestamp& start : starts) {
+    const auto found = news.find(start.series);
+    if (found == news.end()) continue;
+    count_start({found->second, start.created_ms, start.sample_timestamp_ms}, StartSource::facts);
+  }
 }
 
 // The series was zero at its start. A start that a backend wouldn't get isn't taken for a reset.
@@ -149,7 +182,7 @@ void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) 
   const Place place = find(*start.series);
   const Reading zero{
       .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
-  if (place.input != 0) count_or_keep(place.input, zero, nullptr);
+  if (place.input != 0) count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 
 // A counter that joins others of its name in a scrape was zero at the scrape before.
@@ -160,12 +193,13 @@ void Aggregator::count_new_counters(const MetricBatch& batch) {
   std::unordered_set<std::string_view> known_names;
   std::vector<const Sample*> news;
   for (const Sample& sample : batch.samples) {
-    if (!added.contains(sample.series) || !(sample.value <= new_counter_max)) continue;
+    if (!added.contains(&sent_series(*sample.series)) || !(sample.value <= new_counter_max))
+      continue;
     if (find(*sample.series).input != 0) news.push_back(&sample);
   }
   if (news.empty()) return;
   for (const Sample& sample : batch.samples) {
-    if (!added.contains(sample.series) && !is_stale_marker(sample.value))
+    if (!added.contains(&sent_series(*sample.series)) && !is_stale_marker(sample.value))
       known_names.insert(store_.label(*sample.series, metric_name_label));
   }
   for (const Sample* sample : news) {
@@ -197,7 +231,8 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
     if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
     place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
     has_matched = has_matched || place.is_matched;
-    if (place.is_matched) count_sample(place, reading(sample.timestamp_ms, sample.value), nullptr);
+    if (place.is_matched)
+      count_sample(*sample.series, place, reading(sample.timestamp_ms, sample.value), nullptr);
   }
   for (const HistogramSample& sample : batch.histograms) {
     const Place place = find(*sample.series);
@@ -206,9 +241,9 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
     if (!place.is_matched) continue;
     has_matched = true;
     if (is_stale_marker(sample.histogram->sum)) {
-      count_sample(place, reading(sample.timestamp_ms, stale_marker()), nullptr);
+      count_sample(*sample.series, place, reading(sample.timestamp_ms, stale_marker()), nullptr);
     } else if (const auto buckets = Buckets::from(*sample.histogram)) {
-      count_sample(place, reading(sample.timestamp_ms, 0), &*buckets);
+      count_sample(*sample.series, place, reading(sample.timestamp_ms, 0), &*buckets);
     } else {
       invalid_.add();
     }
@@ -227,67 +262,118 @@ void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed&
     passed.samples.push_back({&series, time_ms, stale_marker()});
   if (former.input != 0 && former.input != place.input &&
       table_.input(former.input).slot == series.slot())
-    count_or_keep(former.input, {.time_ms = time_ms, .value = stale_marker()}, nullptr);
+    count_or_keep(former.input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true},
+                  nullptr);
 }
 
 Aggregator::Place Aggregator::find(const Series& series) {
   if (series.slot() >= places_.size()) places_.resize(store_.slots());
   Place& place = places_[series.slot()];
-  const bool is_known = place.generation == series.generation() &&
-                        (place.input != 0 ? table_.input(place.input).slot == series.slot()
-                                          : !place.is_matched || !admits_input());
+  const bool is_known =
+      place.generation == series.generation() &&
+      (place.input != 0 ? leads_to(series, place.input) : !place.is_matched || !admits_input());
   if (!is_known) place = look_up(series);
   return place;
 }
 
+bool Aggregator::leads_to(const Series& series, InputNumber input) {
+  Input& known = table_.input(input);
+  if (replica_of(series) != 0 && replica_places_[series.slot()].input_id == known.id)
+    known.slot = series.slot();
+  return known.slot == series.slot();
+}
+
 Aggregator::Place Aggregator::look_up(const Series& series) {
-  Place place{.generation = series.generation(), .is_passed = 1};
+  const Place unmatched{.generation = series.generation(), .is_passed = 1};
   store_.labels_of(series, labels_);
   const RulePointer rule = table_.rules().first_match(labels_);
-  if (!rule) return place;
-  place.is_matched = 1;
-  place.is_passed = rule->keeps_input ? 1 : 0;
+  if (!rule) return unmatched;
+  matched_rules_.insert(rule->key);
+  Place place{.generation = series.generation(), .is_matched = 1, .is_passed = rule->keeps_input};
 
+  const Replica replica = take_replica_label(*rule);
   result_.reset(labels_);
   rule->reduce(result_);
   const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
   InputNumber input = table_.find_input(id);
-  if (input == IdTable::none) {
-    if (!admits_input()) return place;
-    input = table_.add_input(id, table_.find_or_add_group(result_.labels()),
-                             static_cast<uint32_t>(now_ms_ / 1000));
+  if (input == IdTable::none && !admits_input()) return place;
+  const GroupNumber number = input == IdTable::none ? table_.find_or_add_group(result_.labels())
+                                                    : table_.input(input).group;
+  Group& group = table_.groups()[number];
+  if (!table_.match_rule(group, rule)) {
+    rules_problem_ = fmt::format(
+        "two rules with different outputs or types have the result {}, so the series of {} pass "
+        "unchanged: give that rule or the one for {} a prefix",
+        store_.describe(*group.result), rule->match, group.rule->match);
+    return unmatched;
   }
+  if (input == IdTable::none)
+    input = table_.add_input(id, number, static_cast<uint32_t>(now_ms_ / 1000));
   table_.input(input).slot = series.slot();
-  Group& group = table_.group_of(input);
-  table_.match_rule(group, rule);
-  group.declare(kind_of(type_declared_by_target(value_of(labels_, metric_name_label))));
+  if (replica != 0 && series.slot() >= replica_places_.size())
+    replica_places_.resize(store_.slots());
+  if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica};
+  table_.declare(group, declared_kind(series), now_ms_);
+  if (current_batch_facts().is_shared) group.head.is_shared = true;
   place.input = input & ((1U << 30) - 1);
   return place;
 }
 
-void Aggregator::count_sample(Place place, const Reading& sample, const Buckets* histogram) {
-  place.input != 0 ? note(count_or_keep(place.input, sample, histogram)) : refuse(1);
+Replica Aggregator::take_replica_label(const Rule& rule) {
+  if (replica_label_.empty()) {
+    for (const Label& label : labels_) {
+      const bool is_usual = label.name == "__replica__" || label.name == "prometheus_replica";
+      if (is_usual && !rule.grouping.keeps(label.name)) summed_replica_label_ = label.name;
+    }
+    return 0;
+  }
+  const auto label = std::ranges::find(labels_, std::string_view(replica_label_), &Label::name);
+  if (label == labels_.end()) return 0;
+  const Replica replica = static_cast<Replica>(stable_hash({&*label, 1})) | 1U;
+  labels_.erase(label);
+  return replica;
 }
 
-Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Buckets* histogram) {
-  const Group& group = table_.group_of(input);
-  if (group.is_here) return count_here(input, sample, histogram);
+Kind Aggregator::declared_kind(const Series& series) const {
+  return kind_of(type_declared_by_target(store_.label(sent_series(series), metric_name_label)));
+}
+
+void Aggregator::count_sample(const Series& series, Place place, const Reading& sample,
+                              const Buckets* histogram) {
+  if (place.input == 0) return refuse(1);
+  if (Group& group = table_.group_of(place.input); group.asks_type || group.disputed_s != 0) {
+    group.asks_type = false;
+    table_.declare(group, declared_kind(series), now_ms_);
+  }
+  note(count_or_keep(place.input, sample, histogram, replica_of(series)));
+}
+
+Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Buckets* histogram,
+                                  Replica replica) {
+  Group& group = table_.group_of(input);
+  if (group.is_here) return count_here(input, sample, histogram, replica);
+  if (histogram != nullptr) group.take_form_of(*histogram);
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   Input& known = table_.input(input);
-  if (known.reading.time_ms == never) known.reading.arrived_s = sample.arrived_s;
+  if (std::isnan(sample.value)) has_ended_inputs_ = true;
+  if (known.reading.time_ms == never)
+    known.reading.arrived_s = std::isnan(sample.value) ? 0 : sample.arrived_s;
   writer_.begin(group.head, *group.result, group.rule.get());
-  writer_.add_input(known.id, sample, histogram);
+  writer_.add_input(known.id, sample, histogram, replica);
   writer_.end(for_others_);
   return Counted::yes;
 }
 
-Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets* histogram) {
+Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets* histogram,
+                               Replica replica) {
   if (sample.time_ms > now_ms_ + future_max_ms) return Counted::invalid;
+  if (std::isnan(sample.value)) has_ended_inputs_ = true;
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
-  return table_.count(input, sample, histogram);
+  return table_.count(input, sample, histogram, replica);
 }
 
 void Aggregator::note(Counted counted) {
+  if (counted == Counted::duplicate) duplicates_.add();
   if (counted == Counted::late) late_.add();
   if (counted == Counted::invalid) invalid_.add();
 }
@@ -326,6 +412,8 @@ void Aggregator::take_records(std::string_view records) {
 }
 
 void Aggregator::count_record(const Record& record) {
+  if (const Group* group = record.is_contested ? table_.find_group(record.labels) : nullptr)
+    contested_[group->result->uid()] = now_ms_;
   std::optional<GroupNumber> result;
   for (const auto& [id, sample, histogram] : record.inputs) {
     InputNumber input = table_.find_input(id);
@@ -339,8 +427,8 @@ void Aggregator::count_record(const Record& record) {
     }
     Group& group = table_.group_of(input);
     table_.offer_rule(group, record);
-    group.declare(record.head.declared);
-    note(count_here(input, sample, histogram ? &*histogram : nullptr));
+    table_.declare(group, record.head.declared, now_ms_);
+    note(count_here(input, sample, histogram ? &*histogram : nullptr, record.replica));
   }
 }
 
@@ -368,6 +456,11 @@ std::string Aggregator::take_samples_for_others() {
 bool Aggregator::has_shared_targets() {
   const MutexLock lock(mutex_);
   return has_shared_targets_;
+}
+
+void Aggregator::set_mixed_cluster(bool is_mixed) {
+  const MutexLock lock(mutex_);
+  table_.set_may_lose_targets(is_mixed);
 }
 
 void Aggregator::shut_down() {

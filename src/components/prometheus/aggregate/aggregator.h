@@ -11,6 +11,7 @@
 #include "component/component.h"
 #include "components/prometheus/aggregate/guessed_types.h"
 #include "components/prometheus/aggregate/results.h"
+#include "components/prometheus/aggregate/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
 
 namespace alloy::prometheus::aggregate {
@@ -35,11 +36,15 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   std::optional<Closed> close_intervals();
   // Doesn't wait for any input.
   Closed close_at_stop();
-  Result<> send(const Results& results);
+  Result<> send(Results& results);
   std::string state();
   std::vector<GuessedType> guessed_types();
   // Tells whether a rule has matched a series from a scrape that shares its targets in a cluster.
   bool has_shared_targets();
+  // Returns a label that a rule adds up over although it usually marks replicas, or an empty text.
+  std::string summed_replica_label();
+  std::vector<RuleView> rule_views();
+  void set_mixed_cluster(bool is_mixed);
 
   // Adopts the totals from disk, however many they are. The records must be well-formed.
   void restore(std::string_view records);
@@ -66,6 +71,11 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
     uint32_t is_matched : 1 = 0;
     uint32_t is_passed : 1 = 0;
   };
+  // The replicas of a series share an input, so that can't tell which slots lead to it.
+  struct ReplicaPlace {
+    uint64_t input_id = 0;
+    Replica replica = 0;
+  };
   struct Passed;
   enum class StartSource : uint8_t { batch, facts };
 
@@ -73,22 +83,33 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   void sort_out_descriptions(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
   void sort_out_samples(const MetricBatch& batch, Passed& passed) REQUIRES(mutex_);
   void count_start(const CreatedTimestamp& start, StartSource source) REQUIRES(mutex_);
+  void count_known_starts(const MetricBatch& batch) REQUIRES(mutex_);
   void count_new_counters(const MetricBatch& batch) REQUIRES(mutex_);
   void end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
-  bool admits_input() const REQUIRES(mutex_);
+  bool admits_input() REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
+  bool leads_to(const Series& series, InputNumber input) REQUIRES(mutex_);
   Place look_up(const Series& series) REQUIRES(mutex_);
-  void count_sample(Place place, const Reading& sample, const Buckets* histogram) REQUIRES(mutex_);
-  Counted count_or_keep(InputNumber input, Reading sample, const Buckets* histogram)
+  Replica take_replica_label(const Rule& rule) REQUIRES(mutex_);
+  Kind declared_kind(const Series& series) const;
+  void count_sample(const Series& series, Place place, const Reading& sample,
+                    const Buckets* histogram) REQUIRES(mutex_);
+  Counted count_or_keep(InputNumber input, Reading sample, const Buckets* histogram,
+                        Replica replica = 0) REQUIRES(mutex_);
+  Counted count_here(InputNumber input, Reading sample, const Buckets* histogram, Replica replica)
       REQUIRES(mutex_);
-  Counted count_here(InputNumber input, Reading sample, const Buckets* histogram) REQUIRES(mutex_);
+  Replica replica_of(const Series& series) const REQUIRES(mutex_) {
+    return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
+  }
   void count_record(const Record& record) REQUIRES(mutex_);
   void note(Counted counted);
   void refuse(size_t samples) REQUIRES(mutex_);
 
   Closed close_with(const Closings& closings) REQUIRES(mutex_);
+  bool has_passed(const Series& series) REQUIRES(mutex_);
+  void report_contested() REQUIRES(mutex_);
   std::string withhold_contested(Results& results) REQUIRES(mutex_);
   std::string write_state() REQUIRES(mutex_);
 
@@ -97,6 +118,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   MemoryBudget* const memory_;  // Null if there is no limit.
   const LiveMetrics live_;
   Counter& absorbed_;
+  Counter& duplicates_;
   Counter& late_;
   Counter& invalid_;
   Counter& refused_;
@@ -109,7 +131,12 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   Mutex mutex_;
   int64_t now_ms_ GUARDED_BY(mutex_);  // The time of the current batch or closing.
   Table table_ GUARDED_BY(mutex_);
-  std::vector<Place> places_ GUARDED_BY(mutex_);  // The index is the slot.
+  std::vector<Place> places_ GUARDED_BY(mutex_);                 // The index is the slot.
+  std::vector<ReplicaPlace> replica_places_ GUARDED_BY(mutex_);  // The same, if there are replicas.
+  std::string replica_label_ GUARDED_BY(mutex_);
+  std::string summed_replica_label_ GUARDED_BY(mutex_);
+  std::string rules_problem_ GUARDED_BY(mutex_);
+  std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
   // The places by the former rules. Each is ended by the next sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
@@ -120,6 +147,10 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.
   int64_t next_look_ms_ GUARDED_BY(mutex_) = 0;
+  int64_t swept_ms_ GUARDED_BY(mutex_) = 0;  // When ended series last had to make room.
+  std::vector<RuleView> views_ GUARDED_BY(mutex_);
+  int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
+  bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_targets_ GUARDED_BY(mutex_) = false;

@@ -4,12 +4,11 @@
 #include <fmt/format.h>
 
 #include "components/prometheus/aggregate/aggregator.h"
+#include "signals/batch_target.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Results leave in batches of about the size of a scrape.
-constexpr size_t results_per_batch = 10'000;
 // Each look walks through all inputs.
 constexpr int64_t looks_per_interval = 12;
 // If a call is later than this, the program didn't run in between.
@@ -21,17 +20,6 @@ bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_m
   if (since_last_ms >= interval_ms) return true;
   return closings.ready > 0 && closings.ready >= 9 * closings.waiting &&
          (2 * closings.ready >= groups || 2 * since_last_ms >= interval_ms);
-}
-
-std::string find_two_rules(Table& table, const SeriesStore& store) {
-  for (const Group& group : table.groups()) {
-    if (!group.has_two_rules) continue;
-    return fmt::format(
-        "two rules with different outputs or types have the result {}: give one of "
-        "them a prefix",
-        store.describe(*group.result));
-  }
-  return "";
 }
 
 }  // namespace
@@ -69,7 +57,17 @@ Aggregator::Closed Aggregator::close_at_stop() {
 Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   Results results(table_, closings, now_ms_);
   std::string problem = withhold_contested(results);
-  if (problem.empty()) problem = find_two_rules(table_, store_);
+  if (problem.empty()) problem = rules_problem_;
+  report_contested();
+  for (Group& group : table_.groups()) {
+    group.asks_type = group.is_guessed();
+    if (!problem.empty() || group.disputed_s == 0 || !group.rule ||
+        group.rule->kind != Kind::unknown)
+      continue;
+    problem =
+        fmt::format("the senders of {} disagree whether it is a counter: give its rule a type",
+                    store_.describe(*group.result));
+  }
   const bool has_refused = std::exchange(has_refused_, false);
   if (has_refused)
     problem = "new series are dropped, because max_series or the memory limit is reached";
@@ -83,6 +81,25 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   return {std::move(results), write_state(), std::move(problem)};
 }
 
+// Tells whether a sample of the series has passed since the last call.
+bool Aggregator::has_passed(const Series& series) {
+  if (series.slot() >= places_.size()) return false;
+  Place& place = places_[series.slot()];
+  if (place.generation != series.generation() || !place.is_passed) return false;
+  place = {};  // Only another sample of the series brings its place back.
+  return true;
+}
+
+// The owner of a result doesn't see the series that pass on other nodes.
+void Aggregator::report_contested() {
+  for (const Group& group : table_.groups()) {
+    if (!group.result || group.is_here || !has_passed(*group.result)) continue;
+    writer_.begin(group.head, *group.result, nullptr);
+    writer_.add_contest();
+    writer_.end(for_others_);
+  }
+}
+
 // A result with the labels of a series that passes would mix two histories in the backend.
 std::string Aggregator::withhold_contested(Results& results) {
   std::erase_if(contested_, [this](const auto& entry) {
@@ -92,13 +109,7 @@ std::string Aggregator::withhold_contested(Results& results) {
   std::string problem;
   const size_t withheld = results.remove([&](const Series& series) {
     mutex_.assume_held();
-    if (series.slot() < places_.size()) {
-      Place& place = places_[series.slot()];
-      if (place.generation == series.generation() && place.is_passed) {
-        contested_[series.uid()] = now_ms_;
-        place = {};  // Only another sample of the series brings its place back.
-      }
-    }
+    if (has_passed(series)) contested_[series.uid()] = now_ms_;
     if (contested_.empty() || !contested_.contains(series.uid())) return false;
     if (problem.empty()) {
       problem = fmt::format(
@@ -132,17 +143,31 @@ std::vector<GuessedType> Aggregator::guessed_types() {
   return find_guessed_types(table_.groups(), store_);
 }
 
-Result<> Aggregator::send(const Results& results) {
-  const auto next_part = [](auto& items) {
-    const auto part = items.first(std::min(items.size(), results_per_batch));
-    items = items.subspan(part.size());
-    return part;
-  };
+std::string Aggregator::summed_replica_label() {
+  const MutexLock lock(mutex_);
+  return summed_replica_label_;
+}
+
+std::vector<RuleView> Aggregator::rule_views() {
+  const MutexLock lock(mutex_);
+  // Scrapes wait while the table is read, so a large one is read less often.
+  constexpr size_t inputs_per_ms = 200;
+  const int64_t now_ms = to_unix_milliseconds(clock_.wall());
+  if (std::abs(now_ms - viewed_ms_) >=
+      static_cast<int64_t>(table_.inputs_count() / inputs_per_ms)) {
+    views_ = view_rules(table_, matched_rules_, now_ms);
+    viewed_ms_ = now_ms;
+  }
+  return views_;
+}
+
+Result<> Aggregator::send(Results& results) {
   Result<> outcome;
-  auto samples = results.samples();
-  auto histograms = results.histograms();
-  while (!samples.empty() || !histograms.empty()) {
-    const MetricBatch batch{.samples = next_part(samples), .histograms = next_part(histograms)};
+  for (Results::Batch& part : results.batches()) {
+    const MetricBatch batch{.samples = part.samples, .histograms = part.histograms};
+    if (batch.empty()) continue;
+    const BatchTargetScope scope(nullptr, &part.types,
+                                 {.starts = part.starts, .is_aggregated = true});
     live_.show(batch);
     if (auto sent = fanout().receive(batch); !sent) {
       unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));

@@ -7,122 +7,12 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "components/prometheus/shared/testing/sample_text.h"
+#include "components/prometheus/aggregate/testing/bench.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
-using namespace sample_text;
-
-struct TimedValue {
-  int64_t time_ms = 0;
-  double value = 0;
-};
-using History = std::vector<TimedValue>;
-
-// Keeps all samples, and refuses what a backend would. A native histogram stands for its count.
-struct StrictBackend final : MetricsReceiver {
-  explicit StrictBackend(const SeriesStore& series_store) : store(series_store) {}
-  Result<> receive(const MetricBatch& batch) override {
-    for (const auto& [series, time_ms, value] : batch.samples) add(*series, {time_ms, value});
-    for (const auto& [series, time_ms, histogram] : batch.histograms) {
-      REQUIRE(find_problem(*histogram) == "");
-      REQUIRE_FALSE(histogram->is_float);
-      add(*series, {time_ms, static_cast<double>(histogram->count)});
-      last_histogram = *histogram;
-    }
-    return {};
-  }
-  void add(const Series& series, TimedValue point) {
-    History& history = histories[name_of(store, series)];
-    REQUIRE((history.empty() || history.back().time_ms < point.time_ms));
-    history.push_back(point);
-  }
-
-  const SeriesStore& store;
-  std::map<std::string, History> histories;
-  NativeHistogram last_histogram;
-};
-
-// Gives an aggregator a clock, a disk and a backend. It adds up over the label `pod`.
-class Bench : private ComponentHost {
- public:
-  explicit Bench(Duration interval) : arguments_{.forward_to = {backend}, .interval = interval} {
-    services_.add<SeriesStore>(store);
-    start();
-  }
-  ~Bench() override { aggregator->shut_down(); }
-
-  int64_t now_ms() const { return to_unix_milliseconds(clock.wall()); }
-  Arguments& arguments() { return arguments_; }
-  void configure(bool has_other_rule = false) {
-    std::vector<RulePointer> rules;
-    for (const char* match : {"unused", "{pod!=\"\"}"}) {
-      const RuleArguments rule{.match = match, .without = std::vector<std::string>{"pod"}};
-      rules.push_back(std::make_shared<const Rule>(Rule::create(rule).value()));
-    }
-    if (!has_other_rule) rules.erase(rules.begin());
-    aggregator->configure(rules, arguments_);
-  }
-  // Unless it has just saved, this is a crash.
-  void start() {
-    if (aggregator) aggregator->shut_down();
-    metrics_ = std::make_unique<MetricRegistry>();
-    aggregator = std::make_unique<Aggregator>(Options{.metrics = *metrics_,
-                                                      .executor = executor_,
-                                                      .clock = clock,
-                                                      .services = services_,
-                                                      .stability_min = Stability::experimental,
-                                                      .host = *this});
-    configure();
-    aggregator->restore(disk);
-  }
-  void send(Aggregator::Closed closed) {
-    disk = std::move(closed.state);
-    problem = closed.problem;
-    REQUIRE(aggregator->send(closed.results).has_value());
-  }
-  void close() {
-    if (auto closed = aggregator->close_intervals()) send(*std::move(closed));
-  }
-  // Calls `each` with the number of the second.
-  void pass(int seconds, const std::function<void(int)>& each = {}) {
-    for (int second = 0; second < seconds; ++second) {
-      if (each) each(second);
-      clock.advance(1s);
-      close();
-    }
-  }
-  void push(const Values& values) { push_at(now_ms(), values); }
-  void push_at(int64_t time_ms, const Values& values) {
-    REQUIRE(sample_text::send(*aggregator, store, time_ms, values).has_value());
-  }
-  void push_histogram(std::string_view name, int64_t time_ms, const NativeHistogram& histogram) {
-    const SeriesRef series = series_named(store, name);
-    const HistogramSample sample{series.get(), time_ms, &histogram};
-    REQUIRE(aggregator->receive({.histograms = {&sample, 1}}).has_value());
-  }
-
-  SeriesStore store;
-  ManualClock clock;
-  const std::shared_ptr<StrictBackend> backend = std::make_shared<StrictBackend>(store);
-  std::string disk;
-  std::string problem;
-
- private:
-  void set_exports(std::shared_ptr<const void>) override {}
-  void set_health(HealthState, std::string) override {}
-
-  Executor executor_{1};
-  Services services_;
-  Arguments arguments_;
-  std::unique_ptr<MetricRegistry> metrics_;
-
- public:
-  std::unique_ptr<Aggregator> aggregator;
-};
-
-double rise_between(double before, double after) { return after < before ? after : after - before; }
+using namespace on_bench;
 
 // Returns how far a counter has risen by this time, if it rose evenly between its samples.
 double raw_rise_until(const History& history, int64_t time_ms) {
@@ -143,28 +33,6 @@ double raw_rise_until(const History& history, int64_t time_ms) {
 double raw_value_at(const History& history, int64_t time_ms) {
   const auto after = std::ranges::upper_bound(history, time_ms, {}, &TimedValue::time_ms);
   return after == history.begin() || is_stale_marker(after[-1].value) ? 0 : after[-1].value;
-}
-
-// Returns the rate per second between each two values.
-std::vector<double> rates_of(History history) {
-  std::erase_if(history, [](const TimedValue& point) { return is_stale_marker(point.value); });
-  std::vector<double> rates;
-  for (size_t i = 1; i < history.size(); ++i) {
-    rates.push_back(rise_between(history[i - 1].value, history[i].value) * 1000 /
-                    static_cast<double>(history[i].time_ms - history[i - 1].time_ms));
-  }
-  return rates;
-}
-
-NativeHistogram one_bucket(double count, int32_t schema, int32_t index = 1) {
-  NativeHistogram histogram;
-  histogram.schema = schema;
-  histogram.sum = count;
-  if (is_stale_marker(count) || count == 0) return histogram;
-  histogram.count = static_cast<uint64_t>(count);
-  histogram.positive_spans = {{index, 1}};
-  histogram.positive_deltas = {static_cast<int64_t>(count)};
-  return histogram;
 }
 
 // Six pods have a counter, a gauge and a native histogram with the same value.

@@ -41,6 +41,7 @@ struct Arguments {
   Duration stale_after = 5min;
   Duration max_delay = 30s;
   int64_t max_series = 5'000'000;
+  std::string replica_label;
   std::vector<RuleArguments> rules;
   ClusteringArguments clustering;
 
@@ -52,6 +53,9 @@ struct Arguments {
         optional<&T::stale_after>("stale_after", "How long a series without samples counts."),
         optional<&T::max_delay>("max_delay", "How long a result waits for an overdue sample."),
         optional<&T::max_series>("max_series", "Number of matched series to remember."),
+        optional<&T::replica_label>(
+            "replica_label",
+            "Label that tells senders of the same series apart. Only one of them counts."),
         blocks<&T::rules>("rule", "What to aggregate. The first rule that matches applies."),
         block<&T::clustering>("clustering", "Aggregates across the nodes of a cluster."));
   }

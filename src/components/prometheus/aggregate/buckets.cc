@@ -245,8 +245,14 @@ bool Buckets::add(Buckets other) {
 
 Buckets Buckets::take(double share) {
   Buckets part = emptied();
+  // What rounding leaves over goes to the next bucket. Otherwise all buckets with one observation
+  // would fall into the same interval.
+  double due = 0;
   const auto take_from = [&](double& whole) {
-    const double taken = whole == std::floor(whole) ? std::round(whole * share) : whole * share;
+    due += whole * share;
+    const double taken = whole == std::floor(whole)
+                             ? std::min(std::max(std::round(due - part.count), 0.0), whole)
+                             : whole * share;
     whole -= taken;
     part.count += taken;
     return taken;

@@ -33,7 +33,7 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
   std::vector<InputSummary> summaries(groups.size());
   for (InputNumber number = 1; number < inputs.size(); ++number) {
     const Reading& reading = inputs[number].reading;
-    if (reading.time_ms == never || table.is_idle(reading, now_s)) continue;
+    if (reading.time_ms == never || table.is_idle(inputs[number], now_s)) continue;
     const Group& group = groups[inputs[number].group];
     InputSummary& summary = summaries[inputs[number].group];
     summary.newest_ms = std::max(summary.newest_ms, reading.time_ms);
@@ -141,7 +141,8 @@ class Closer {
 }  // namespace
 
 bool is_awaited(const Reading& reading, const Group& group, const Timing& timing, uint32_t now_s) {
-  const int64_t step_ms = step_of(reading, group);
+  // Another replica takes over up to one step after a sample was due.
+  const int64_t step_ms = step_of(reading, group) * (group.has_replicas ? 2 : 1);
   const int64_t wait_ms = step_ms != 0
                               ? std::min(step_ms, timing.stale_after_ms) + timing.delay_max_ms
                               : std::max(timing.interval_ms, timing.delay_max_ms);

@@ -27,9 +27,37 @@ uint32_t step_after(const Reading& last, const Reading& sample) {
 
 }  // namespace
 
-Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram) {
-  Reading& last = inputs_[number].reading;
+Counted Table::count(InputNumber number, const Reading& sample, const Buckets* histogram,
+                     Replica replica) {
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
+  Reading& last = inputs_[number].reading;
+  // What a series has counted while it was sent in another way mustn't count again.
+  if (last.has_ended && last.arrived_s == 0 && sample.time_ms > last.time_ms) last = {};
+  if (replica == 0) return count_chosen(number, sample, histogram);
+
+  if (number >= choices_.size()) choices_.resize(inputs_.size());
+  Group& group = group_of(number);
+  group.has_replicas = true;
+  const auto verdict = choices_[number].judge(replica, sample, last, timing_);
+  if (verdict == ReplicaChoice::Verdict::duplicate) return Counted::duplicate;
+  if (verdict == ReplicaChoice::Verdict::counts) return count_chosen(number, sample, histogram);
+  // The new sender may lag a little behind the former one, which is no reset.
+  const Buckets* const before = histogram_of(number);
+  const double former = before != nullptr ? before->count : last.value;
+  const double present = histogram != nullptr ? histogram->count : sample.value;
+  if (group.is_total() && present < former && present >= former / 2) {
+    last.value = sample.value;
+    keep_histogram(number, histogram);
+  }
+  // A short time between the samples of two senders isn't their step.
+  Reading first = sample;
+  if (first.step_ms == 0 && sample.time_ms < last.time_ms + last.step_ms)
+    first.step_ms = last.step_ms;
+  return count_chosen(number, first, histogram);
+}
+
+Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram) {
+  Reading& last = inputs_[number].reading;
   // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
   if (sample.time_ms <= last.time_ms)
     return sample.time_ms == last.time_ms || sample.is_first ? Counted::yes : Counted::late;
@@ -37,8 +65,7 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   if (sample.is_start && last.time_ms != never) return Counted::yes;
 
   Group& group = group_of(number);
-  if (histogram != nullptr)
-    group.form = histogram->is_gauge ? Group::Form::gauge_histogram : Group::Form::histogram;
+  if (histogram != nullptr) group.take_form_of(*histogram);
   const bool is_total = group.is_total();
   if (is_total && std::isinf(sample.value)) return Counted::invalid;
   if (last.is_first && is_total && looks_like_start(last, histogram_of(number), sample))
@@ -53,7 +80,8 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
     if (is_total) counted = count_increase(number, next, histogram);
     if (!last.is_start && !last.has_ended) count_value(number, next);
   }
-  if (!is_total && !next.is_start) group.progress.begin_at(sample.time_ms);
+  // Samples that have waited for a new owner lack the targets of the node that failed.
+  if (!is_total && !next.is_start) group.progress.begin_at(std::max(sample.time_ms, placed_ms_));
   keep_histogram(number, histogram);
   last = next;
   group.has_state = true;
@@ -71,6 +99,7 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     group.ended_ms = std::max(group.ended_ms, marker.time_ms);
     last.has_ended = true;
   }
+  if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;
 }
 
@@ -91,10 +120,12 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     if (before == nullptr && last.value != 0) return Counted::yes;
     increase.histogram =
         std::make_unique<Buckets>(before != nullptr ? histogram->since(*before) : *histogram);
+    if (before != nullptr && histogram->count < before->count) ++group_of(number).resets;
     // It would stay in the total for ever.
     if (!std::isfinite(increase.histogram->sum)) increase.histogram->sum = 0;
   } else if (before == nullptr) {
     const bool is_reset = sample.value < last.value;
+    if (is_reset) ++group_of(number).resets;
     increase.value = std::max(is_reset ? sample.value : sample.value - last.value, 0.0);
     if (std::isinf(increase.value)) return Counted::invalid;
   }

@@ -8,12 +8,6 @@ namespace {
 
 constexpr size_t guesses_shown_max = 100;
 
-// A gauge that only ever rises is probably a counter, and a counter is seldom reset.
-bool is_doubtful(const Group& group) {
-  if (group.guessed == Kind::gauge) return group.rises >= 20 && group.falls == 0;
-  return group.falls >= 5 && group.falls >= group.rises / 4;
-}
-
 }  // namespace
 
 std::vector<GuessedType> find_guessed_types(std::span<const Group> groups,
@@ -22,12 +16,12 @@ std::vector<GuessedType> find_guessed_types(std::span<const Group> groups,
   for (const Group& group : groups) {
     if (!group.has_state || !group.is_guessed()) continue;
     const Group*& shown = by_name[store.label(*group.result, metric_name_label)];
-    if (shown == nullptr || is_doubtful(group)) shown = &group;
+    if (shown == nullptr || group.is_doubtful()) shown = &group;
   }
   std::vector<GuessedType> guesses;
   for (const bool wants_doubtful : {true, false}) {
     for (const auto& [name, group] : by_name) {
-      if (is_doubtful(*group) != wants_doubtful || guesses.size() == guesses_shown_max) continue;
+      if (group->is_doubtful() != wants_doubtful || guesses.size() == guesses_shown_max) continue;
       guesses.push_back({.metric = std::string(name),
                          .type = group->guessed == Kind::counter ? "counter" : "gauge",
                          .is_doubtful = wants_doubtful});

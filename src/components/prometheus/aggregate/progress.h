@@ -69,7 +69,7 @@ struct Window {
   InputValues values = {};
 };
 
-enum class Counted : uint8_t { yes, late, invalid };
+enum class Counted : uint8_t { yes, late, invalid, duplicate };
 
 struct Progress {
   // Describes the time between two samples of a counter.
@@ -96,6 +96,7 @@ struct Progress {
 
   int64_t sent_ms = never;     // The timestamp of the last value or staleness marker.
   int64_t began_ms = never;    // When counting began, as long as nothing has been sent since.
+  int64_t zero_ms = 0;         // When the total was last zero, or 0 if that isn't known.
   int64_t first_point_ms = 0;  // Earlier intervals lack inputs, so they get no point.
   // When the totals were written into a record. A record that comes twice counts once by this.
   int64_t written_ms = never;

@@ -25,6 +25,11 @@ enum RecordField : uint8_t {
   // Older releases skip the following ones.
   recipe_field,
   windows_field,
+  zero_time_field,
+  replica_field,
+  replica_input_field,  // Older releases would mix the replicas, and see resets.
+  contest_field,
+  shared_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -162,12 +167,26 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case progress_field:
       return read_progress(in.bytes(), record);
     case input_field:
+    case replica_input_field:
       return read_input(in.bytes(), record);
     case recipe_field:
       record.recipe = in.bytes();
       return true;
     case windows_field:
       return read_windows(in.bytes(), record);
+    case zero_time_field:
+      if (record.progress)
+        record.progress->zero_ms = std::clamp(in.zigzag(), int64_t{0}, time_max_ms);
+      return true;
+    case replica_field:
+      record.replica = static_cast<Replica>(in.number());
+      return true;
+    case shared_field:
+      record.head.is_shared = true;
+      return true;
+    case contest_field:
+      record.is_contested = true;
+      return true;
     default:
       return true;  // A later version may add fields.
   }
@@ -178,6 +197,8 @@ bool read_record(std::string_view bytes, Record& record) {
   record.labels.clear();
   record.progress.reset();
   record.recipe = {};
+  record.replica = 0;
+  record.is_contested = false;
   record.inputs.clear();
   ProtobufReader in(bytes);
   while (in.next())
@@ -197,6 +218,7 @@ void RecordWriter::begin(const RecordHead& head, const Series& result, const Rul
   protobuf::append_fixed64_field(record_, owner_key_field, head.owner_key);
   protobuf::append_fixed64_field(record_, rule_key_field, head.rule_key);
   protobuf::append_varint_field(record_, declared_field, static_cast<uint64_t>(head.declared));
+  if (head.is_shared) protobuf::append_varint_field(record_, shared_field, 1);
   if (rule != nullptr) protobuf::append_bytes_field(record_, recipe_field, rule->recipe);
 }
 
@@ -215,6 +237,8 @@ void RecordWriter::add_progress(const Progress& progress, int64_t written_ms) {
       write_buckets(field_, histogram != nullptr && histogram->is_valid() ? *histogram : Buckets());
   }
   protobuf::append_bytes_field(record_, progress_field, field_);
+  if (progress.zero_ms != 0)
+    protobuf::append_varint_field(record_, zero_time_field, zigzag(progress.zero_ms));
 }
 
 void RecordWriter::add_windows(const Progress& progress) {
@@ -238,7 +262,8 @@ void RecordWriter::add_windows(const Progress& progress) {
     protobuf::append_bytes_field(record_, windows_field, field_);
 }
 
-void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram) {
+void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
+                             Replica replica) {
   field_.clear();
   field_.append(reinterpret_cast<const char*>(&id), sizeof id);
   append_double(field_, reading.value);
@@ -247,8 +272,11 @@ void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets*
   append_varint(field_, (reading.has_ended ? 1U : 0U) | (reading.is_first ? 2U : 0U) |
                             (reading.is_start ? 4U : 0U) | uint64_t{reading.step_ms} << 3);
   if (histogram != nullptr) write_buckets(field_, *histogram);
-  protobuf::append_bytes_field(record_, input_field, field_);
+  protobuf::append_bytes_field(record_, replica != 0 ? replica_input_field : input_field, field_);
+  if (replica != 0) protobuf::append_varint_field(record_, replica_field, replica);
 }
+
+void RecordWriter::add_contest() { protobuf::append_varint_field(record_, contest_field, 1); }
 
 void RecordWriter::end(std::string& out) {
   append_varint(out, record_.size());

@@ -19,20 +19,24 @@ struct Reading {
 
   int64_t time_ms = never;
   double value = 0;
-  uint32_t arrived_s = 0;      // When it arrived, in seconds since 1970.
+  uint32_t arrived_s = 0;      // When it arrived, in seconds since 1970. 0: to be forgotten.
   uint32_t step_ms : 29 = 0;   // The usual time between two samples, or 0 if that isn't known.
   bool has_ended : 1 = false;  // A staleness marker came after the value.
   // No real sample came before it. A sample to be counted is then the zero at a start time.
   bool is_first : 1 = false;
   // It is the zero at a start time. In a sample to be counted, it then counts only for a new
-  // series.
+  // series. In a staleness marker, it says that the series is sent in another way from now on.
   bool is_start : 1 = false;
 };
+
+// A hash of the value of `replica_label`, or 0 for a series without it.
+using Replica = uint32_t;
 
 struct RecordHead {
   uint64_t owner_key = 0;  // Decides which node of a cluster owns the result.
   uint64_t rule_key = 0;
   Kind declared = Kind::unknown;  // What the metadata says.
+  bool is_shared = false;         // It has series of targets that the nodes share.
 };
 
 struct Record {
@@ -47,6 +51,8 @@ struct Record {
   std::string_view recipe;           // The same. Older releases don't send it.
   std::optional<Progress> progress;  // Missing if the inputs are still to be counted.
   std::vector<Input> inputs;
+  Replica replica = 0;        // The sender of the samples.
+  bool is_contested = false;  // A series with the labels of the result passes on the other node.
 };
 
 // Appends records to a text. The calls for one record are begin(), any of the others, and end().
@@ -57,7 +63,9 @@ class RecordWriter {
   void begin(const RecordHead& head, const Series& result, const Rule* rule);
   void add_progress(const Progress& progress, int64_t written_ms);
   void add_windows(const Progress& progress);
-  void add_input(uint64_t id, const Reading& reading, const Buckets* histogram);
+  void add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
+                 Replica replica = 0);
+  void add_contest();
   size_t size() const { return record_.size(); }
   void end(std::string& out);
 

@@ -48,7 +48,7 @@ bool is_worse_than(const Buckets& total, const Buckets& increase) {
 
 }  // namespace
 
-Results::Results(Table& table, const Closings& closings, int64_t now_ms) {
+Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batches_(1) {
   for (const EndedOutput& ended : table.take_ended())
     add(ended.series, ended.time_ms, stale_marker());
   if (closings.ready == 0) return;
@@ -56,12 +56,17 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) {
   table.for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
     const Closing& closing = closings.groups[static_cast<size_t>(&group - table.groups().data())];
     if (!closing.is_ready) return;
+    if (!family_.empty() && family_.back()->head.owner_key != group.head.owner_key)
+      end_family(table.store());
+    family_.push_back(&group);
     Subject subject{.table = table, .group = group};
     const bool needs_inputs = !group.is_total() || group.form != Group::Form::number ||
                               (group.rule && group.rule->has_statistics());
     for (const InputNumber number : needs_inputs ? inputs : inputs.first(0)) {
       const Reading& reading = table.input(number).reading;
-      if (reading.time_ms == never || reading.has_ended || table.is_idle(reading, now_s)) continue;
+      if (reading.time_ms == never || reading.has_ended ||
+          table.is_idle(table.input(number), now_s))
+        continue;
       subject.live.push_back(number);
       const Buckets* histogram = table.histogram_of(number);
       if (histogram == nullptr || !is_awaited(reading, group, table.timing(), now_s)) continue;
@@ -70,6 +75,33 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) {
     }
     add_group(subject, closing, now_ms);
   });
+  end_family(table.store());
+}
+
+// Names the types of the outputs. Totals that lack the buckets or the count of their histogram are
+// plain counters.
+void Results::end_family(const SeriesStore& store) {
+  constexpr size_t samples_per_batch = 10'000;
+  const auto has_part = [&](std::string_view suffix) {
+    return std::ranges::any_of(family_, [&](const Group* group) {
+      return group->is_part && store.label(*group->result, metric_name_label).ends_with(suffix);
+    });
+  };
+  const bool is_whole = has_part("_bucket") && has_part("_count");
+  Batch& batch = batches_.back();
+  for (const Group* group : family_) {
+    const bool is_histogram = group->form != Group::Form::number || (is_whole && group->is_part);
+    for (size_t i = 0; i < group->outputs.size(); ++i) {
+      const std::string_view name = store.label(*group->outputs[i], metric_name_label);
+      if (!batch.types.families().empty() && batch.types.families().back().name == name) continue;
+      series_.push_back(group->outputs[i]);
+      const bool counts = group->is_total() && group->rule->outputs[i].function == Output::sum;
+      const FamilyType counting = is_histogram ? FamilyType::histogram : FamilyType::counter;
+      batch.types.add(name, counts ? counting : FamilyType::gauge);
+    }
+  }
+  family_.clear();
+  if (batch.samples.size() + batch.histograms.size() >= samples_per_batch) batches_.emplace_back();
 }
 
 void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms) {
@@ -128,9 +160,11 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
       total = &group.outputs[i];
     } else if (is_sum && values.histogram) {
       values.histogram->is_gauge = true;
+      group.last_values[i] = values.histogram->count;
       add(group.outputs[i], time_ms, *values.histogram);
     } else if (!lacks_values) {
-      add(group.outputs[i], time_ms, compute(output, values));
+      group.last_values[i] = compute(output, values);
+      add(group.outputs[i], time_ms, group.last_values[i]);
     }
   }
   if (is_total) add_total(subject, time_ms, std::move(increase), total);
@@ -159,6 +193,13 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
   }
   if (!std::isfinite(increase.value)) increase.value = 0;
 
+  const auto add_sample = [&](int64_t at_ms) {
+    if (series == nullptr) return;
+    is_native ? add(*series, at_ms, *total.histogram) : add(*series, at_ms, total.value);
+    batches_.back().starts.push_back({series->get(), progress.zero_ms, at_ms});
+    subject.group.last_values[static_cast<size_t>(series - subject.group.outputs.data())] =
+        is_native ? total.histogram->count : total.value;
+  };
   const bool is_new = progress.sent_ms == never;
   const bool restarts =
       std::exchange(progress.must_restart, false) ||
@@ -168,26 +209,30 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
     total = {};
     if (is_native) total.histogram = std::make_unique<Buckets>(increase.histogram->emptied());
     const int64_t zero_ms = std::max(progress.sent_ms + 1, progress.began_ms);
-    if (series != nullptr && zero_ms >= 0 && zero_ms < time_ms)
-      is_native ? add(*series, zero_ms, *total.histogram) : add(*series, zero_ms, 0.0);
+    progress.zero_ms = std::max(zero_ms, int64_t{0});
+    if (!is_new) ++subject.group.restarts;
+    if (zero_ms >= 0 && zero_ms < time_ms) add_sample(zero_ms);
   }
   total.add(increase);
-  if (series == nullptr) return;
-  is_native ? add(*series, time_ms, *total.histogram) : add(*series, time_ms, total.value);
+  add_sample(time_ms);
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, double value) {
-  samples_.push_back({series_.emplace_back(series).get(), time_ms, value});
+  batches_.back().samples.push_back({series_.emplace_back(series).get(), time_ms, value});
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram) {
-  histograms_.push_back(
+  batches_.back().histograms.push_back(
       {series_.emplace_back(series).get(), time_ms, &natives_.emplace_back(histogram.to_native())});
 }
 
 size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
   const auto has_series = [&](const auto& sample) { return is_chosen(*sample.series); };
-  return std::erase_if(samples_, has_series) + std::erase_if(histograms_, has_series);
+  size_t removed = 0;
+  for (Batch& batch : batches_)
+    removed +=
+        std::erase_if(batch.samples, has_series) + std::erase_if(batch.histograms, has_series);
+  return removed;
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "components/prometheus/aggregate/closing.h"
+#include "signals/metrics/declared_types.h"
 
 namespace alloy::prometheus::aggregate {
 
@@ -12,11 +13,18 @@ namespace alloy::prometheus::aggregate {
 // are in the order of their times.
 class Results {
  public:
+  // It is about as large as a scrape, and has each of its classic histograms whole.
+  struct Batch {
+    std::vector<Sample> samples;
+    std::vector<HistogramSample> histograms;
+    std::vector<CreatedTimestamp> starts;
+    DeclaredTypes types;
+  };
+
   // Computes the outputs of all groups that are ready, and notes in the table that they were sent.
   Results(Table& table, const Closings& closings, int64_t now_ms);
 
-  std::span<const Sample> samples() const { return samples_; }
-  std::span<const HistogramSample> histograms() const { return histograms_; }
+  std::span<Batch> batches() { return batches_; }
   // Removes the samples of the chosen series, and returns their number.
   size_t remove(const std::function<bool(const Series&)>& is_chosen);
 
@@ -29,6 +37,7 @@ class Results {
     std::optional<Buckets> layout = {};  // The finest one that its present histograms share.
   };
 
+  void end_family(const SeriesStore& store);
   void add_group(Subject& subject, const Closing& closing, int64_t now_ms);
   void add_intervals(Subject& subject, const Closing& closing);
   void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values);
@@ -36,8 +45,8 @@ class Results {
   void add(const SeriesRef& series, int64_t time_ms, double value);
   void add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram);
 
-  std::vector<Sample> samples_;
-  std::vector<HistogramSample> histograms_;
+  std::vector<Batch> batches_;
+  std::vector<const Group*> family_;  // The last groups, which have the same owner key.
   std::vector<SeriesRef> series_;
   std::deque<NativeHistogram> natives_;
 };

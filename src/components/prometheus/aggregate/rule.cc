@@ -89,6 +89,7 @@ Result<Rule> Rule::create(const RuleArguments& arguments) {
   Rule rule;
   auto selector = SeriesSelector::parse(arguments.match);
   if (!selector) return fail("match: " + selector.error().message());
+  rule.match = arguments.match;
   rule.selector = *std::move(selector);
   rule.grouping = {.by = arguments.by, .without = arguments.without};
   TRY(rule.grouping.validate());

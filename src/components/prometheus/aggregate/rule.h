@@ -41,6 +41,7 @@ struct Rule {
 
   // Identifies the rule on disk and in the cluster. Equal arguments have equal keys.
   uint64_t key = 0;
+  std::string match;  // The text of the selector.
   SeriesSelector selector;
   Grouping grouping;
   Kind kind = Kind::unknown;

@@ -69,6 +69,7 @@ void Sharing::configure(Mode mode, Duration stale_after) {
   stale_after_ = stale_after;
   if (std::exchange(mode_, mode) == mode) return;
   if (mode == Mode::off) workers_ = {};
+  workers_.take_all_for_workers(mode == Mode::singleton);
   set_owners({});
   follow_cluster();
 }
@@ -102,7 +103,7 @@ void Sharing::notice_pause() {
   if (now - std::exchange(awake_, now) <= pause_max || mode_ == Mode::off || !workers_.has_peers())
     return;
   component_.logger.warn("the program was paused, so its totals begin again");
-  aggregator_.begin_again("");
+  aggregator_.begin_again(node_label_);
   if (mode_ == Mode::singleton) held_until_ = component_.clock.steady() + pause_max;
   owners_ = {};
   follow_cluster();
@@ -111,7 +112,7 @@ void Sharing::notice_pause() {
 void Sharing::follow_cluster() {
   const auto view = cluster_.view();
   if (mode_ != Mode::off) workers_.follow(*view, component_.clock);
-  if (mode_ == Mode::singleton) workers_.take_all_for_workers();
+  aggregator_.set_mixed_cluster(workers_.is_mixed());
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
   const bool has_changed = mode_ == Mode::clustered &&
                            owners_.follow(workers_.ring(), view->self, component_.clock.steady());
@@ -123,17 +124,23 @@ bool Sharing::follow_isolation(const ClusterView& view) {
   const SteadyTime now = component_.clock.steady();
   if (workers_.is_cut_off() != cut_off_since_.has_value()) {
     cut_off_since_ = cut_off_since_ ? std::nullopt : std::optional(now);
-    has_node_label_ = false;
+    node_label_.clear();
+    cut_off_nodes_ = view.ring.names();
     aggregator_.begin_again("");
     owners_ = {};  // Others have had its results meanwhile, and have to hand them over.
   }
-  if (cut_off_since_ && !has_node_label_ && now - *cut_off_since_ >= silence_time) {
+  std::erase_if(cut_off_nodes_, [&](const std::string& name) {
+    return !std::ranges::binary_search(view.ring.names(), name);
+  });
+  // Totals move among the nodes of one side, so those use the same label.
+  const std::string& side = view.ring.names().empty() ? view.self : view.ring.names().front();
+  if (cut_off_since_ && node_label_ != side && now - *cut_off_since_ >= silence_time) {
     component_.logger.warn(
         "the other nodes are still missing, so results get the label alloy_node");
-    has_node_label_ = true;
-    aggregator_.begin_again(view.self);
+    node_label_ = side;
+    aggregator_.begin_again(side);
   }
-  return (cut_off_since_ && !has_node_label_) || now < held_until_ ||
+  return (cut_off_since_ && node_label_.empty()) || now < held_until_ ||
          (mode_ == Mode::clustered && !view.is_ready);
 }
 
@@ -153,7 +160,7 @@ bool Sharing::is_replaceable() const {
 }
 
 std::string Sharing::take_problem() {
-  if (cut_off_since_ && !has_node_label_)
+  if (cut_off_since_ && node_label_.empty())
     problem_ = "no results are sent, because the other nodes are missing and may be sending them";
   return std::exchange(problem_, {});
 }
@@ -233,6 +240,8 @@ void Sharing::distribute(TaskGroup& sending) {
 
   std::set<std::string, std::less<>> handed_over;
   for (const std::string& node : owners_.names()) {
+    // A node that joins this side of a split doesn't know of the other side, and so has to wait.
+    if (cut_off_since_ && !std::ranges::binary_search(cut_off_nodes_, node)) continue;
     if (!round.nodes_with_totals.contains(node) && !nodes_getting_totals_.contains(node))
       handed_over.insert(node);
   }

@@ -81,8 +81,9 @@ class Sharing {
   SteadyTime held_until_{};  // A singleton waits this long after a pause.
   std::optional<SteadyTime> cut_off_since_;
   bool is_held_ = false;  // No result is counted or sent here.
-  bool has_node_label_ = false;
-  std::deque<std::string> waiting_;  // Rows of records, the oldest first.
+  std::string node_label_;
+  std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.
+  std::deque<std::string> waiting_;         // Rows of records, the oldest first.
   std::set<std::string> busy_nodes_;
   std::set<std::string> nodes_getting_totals_;  // A part of the busy ones.
   std::set<std::string> asked_nodes_;

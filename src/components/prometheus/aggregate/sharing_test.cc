@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "cluster/losses.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 #include "services/cluster/cluster_calls.h"
 
@@ -27,6 +28,7 @@ struct AggregateNetwork {
   std::mutex mutex;  // Guards everything below, also while a node takes a message.
   std::map<std::pair<std::string, std::string>, ClusterCalls::Take> takers;
   std::map<std::string, cluster::Ring> rings;  // Each node has its own view.
+  std::map<std::string, cluster::Losses> losses;
   std::set<std::string> unreachable;
   bool loses_answers = false;
   // The backend keeps the first value for each time, and none that is older than its last one.
@@ -77,7 +79,9 @@ struct AggregateNode final : Cluster, ClusterCalls {
   std::shared_ptr<const ClusterView> view() const override {
     const std::lock_guard lock(network.mutex);
     return std::make_shared<const ClusterView>(
-        ClusterView{.ring = network.rings[name], .self = name});
+        ClusterView{.ring = network.rings[name],
+                    .self = name,
+                    .is_cut_off = network.losses[name].is_cut_off()});
   }
   Subscription subscribe(std::function<void()>) override { return {}; }
   Subscription serve(std::string id, Take take) override {
@@ -121,7 +125,10 @@ struct Fixture {
   void set_members(const std::vector<std::string>& names) {
     const std::lock_guard lock(network.mutex);
     const cluster::Ring ring(names);
-    for (const std::string& name : names) network.rings[name] = ring;
+    for (const std::string& name : names) {
+      network.rings[name] = ring;
+      network.losses[name].follow({names.begin(), names.end()}, {}, SteadyTime() + age());
+    }
   }
   void set_unreachable(std::set<std::string> names) {
     const std::lock_guard lock(network.mutex);
@@ -255,6 +262,34 @@ TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a l
   set_members({"a", "b", "c"});
   check_rates();
   CHECK(network.refused == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "of two nodes that lose each other, only one goes on") {
+  nodes.pop_back();
+  network.losses.clear();
+  set_members({"a", "b"});
+  pass(10);
+  set_unreachable({"b"});
+  set_members({"a"});
+  set_members({"b"});
+  check_rates();
+  set_unreachable({});
+  set_members({"a", "b"});
+  check_rates();
+  CHECK(network.refused == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "the owner of a result learns that its labels pass on another node") {
+  for (AggregateNode& node : nodes)
+    REQUIRE(node.harness.update(std::string(sharing_config) +
+                                "rule {\nmatch = `{pod!=\"\"}`\nby = [\"job\"]\n}"));
+  pass(3);
+  for (size_t job = 0; job < jobs; ++job) {
+    CHECK(sample_text::send(*receiver_of(nodes.front().harness), nodes.front().store,
+                            began_ms + age() / 1ms, {{fmt::format("c_total,job={}", job), 1}}));
+  }
+  pass(10);
+  for (AggregateNode& node : nodes) CHECK(node.harness.health().message.contains("isn't sent"));
 }
 
 TEST_CASE_FIXTURE(Fixture, "a node that finds its peers again is silent until they have answered") {

@@ -34,6 +34,7 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
     ours.sent = {};
     ours.sent.add(theirs.sent);
     ours.sent_ms = theirs.sent_ms;
+    ours.zero_ms = theirs.zero_ms;
     ours.is_open = theirs.is_open;
     ours.began_ms = never;
   }
@@ -51,9 +52,36 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
 
 }  // namespace
 
+void Table::declare(Group& group, Kind told, int64_t now_ms) const {
+  if (told == Kind::unknown) return;
+  const auto now_s = static_cast<uint32_t>(now_ms / 1000);
+  const auto is_past = [&](int64_t time_s) {
+    return now_ms - time_s * 1000 >
+           2 * std::max<int64_t>(group.step_ms, timing_.interval_ms) + timing_.delay_max_ms;
+  };
+  if (told == group.head.declared) {
+    group.agreed_s = now_s;
+    if (is_past(group.disputed_s)) group.disputed_s = 0;
+    return;
+  }
+  if (group.head.declared != Kind::unknown) {
+    if (std::exchange(group.disputed_s, now_s) == 0) group.agreed_s = now_s;
+    if (!is_past(group.agreed_s)) return;
+  }
+  const bool was_total = group.is_total();
+  group.head.declared = told;
+  group.disputed_s = 0;
+  if (was_total == group.is_total() || !group.has_state) return;
+  Progress& progress = group.progress;
+  // The open intervals were counted for the other type.
+  if (!progress.windows.empty()) progress.skip_until(progress.windows.back().end_ms + 1);
+  progress.late = {};
+  progress.must_restart = true;
+}
+
 void Table::set_rules(std::vector<RulePointer> rules) {
   rules_ = RuleIndex(std::move(rules));
-  for (Group& group : groups_) group.is_rule_matched = group.has_two_rules = false;
+  for (Group& group : groups_) group.is_rule_matched = false;
 }
 
 void Table::set_timing(const Timing& timing, int64_t now_ms) {
@@ -67,7 +95,7 @@ void Table::set_timing(const Timing& timing, int64_t now_ms) {
 
 void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   is_here_ = std::move(is_here);
-  owned_since_ms_ = now_ms;
+  owned_since_ms_ = placed_ms_ = now_ms;
   for (Group& group : groups_)
     if (group.result) group.is_here = is_here_(group.head.owner_key);
 }
@@ -94,6 +122,11 @@ GroupNumber Table::find_group(uint64_t hash) const {
   return group_ids_.find(hash, [&](GroupNumber number) { return groups_[number].hash == hash; });
 }
 
+Group* Table::find_group(std::span<const Label> result) {
+  const GroupNumber number = find_group(stable_hash(result));
+  return number == IdTable::none ? nullptr : &groups_[number];
+}
+
 GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   const uint64_t hash = stable_hash(result);
   GroupNumber number = find_group(hash);
@@ -106,23 +139,35 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
   group.head.owner_key = histogram_hash(result);
   group.guessed = guess_kind(result);
-  group.declare(labelled_kind(result));
+  group.head.declared = labelled_kind(result);
   group.is_part = is_histogram_part(result);
   group.is_here = is_here_(group.head.owner_key);
   return number;
 }
 
-void Table::match_rule(Group& group, const RulePointer& rule) {
-  if (!std::exchange(group.is_rule_matched, true)) return set_rule(group, rule);
-  if (group.rule->recipe != rule->recipe) group.has_two_rules = true;
+bool Table::match_rule(Group& group, const RulePointer& rule) {
+  if (!std::exchange(group.is_rule_matched, true)) set_rule(group, rule);
+  return group.rule->recipe == rule->recipe;
 }
 
 void Table::offer_rule(Group& group, const Record& record) {
+  if (record.head.is_shared) group.head.is_shared = true;
   const uint64_t key = record.head.rule_key;
   if (group.rule && (group.rule->key == key || group.is_rule_matched)) return;
   RulePointer rule = rules_.with_key(key);
   if (!rule && group.rule && rules_.with_key(group.rule->key)) return;
-  if (!rule) rule = Rule::from_recipe(key, record.recipe);
+  if (!rule) {
+    // Each output has all labels, so a small record could ask for very much.
+    constexpr size_t output_label_bytes_max = 64 << 10;
+    constexpr size_t bytes_per_label = 32;
+    size_t bytes = 0;
+    for (const LabelId label : group.result->labels()) {
+      bytes += bytes_per_label + store_->pool().encoded(label).size();
+      if (bytes > output_label_bytes_max) break;
+    }
+    rule = Rule::from_recipe(key, record.recipe);
+    if (rule && rule->outputs.size() * bytes > output_label_bytes_max) rule = nullptr;
+  }
   if (rule) set_rule(group, std::move(rule));
   if (!group.rule) group.head.rule_key = key;
 }
@@ -140,6 +185,7 @@ void Table::set_rule(Group& group, RulePointer rule) {
 
 void Table::name_outputs(Group& group) {
   std::vector<SeriesRef> former = std::exchange(group.outputs, {});
+  group.last_values.assign(group.rule->outputs.size(), std::nan(""));
   LabelBuilder labels;
   for (const Output& output : group.rule->outputs) {
     labels.reset(store_->labels_of(*group.result));
@@ -155,11 +201,11 @@ void Table::name_outputs(Group& group) {
 }
 
 bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
-  if (room == 0 && find_group(stable_hash(record.labels)) == IdTable::none) return false;
+  if (room == 0 && find_group(record.labels) == nullptr) return false;
   const GroupNumber number = find_or_add_group(record.labels);
   Group& group = groups_[number];
   offer_rule(group, record);
-  if (group.head.declared == Kind::unknown) group.declare(record.head.declared);
+  if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
   group.has_state = true;
   join_totals(group.progress, *record.progress, timing_);
   // A backend refuses points from long ago, and the rest of their request with them.
@@ -189,11 +235,10 @@ void Table::adopt_input(const Record& record, const Record::Input& input, int64_
   reading = input.reading;
   // The time on disk or on the way doesn't make a sample overdue.
   const int64_t away_s = std::max(now_ms - record.progress->written_ms, int64_t{0}) / 1000;
-  reading.arrived_s = static_cast<uint32_t>(std::min(reading.arrived_s + away_s, now_ms / 1000));
+  if (reading.arrived_s != 0)
+    reading.arrived_s = static_cast<uint32_t>(std::min(reading.arrived_s + away_s, now_ms / 1000));
   keep_histogram(number, input.histogram ? &*input.histogram : nullptr);
-  if (!input.histogram) return;
-  group_of(number).form =
-      input.histogram->is_gauge ? Group::Form::gauge_histogram : Group::Form::histogram;
+  if (input.histogram) group_of(number).take_form_of(*input.histogram);
 }
 
 void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) {
@@ -231,6 +276,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
 
 void Table::postpone(uint32_t pause_s, uint32_t now_s) {
   for (Input& input : inputs_) {
+    if (input.reading.arrived_s == 0) continue;
     const uint64_t arrived_s = uint64_t{input.reading.arrived_s} + pause_s;
     input.reading.arrived_s = static_cast<uint32_t>(std::min(arrived_s, uint64_t{now_s}));
   }
@@ -243,8 +289,9 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     // Only the second sample tells whether a series is slower than `stale_after` expects.
     const bool may_be_slow = reading.is_first && reading.step_ms == 0 && !reading.has_ended &&
                              (int64_t{now_s} - reading.arrived_s) * 1000 <= learned_step_max_ms;
-    const bool is_needless = room == Room::lacking ? reading.has_ended || is_idle(reading, now_s)
-                                                   : is_idle(reading, now_s) && !may_be_slow;
+    const bool is_needless = room == Room::lacking
+                                 ? reading.has_ended || is_idle(inputs_[number], now_s)
+                                 : is_idle(inputs_[number], now_s) && !may_be_slow;
     if (is_needless) remove_input(number);
   }
   for (GroupNumber number = 1; number < groups_.size(); ++number) {
@@ -263,6 +310,7 @@ void Table::remove_input(InputNumber number) {
   --group_of(number).inputs;
   input_ids_.erase(inputs_[number].id, number);
   histograms_.erase(number);
+  if (number < choices_.size()) choices_[number] = {};
   inputs_[number] = {};
   free_inputs_.push_back(number);
 }
@@ -274,9 +322,18 @@ void Table::for_each_group(const std::function<void(Group&, std::span<const Inpu
   std::vector<InputNumber> sorted(inputs_count());
   for (InputNumber number = 1; number < inputs_.size(); ++number)
     if (const GroupNumber group = inputs_[number].group) sorted[ends[group]++] = number;
-  for (size_t i = 1; i < groups_.size(); ++i) {
+  std::unordered_map<uint64_t, GroupNumber> first_parts;
+  std::vector<std::pair<GroupNumber, GroupNumber>> order;
+  for (GroupNumber i = 1; i < groups_.size(); ++i) {
+    const Group& group = groups_[i];
+    if (!group.result) continue;
+    order.emplace_back(
+        group.is_part ? first_parts.try_emplace(group.head.owner_key, i).first->second : i, i);
+  }
+  if (!std::ranges::is_sorted(order)) std::ranges::sort(order);
+  for (const auto& [first, i] : order) {
     Group& group = groups_[i];
-    if (group.result) visit(group, std::span(sorted).subspan(ends[i] - group.inputs, group.inputs));
+    visit(group, std::span(sorted).subspan(ends[i] - group.inputs, group.inputs));
   }
 }
 

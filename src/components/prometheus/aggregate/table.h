@@ -10,7 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "components/prometheus/aggregate/records.h"
+#include "components/prometheus/aggregate/replica_choice.h"
 #include "components/prometheus/aggregate/rule_index.h"
 #include "signals/id_table.h"
 
@@ -47,12 +47,18 @@ struct Group {
     return form == Form::number && head.declared == Kind::unknown &&
            (!rule || rule->kind == Kind::unknown);
   }
+  // A gauge that only ever rises is probably a counter, and a counter is seldom reset.
+  bool is_doubtful() const {
+    if (!is_guessed()) return false;
+    return guessed == Kind::gauge ? rises >= 20 && falls <= rises / 100
+                                  : falls >= 5 && falls >= rises / 4;
+  }
   // Tells whether its sum is a total of increases.
   bool is_total() const {
     return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
   }
-  void declare(Kind kind) {
-    if (kind != Kind::unknown) head.declared = kind;
+  void take_form_of(const Buckets& histogram) {
+    form = histogram.is_gauge ? Form::gauge_histogram : Form::histogram;
   }
 
   SeriesRef result;   // Null if this entry is free.
@@ -60,19 +66,27 @@ struct Group {
   RecordHead head;
   // It may be a former rule or that of another node. It is null if the rule isn't known.
   RulePointer rule;
-  std::vector<SeriesRef> outputs;  // One for each output of the rule.
+  std::vector<SeriesRef> outputs;   // One for each output of the rule.
+  std::vector<double> last_values;  // What each output has last sent, or NaN.
   Kind guessed = Kind::gauge;
   Form form = Form::number;
   bool is_here = true;           // This node counts the samples and sends the result.
   bool has_state = false;        // This node has counted or adopted something.
   bool is_part = false;          // It may be a part of a classic histogram.
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
-  bool has_two_rules = false;    // Another one has led here by a rule with other outputs.
+  bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
+  bool has_replicas = false;
+  // While senders disagree about the type, these say when each side was last heard.
+  // Otherwise the second is 0.
+  uint32_t agreed_s = 0;
+  uint32_t disputed_s = 0;
   uint32_t inputs = 0;
   uint32_t step_ms = 0;  // The longest step of its inputs at the last look.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
   uint32_t rises = 0;
   uint32_t falls = 0;
+  uint32_t resets = 0;       // How often one of its counters was reset.
+  uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
   Progress progress;
 };
@@ -101,15 +115,21 @@ class Table {
 
   InputNumber find_input(uint64_t id) const;
   InputNumber add_input(uint64_t id, GroupNumber group, uint32_t now_s);
+  // Returns null if there is no such result.
+  Group* find_group(std::span<const Label> result);
   // It reads all labels, so the inputs of a record share one call.
   GroupNumber find_or_add_group(std::span<const Label> result);
   // Notes that a series has led to the group by this rule. Totals go on when their rule is edited.
-  void match_rule(Group& group, const RulePointer& rule);
+  // Returns false if other series lead there by a rule with other outputs or another type.
+  bool match_rule(Group& group, const RulePointer& rule);
   // The same for the rule of a record, which this node needn't have.
   void offer_rule(Group& group, const Record& record);
+  // Takes the type that a sender names. It replaces another only when nobody names that any more.
+  void declare(Group& group, Kind told, int64_t now_ms) const;
 
   // Counts a sample. `histogram` is null for a float or a staleness marker.
-  Counted count(InputNumber number, const Reading& sample, const Buckets* histogram);
+  Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
+                Replica replica);
   // Adds an input's last value to the open intervals that end from `from_ms` to before `until_ms`.
   void add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms);
   void add_value(InputNumber number, InputValues& values);
@@ -128,13 +148,22 @@ class Table {
   void forget_idle(uint32_t now_s, Room room);
   void clear() { *this = Table(*store_, 0); }
 
+  // The parts of a classic histogram come one after another.
   void for_each_group(const std::function<void(Group&, std::span<const InputNumber>)>& visit);
   // Returns the outputs that have ended because their rule was edited, once.
   std::vector<EndedOutput> take_ended() { return std::exchange(ended_, {}); }
-  bool is_idle(const Reading& reading, uint32_t now_s) const {
-    return (int64_t{now_s} - reading.arrived_s) * 1000 > timing_.lifetime_ms(reading.step_ms);
+  bool is_idle(const Input& input, uint32_t now_s) const {
+    const Reading& reading = input.reading;
+    const int64_t age_ms = (int64_t{now_s} - reading.arrived_s) * 1000;
+    return age_ms > timing_.lifetime_ms(reading.step_ms) ||
+           (may_lose_targets_ && groups_[input.group].head.is_shared && reading.step_ms != 0 &&
+            age_ms >= reading.step_ms + timing_.delay_max_ms);
   }
+  // A target that moves to a node without the component ends here without staleness markers, and is
+  // sent raw from there. While that can happen, a series is idle as soon as it is overdue.
+  void set_may_lose_targets(bool may_lose) { may_lose_targets_ = may_lose; }
 
+  const SeriesStore& store() const { return *store_; }
   Input& input(InputNumber number) { return inputs_[number]; }
   Group& group_of(InputNumber number) { return groups_[inputs_[number].group]; }
   // These include free entries. The index is the number.
@@ -152,6 +181,7 @@ class Table {
   void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
   void remove_input(InputNumber number);
 
+  Counted count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram);
   Counted count_end(InputNumber number, const Reading& marker);
   Counted count_increase(InputNumber number, const Reading& sample, const Buckets* histogram);
   void count_value(InputNumber number, const Reading& sample);
@@ -163,6 +193,8 @@ class Table {
   OwnerTest is_here_ = [](uint64_t) { return true; };
   // Before this time, another process may have counted the same series.
   int64_t owned_since_ms_;
+  int64_t placed_ms_ = 0;  // When the owners in a cluster last changed.
+  bool may_lose_targets_ = false;
   std::string node_label_;
 
   // Inputs are in the order of their arrival, so a scrape walks through memory in a line.
@@ -170,6 +202,7 @@ class Table {
   std::vector<InputNumber> free_inputs_;
   IdTable input_ids_;
   std::unordered_map<InputNumber, Buckets> histograms_;
+  std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
 
   std::vector<Group> groups_ = std::vector<Group>(1);
   std::vector<GroupNumber> free_groups_;

@@ -6,8 +6,8 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration asking_interval = 2s;
-// Workers that vanish within this time of each other may have done so by the same split.
-constexpr Duration loss_memory = 5min;
+// The nodes beyond a split vanish one by one, within this time.
+constexpr Duration split_time_max = 5min;
 
 bool has_node(const cluster::Ring& ring, const std::string& name) {
   return std::ranges::binary_search(ring.names(), name);
@@ -19,25 +19,25 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   members_ring_ = view.ring;
   for (const ClusterView::Step& step : view.steps)
     if (step.from <= clock.wall()) members_ring_ = step.ring;
-  const SteadyTime now = clock.steady();
   self_ = view.self;
   const bool is_newcomer = !takes_part_ || is_cut_off();
   for (const std::string& name : members_ring_.names()) {
     // Those that were there first keep their work until they say otherwise. A newcomer gets none
     // until it has answered.
     if (name != self_) members_.try_emplace(name, Member{.is_worker = is_newcomer});
-    lost_.erase(name);
   }
   takes_part_ = has_node(members_ring_, self_);
   for (auto& [name, member] : members_) {
-    if (!view.steps.empty()) member.is_leaving = !has_node(view.steps.back().ring, name);
-    if (member.is_worker && !member.is_leaving && !has_node(members_ring_, name)) lost_[name] = now;
+    if (are_all_workers_) member.is_worker = true;
+    if (member.is_worker && !has_node(members_ring_, name))
+      misses_worker_until_ = clock.steady() + split_time_max;
   }
   std::erase_if(members_,
                 [&](const auto& member) { return !has_node(members_ring_, member.first); });
   had_peers_ = had_peers_ && members_.empty() && !view.has_had_peers;
-  if (!is_cut_off())
-    std::erase_if(lost_, [&](const auto& lost) { return now - lost.second > loss_memory; });
+  // A side without workers sends no results.
+  is_split_off_ = view.is_cut_off &&
+                  (is_split_off_ || are_all_workers_ || clock.steady() < misses_worker_until_);
 }
 
 void Workers::note_answer(const std::string& member, Answer answer) {
@@ -45,10 +45,6 @@ void Workers::note_answer(const std::string& member, Answer answer) {
   if (found == members_.end() || answer == Answer::none) return;
   found->second.answer = answer;
   found->second.is_worker = answer == Answer::runs_component;
-}
-
-void Workers::take_all_for_workers() {
-  for (auto& [name, member] : members_) member.is_worker = true;
 }
 
 std::vector<std::string> Workers::members_to_ask(SteadyTime now) {
@@ -72,6 +68,11 @@ const cluster::Ring& Workers::ring() {
     ring_ = names.empty() ? cluster::Ring() : cluster::Ring(std::move(names));
   }
   return ring_;
+}
+
+bool Workers::is_mixed() const {
+  return std::ranges::any_of(
+      members_, [](const auto& member) { return member.second.answer == Answer::lacks_component; });
 }
 
 bool Workers::has_peers() const {

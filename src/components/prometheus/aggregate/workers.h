@@ -19,7 +19,7 @@ class Workers {
   void follow(const ClusterView& view, const Clock& clock);
   void note_answer(const std::string& member, Answer answer);
   // A singleton may run on any member, without being there now.
-  void take_all_for_workers();
+  void take_all_for_workers(bool are_all) { are_all_workers_ = are_all; }
   // Returns the members whose answer is missing or may have changed.
   std::vector<std::string> members_to_ask(SteadyTime now);
   const cluster::Ring& ring();
@@ -27,24 +27,27 @@ class Workers {
   // Notes that this node had peers before it was restarted.
   void remember_peers() { had_peers_ = true; }
   bool has_peers() const;
-  // Tells whether this node is alone, although others are likely to go on without it.
-  bool is_cut_off() const { return members_.empty() && (had_peers_ || lost_.size() > 1); }
+  // Tells whether other nodes are likely to go on without this one.
+  bool is_cut_off() const { return is_split_off_ || (members_.empty() && had_peers_); }
+  // Tells whether some member takes its share of the targets without aggregating them.
+  bool is_mixed() const;
 
  private:
   struct Member {
     Answer answer = Answer::none;
     bool is_worker = false;
-    bool is_leaving = false;  // It has announced that.
     SteadyTime next_request;
   };
 
-  std::map<std::string, Member> members_;   // This node isn't among them.
-  std::map<std::string, SteadyTime> lost_;  // These workers have vanished without a word.
+  std::map<std::string, Member> members_;  // This node isn't among them.
   cluster::Ring members_ring_;
   cluster::Ring ring_;
   std::string self_;
   bool takes_part_ = false;
   bool had_peers_ = false;
+  bool is_split_off_ = false;
+  bool are_all_workers_ = false;
+  SteadyTime misses_worker_until_ = SteadyTime::min();
 };
 
 }  // namespace alloy::prometheus::aggregate

@@ -110,7 +110,7 @@ Result<Families::Place> Families::place_of(const Series& series) {
     if (key.job.empty()) key.job = scraped_->job;
     if (key.instance.empty()) key.instance = scraped_->instance;
   }
-  if (key.job.empty() || key.instance.empty()) {
+  if (!is_aggregated_ && (key.job.empty() || key.instance.empty())) {
     return fail("job or instance cannot be found from labels", ErrorKind::invalid);
   }
   Place place{.target = &targets_[key],
@@ -137,6 +137,8 @@ Family& Families::family_of(const Series& series, const Place& place,
     told = known_.find_counting(family_name(place.name));
   }
   FamilyMetadata metadata = told != nullptr ? *told : FamilyMetadata();
+  if (is_aggregated_ && metadata.type != FamilyType::summary)
+    metadata.type = type_declared_by_target(store_.label(sent_series(series), metric_name_label));
   std::string_view name = place.name;
   // A counter keeps the name of its samples. Parts that only gauge histograms have are unknown.
   const bool has_parts =
@@ -182,6 +184,7 @@ Point& Families::point_of(Family& family, const Place& place, int64_t time_ms) {
     if (label.name == bound) continue;
     key.append(label.name).append(1, '\0').append(label.value).append(1, '\0');
   }
+  if (is_aggregated_) key += std::to_string(time_ms);
   Point*& known = family.points_by_labels[std::move(key)];
   if (known == nullptr) {
     known = family.points.emplace_back(std::make_unique<Point>()).get();
@@ -190,6 +193,13 @@ Point& Families::point_of(Family& family, const Place& place, int64_t time_ms) {
       if (label.name != bound) known->attributes.push_back(label);
   }
   return *known;
+}
+
+void Families::note_point(const Series& series, Point& point) {
+  points_[&series] = &point;
+  if (starts_.empty()) return;
+  const auto start = starts_.find({&sent_series(series), point.time_ms});
+  if (start != starts_.end()) point.created_ms = start->second;
 }
 
 void Families::add_part(Family& family, Point& point, const Place& place, double value) {
@@ -217,7 +227,7 @@ void Families::add_sample(const Sample& sample, const Place& place) {
     ++dropped_;
     return;
   }
-  points_[sample.series] = &point;
+  note_point(*sample.series, point);
   const bool is_created = place.name.ends_with(created_suffix);
   switch (family.kind) {
     case Kind::histogram:
@@ -245,6 +255,10 @@ Result<> Families::add(const MetricBatch& batch) {
   constexpr size_t usual_sample_bytes = 256;
   budget_ =
       otlp::RequestBudget((batch.samples.size() + batch.histograms.size()) * usual_sample_bytes);
+  if (is_aggregated_) {
+    for (const CreatedTimestamp& start : current_batch_facts().starts)
+      starts_[{start.series, start.sample_timestamp_ms}] = start.created_ms;
+  }
   for (const Sample& sample : batch.samples) {
     TRY(Place place, place_of(*sample.series));
     if (place.name == "target_info") {
@@ -273,7 +287,7 @@ Result<> Families::add(const MetricBatch& batch) {
       continue;
     }
     point.native = sample.histogram;
-    points_[sample.series] = &point;
+    note_point(*sample.series, point);
   }
   for (const CreatedTimestamp& created : batch.created) {
     const auto point = points_.find(created.series);

@@ -113,6 +113,7 @@ class Families {
   Result<Place> place_of(const Series& series);
   Family& family_of(const Series& series, const Place& place, const NativeHistogram* native);
   Point& point_of(Family& family, const Place& place, int64_t time_ms);
+  void note_point(const Series& series, Point& point);
   void add_sample(const Sample& sample, const Place& place);
   void add_part(Family& family, Point& point, const Place& place, double value);
 
@@ -120,6 +121,9 @@ class Families {
   const KnownMetadata& known_;
   const BatchTarget* const scraped_;
   const CollectorRules* const rules_;
+  const bool is_aggregated_ = current_batch_facts().is_aggregated;
+  // The start times of aggregated samples, by their series and time.
+  std::map<std::pair<const Series*, int64_t>, int64_t> starts_;
   std::map<TargetKey, Target> targets_;
   std::unordered_map<const Series*, Point*> points_;  // For what refers to samples.
   otlp::RequestBudget budget_;

@@ -108,7 +108,9 @@ class Writer {
     otlp::Attributes& attributes = resource.attributes;
     const auto [host, port] = split_instance(key.instance);
     const bool has_older_names = families_.collector_rules() == nullptr;
-    set(attributes, "service.name", key.job);
+    // A sum over many targets may lack either.
+    if (!key.job.empty()) set(attributes, "service.name", key.job);
+    if (key.instance.empty()) return set(attributes, target.attributes);
     if (is_known_elsewhere(host)) {
       if (has_older_names) set(attributes, "net.host.name", host);
       set(attributes, "server.address", host);
@@ -222,8 +224,10 @@ class Writer {
     // The last bucket has no bound in OTLP.
     if (!buckets.empty() && std::isinf(buckets.back().first)) buckets.pop_back();
     double below = 0;
+    uint64_t in_buckets = 0;
     const auto add = [&](double total) {
       made.bucket_counts.push_back(scratch_, is_stale ? 0 : to_count(total - below));
+      in_buckets += to_count(total - below);
       below = total;
     };
     for (const auto& [bound, total] : buckets) {
@@ -235,7 +239,8 @@ class Writer {
       made.flags = otlp::no_recorded_value;
       return;
     }
-    made.count = to_count(*point.count);
+    // The buckets of an aggregated histogram have lost fractions, and must still add up.
+    made.count = current_batch_facts().is_aggregated ? in_buckets : to_count(*point.count);
     made.sum = point.sum;
   }
 

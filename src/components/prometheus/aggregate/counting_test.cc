@@ -1,0 +1,162 @@
+// Each test holds every point of a result against the true rate or sum.
+#include <fmt/format.h>
+
+#include "components/prometheus/aggregate/testing/bench.h"
+#include "signals/batch_target.h"
+
+namespace alloy::prometheus::aggregate::on_bench {
+namespace {
+
+void check_each_rate(const History& history, double rate, double tolerance = 0.001) {
+  REQUIRE(history.size() > 10);
+  for (const double each : rates_of(history))
+    REQUIRE(each == doctest::Approx(rate).epsilon(tolerance));
+}
+
+}  // namespace
+
+TEST_CASE("a pair of senders counts once, while either of them fails") {
+  for (const int step : {2, 15, 60}) {
+    for (const int offset : {0, 1, step - 1}) {
+      for (const bool has_markers : {false, true}) {
+        INFO("step ", step, ", offset ", offset, ", markers ", has_markers);
+        Bench bench(step * 1s);
+        bench.arguments().replica_label = "r";
+        bench.configure();
+        bench.pass(45 * step + 60, [&](int second) {
+          for (const int sender : {0, 1}) {
+            if (second % step != sender * offset) continue;
+            const int turn = second / step;
+            const int failure = 10 + 15 * sender;
+            const bool ends = turn == 40 || (turn == failure && has_markers);
+            if (!ends && (turn > 40 || (turn >= failure && turn < failure + 10))) continue;
+            const std::string labels = fmt::format(",pod=a,r={}", sender);
+            bench.push({{"c_total" + labels, ends ? stale_marker() : 1e6 + 10 * second},
+                        {"g" + labels, ends ? stale_marker() : 5}});
+          }
+        });
+        check_each_rate(bench.backend->histories.at("c_total"), 10);
+        const History& gauge = bench.backend->histories.at("g");
+        CHECK(gauge.size() >= 38);
+        CHECK(std::ranges::count(gauge, 5, &TimedValue::value) + 1 == std::ssize(gauge));
+        CHECK(is_stale_marker(gauge.back().value));
+      }
+    }
+  }
+}
+
+TEST_CASE("a replica whose values lag behind is no reset") {
+  Bench bench(1s);
+  bench.arguments().replica_label = "r";
+  bench.configure();
+  bench.pass(40, [&](int second) {
+    if (second < 20) bench.push({{"c_total,pod=a,r=a", 1e6 + 10 * second}});
+    bench.push_at(bench.now_ms() + 300, {{"c_total,pod=a,r=b", 1e6 + 10 * (second - 3)}});
+  });
+  const auto rates = rates_of(bench.backend->histories.at("c_total"));
+  CHECK(std::ranges::max(rates) == 10);
+  CHECK(std::ranges::count(rates, 10) >= 36);
+}
+
+TEST_CASE("the failed scrape of one replica doesn't end a series whose other replica is late") {
+  Bench bench(1s);
+  bench.arguments().replica_label = "r";
+  bench.configure();
+  int sent = 0;
+  bench.pass(30, [&](int second) {
+    for (; sent <= second && (second < 10 || second > 15); ++sent)
+      bench.push_at(bench.now_ms() - int64_t{second - sent} * 1000, {{"g,pod=a,r=a", 5}});
+    if (second == 15) bench.push({{"g,pod=a,r=b", stale_marker()}});
+  });
+  CHECK(std::ranges::count(bench.backend->histories.at("g"), 5, &TimedValue::value) == 29);
+}
+
+TEST_CASE("a result keeps its type while its senders disagree") {
+  Bench bench(1s);
+  const auto push = [&](const char* name, FamilyType type, int value) {
+    DeclaredTypes types;
+    types.add("m", type);
+    const BatchTargetScope scope(nullptr, &types);
+    bench.push({{name, value}});
+  };
+  bench.pass(60, [&](int second) {
+    push("m,pod=a", FamilyType::counter, 1000 + 10 * second);
+    push("m,pod=b", FamilyType::gauge, 7);
+  });
+  check_each_rate(bench.backend->histories.at("m"), 10);
+  CHECK(bench.problem.contains("disagree"));
+  bench.push({{"m,pod=a", stale_marker()}});
+  bench.pass(60, [&](int) { push("m,pod=b", FamilyType::gauge, 7); });
+  CHECK(bench.backend->histories.at("m").back().value == 7);
+  CHECK(bench.problem == "");
+}
+
+TEST_CASE("a rule of another node can't multiply long labels") {
+  const Rule rule =
+      Rule::create({.match = "g", .by = std::vector<std::string>(), .quantiles = {0.1, 0.2, 0.3}})
+          .value();
+  for (const size_t size : {10U, 20'000U}) {
+    SeriesStore store;
+    Table table(store, 0);
+    const std::string name(size, 'g');
+    Record record;
+    record.labels = {{metric_name_label, name}};
+    record.recipe = rule.recipe;
+    const GroupNumber number = table.find_or_add_group(record.labels);
+    table.offer_rule(table.groups()[number], record);
+    CHECK(table.groups()[number].outputs.size() == (size == 10 ? 4U : 0U));
+  }
+}
+
+TEST_CASE("samples that are held back for 20 seconds count where they were taken") {
+  Bench bench(1s);
+  int sent = 0;
+  bench.pass(60, [&](int second) {
+    bench.push({{"c_total,pod=punctual", 10 * second}, {"g,pod=punctual", 5}});
+    if (second < 20 || second >= 40) bench.push({{"c_total,pod=failing", 10 * second}});
+    if (second == 20) bench.push({{"c_total,pod=failing", stale_marker()}});
+    for (; sent <= second && (second < 10 || second >= 30); ++sent) {
+      bench.push_at(bench.now_ms() - int64_t{second - sent} * 1000,
+                    {{"c_total,pod=late", 10 * sent}, {"g,pod=late", sent == 15 ? 95 : 5}});
+    }
+  });
+  check_each_rate(bench.backend->histories.at("c_total"), 30);
+  CHECK(std::ranges::count(bench.backend->histories.at("g"), 100, &TimedValue::value) == 1);
+}
+
+TEST_CASE("a slow scrape is divided evenly, also if each bucket has one observation") {
+  Bench bench(2s);
+  bench.pass(60, [&](int second) {
+    if (second % 6 != 0) return;
+    const int scrapes = 1 + second / 6;
+    NativeHistogram histogram = one_bucket(scrapes, 3);
+    histogram.positive_spans = {{1, 60}};
+    histogram.positive_deltas.resize(60);
+    histogram.count *= 60;
+    bench.push_histogram("h,pod=a", bench.now_ms(), histogram);
+    bench.push({{"c_total,pod=a", 10 * second}});
+  });
+  for (const char* name : {"c_total", "h"}) check_each_rate(bench.backend->histories.at(name), 10);
+}
+
+TEST_CASE("what a series counted while it was sent raw doesn't count when it returns") {
+  Bench bench(1s);
+  const SeriesRef kept[] = {sample_text::series_named(bench.store, "c_total,pod=b"),
+                            sample_text::series_named(bench.store, "g,pod=b")};
+  const BatchTargetScope scope(nullptr, nullptr, {.is_shared = true});
+  bool is_on_other_node = false;
+  SUBCASE("because the rule had changed") { is_on_other_node = false; }
+  SUBCASE("by a node without the component") { is_on_other_node = true; }
+  bench.pass(100, [&](int second) {
+    const bool is_away = second >= 20 && second < 70;
+    bench.aggregator->set_mixed_cluster(is_away && is_on_other_node);
+    bench.selector = is_away && !is_on_other_node ? R"({pod="a"})" : R"({pod!=""})";
+    bench.configure();
+    bench.push({{"c_total,pod=a", 10 * second}, {"g,pod=a", 5}});
+    if (!is_away || !is_on_other_node) bench.push({{"c_total,pod=b", 10 * second}, {"g,pod=b", 5}});
+  });
+  CHECK(std::ranges::max(rates_of(bench.backend->histories.at("c_total"))) == 20);
+  CHECK(std::ranges::count(bench.backend->histories.at("g"), 5, &TimedValue::value) >= 49);
+}
+
+}  // namespace alloy::prometheus::aggregate::on_bench
