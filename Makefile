@@ -2,7 +2,7 @@
 # itself is CMake's (CMakePresets.json).
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation cluster-trial cost-trial fuzz \
+.PHONY: help deps build-deps demo build release test unit e2e interop interop-go simulation cluster-trial cost-trial totals-trial fuzz \
   asan tsan check format lint lint-scripts bench compare conformance docs install deb image dist trials last-release before-release clean
 
 JOBS ?= $(shell nproc)
@@ -86,6 +86,9 @@ cluster-trial: deps release ## Share targets by load among real processes, and 1
 cost-trial: deps release ## Use the page Cost in a browser, with a million series
 	@cd tests/e2e && ALLOY_COST_SERIES=1000000 python3 -B -m unittest aggregate_test.CostPage
 
+totals-trial: deps release ## Compare aggregated with raw series in a real Prometheus, through seeded faults (SEED=1)
+	@cd tests/e2e && ALLOY_TOTALS_ROUNDS=3 ALLOY_TOTALS_SEED=$(or $(SEED),1) python3 -B -m unittest totals_trial_test
+
 fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 	@cmake --preset fuzz
 	@scripts/fuzz $(FUZZ_SECONDS) $(JOBS)
@@ -168,7 +171,7 @@ last-release: deps release ## Build the last release and run it beside this prog
 	@cd tests/e2e && ALLOY_LAST_RELEASE=$(CURDIR)/build/last-release python3 -B -m unittest last_release
 
 before-release: ## Run what is too slow for each change; it takes hours
-	@$(MAKE) --no-print-directory -j1 last-release tsan interop interop-go simulation cluster-trial cost-trial fuzz dist trials
+	@$(MAKE) --no-print-directory -j1 last-release tsan interop interop-go simulation cluster-trial cost-trial totals-trial fuzz dist trials
 
 clean: ## Remove all build folders
 	@rm -rf build

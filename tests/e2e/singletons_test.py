@@ -1,0 +1,79 @@
+"""Tests how the singletons of a cluster are placed."""
+import json
+import subprocess
+import unittest
+
+from peers import ALLOY, Alloy, Story, eventually
+from totals_test import EXPERIMENTAL, Pages
+
+SINGLETON = "lifecycle { singleton = true }"
+
+
+def relabel(name, targets='[{who = "the singleton"}]', more=SINGLETON):
+    return f'discovery.relabel "{name}" {{\ntargets = {targets}\n{more}\n}}\n'
+
+
+def scrape(name, targets, more=SINGLETON, receiver=""):
+    return (f'prometheus.scrape "{name}" {{\ntargets = [{targets}]\nforward_to = [{receiver}]\n'
+            f'scrape_interval = "1s"\nscrape_timeout = "1s"\n{more}\n}}\n')
+
+
+class Singletons(Story):
+    def start(self, config, *args):
+        self.nodes = {}
+        for name in "abc":
+            (self.folder / name).mkdir()
+            join = ",".join(f"127.0.0.1:{node.port}" for node in self.nodes.values())
+            node = Alloy(self.folder / name, config, [EXPERIMENTAL, "--cluster.enabled", f"--cluster.node-name={name}",
+                                                      f"--cluster.join-addresses={join}", "--cluster.rejoin-interval=5s", *args])
+            node._argv.append(f"--cluster.advertise-address=127.0.0.1:{node.port}")
+            self.nodes[name] = self.enter(node)
+
+    def runner(self, component):
+        (name,) = (name for name, node in self.nodes.items()
+                   if "arguments" in (found := node.component(component)) and "switched off" not in json.dumps(found["health"]))
+        return name
+
+    def test_singletons_spread_but_stay_with_those_that_they_need(self):
+        config = 'prometheus.aggregate "a" { forward_to = [] }\n' + f'declare "box" {{\n{relabel("inner")}}}\n'
+        for i in range(12):
+            config += relabel(f"first{i}") + relabel(f"second{i}", f"discovery.relabel.first{i}.output")
+            config += scrape(f"summed{i}", "", receiver="prometheus.aggregate.a.receiver") + f'box "b{i}" {{ {SINGLETON} }}\n'
+        self.start(config)
+
+        def are_placed():
+            first, second, summed, boxes, inner = ([self.runner(name % i) for i in range(12)] for name in (
+                "discovery.relabel.first%d", "discovery.relabel.second%d", "prometheus.scrape.summed%d",
+                "box.b%d", "box.b%d/discovery.relabel.inner"))
+            return set(first) == set("abc") and first == second and len(set(summed)) == 1 and boxes == inner
+        eventually(are_placed, 60, "the singletons to spread", step=0.5)
+
+        # Whichever node a rollout begins with, the new singletons run at once, and the others only once.
+        for name, node in self.nodes.items():
+            self.assertEqual(node.reload(config + relabel("new") + relabel("third", "discovery.relabel.first0.output"))[0], 200)
+            eventually(lambda: {self.runner("discovery.relabel." + label) for label in ("new", "third", "first0")} == {name},
+                       60, "the new singletons")
+            self.assertEqual(node.reload(config)[0], 200)
+        eventually(are_placed, 60, "the singletons to return", step=0.5)
+
+    def test_the_node_of_a_large_singleton_gets_fewer_targets(self):
+        pages = self.enter(Pages(lambda pod: "".join(f"m{i} 1\n" for i in range(100 if pod == "large" else 2))))
+        self.start(scrape("large", pages.targets(["large"])) +
+                   scrape("small", pages.targets(map(str, range(24))), "clustering { enabled = true }"), "--cluster.placement=load")
+
+        def is_relieved():
+            targets = {name: len(node.component("prometheus.scrape.small").get("debugInfo") or []) for name, node in self.nodes.items()}
+            return sum(targets.values()) == 24 and targets[self.runner("prometheus.scrape.large")] <= 1
+        eventually(is_relieved, 120, "the small targets to make room", step=0.5)
+
+    def test_a_reference_to_a_singleton_is_explained(self):
+        node = Alloy(self.folder, relabel("one") + relabel("all", "discovery.relabel.one.output", ""),
+                     ["--cluster.enabled", "--cluster.advertise-address=127.0.0.1"])
+        for argv, code in (([ALLOY, "validate", node.config_path], 0), (node._argv, 1)):
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=300)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertIn("discovery.relabel.one is a singleton", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

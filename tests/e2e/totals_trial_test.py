@@ -1,0 +1,310 @@
+"""Sends raw and aggregated series to a real Prometheus through seeded faults. totals_oracle.py compares each second.
+
+ALLOY_TOTALS_ROUNDS asks for the long form (`make totals-trial`), and ALLOY_TOTALS_SEED for other faults."""
+import concurrent.futures
+import contextlib
+import itertools
+import math
+import os
+import random
+import signal
+import sys
+import threading
+import time
+import unittest
+
+from http_targets import Quiet, Server, Sink
+from peers import Alloy, Prometheus, Story, eventually, free_port, has
+from totals_oracle import MAX_DELAY, RANGE, History, Oracle
+from totals_test import EXPERIMENTAL, RECEIVE, WRITER
+from write_requests import write
+
+SEED = int(os.environ.get("ALLOY_TOTALS_SEED", 1))
+ROUNDS = int(os.environ.get("ALLOY_TOTALS_ROUNDS", 0))
+JOBS = [f"job{number}" for number in range(6)]
+BOUNDS = [2, 4, 8, 16]
+
+SCRAPE = """
+prometheus.scrape "pods" {
+  targets                    = [%s]
+  forward_to                 = [prometheus.relabel.pods.receiver]
+  scrape_interval            = "500ms"
+  scrape_timeout             = "500ms"
+  track_timestamps_staleness = true
+  clustering { enabled = true }
+}
+prometheus.relabel "pods" {
+  forward_to = [%s.receiver, prometheus.remote_write.raw.receiver]
+  rule {
+    source_labels = ["pod"]
+    regex         = ".+"
+    action        = "keep"
+  }
+}
+"""
+
+AGGREGATE = """
+prometheus.aggregate "a" {
+  interval      = "1s"
+  max_delay     = "%ds"
+  replica_label = "replica"
+  forward_to    = [prometheus.remote_write.out.receiver]
+  rule {
+    match = `{pod=~".+", pod!="%s"}`
+    by    = ["job"]
+  }
+  clustering { enabled = %s }
+}
+"""
+
+
+class Pod:
+    def __init__(self, job, name, chance):
+        self.job, self.name = job, name
+        self.bucket_rates = [1000 * chance.randint(1, 9) for _ in BOUNDS]
+        self.rate = sum(self.bucket_rates)
+        self.zero = time.time() - 100_000
+        self.is_failing = self.is_late = self.has_ended = False
+        self.changes = []  # The spans in which it was reset.
+        self.replicas = ["a"]
+        self.unsent = []
+        self.arrivals = []  # When its pushes were taken.
+
+    def series(self, time_ms):
+        counts = [int(rate * max(time_ms / 1000 - self.zero, 0)) for rate in self.bucket_rates]
+        buckets = zip([*BOUNDS, "+Inf"], itertools.accumulate([*counts, 0]))
+        return [({"__name__": "req_total"}, sum(counts)), ({"__name__": "load"}, self.rate),
+                *(({"__name__": "classic_bucket", "le": str(bound)}, count) for bound, count in buckets),
+                ({"__name__": "native"}, counts)]
+
+    def quantile(self, rank):
+        left = rank * self.rate
+        for bound, rate in zip(BOUNDS, self.bucket_rates):
+            if left <= rate:
+                return bound / 2 * (1 + left / rate)
+            left -= rate
+
+
+class Trial(contextlib.ExitStack):
+    """Each job has two pods that are scraped, one that is pushed, and one that a pair of replicas pushes."""
+
+    def __init__(self, folder, names):
+        super().__init__()
+        folder.mkdir()
+        self.folder, self.names = folder, names
+        self.chance = random.Random(SEED)
+        self.pods, self.upsets, self.stops, self.diary = [], [], [], []
+        self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
+        self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
+        for pod in self.pushed[len(JOBS):]:
+            pod.replicas = ["a", "b"]
+        self.pushed_raw, self.nodes = {}, {}
+        self.port = free_port()
+        self.is_over = threading.Event()
+
+    def new_pod(self, job, chance):
+        self.pods.append(Pod(job, f"pod{len(self.pods)}", chance))
+        return self.pods[-1]
+
+    def start(self):
+        scraped = self.scraped
+
+        class Handler(Quiet):
+            def do_GET(self):
+                pod, now = scraped[int(self.path[1:])], time.time_ns() // 10**6
+                text = "".join(f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value} {now}\n'
+                               for labels, value in pod.series(now)[:-1])
+                self.answer(500 if pod.is_failing else 200, text.encode())
+        self.pages = self.enter_context(Server(Handler))
+        self.sink = self.enter_context(Sink())
+        self.server = self.enter_context(Prometheus(self.folder, "secret", flags=["--enable-feature=native-histograms"]))
+        self.pusher = threading.Thread(target=self.push, daemon=True)
+        self.callback(self.is_over.set)
+        with self.upset("first start"):
+            for name in self.names:
+                self.add_node(name)
+            self.pusher.start()
+
+    def config(self, name, passing=""):
+        targets = ", ".join(f'{{__address__ = "{self.pages.address}", __metrics_path__ = "/{slot}", job = "{pod.job}"}}'
+                            for slot, pod in enumerate(self.scraped))
+        writers = WRITER % self.server.write_url + WRITER.replace('"out"', '"raw"') % self.sink.write_url
+        if name not in self.names:
+            return SCRAPE % (targets, "prometheus.remote_write.out") + writers
+        return (SCRAPE % (targets, "prometheus.aggregate.a") + writers + (RECEIVE % self.port if name == "a" else "") +
+                AGGREGATE % (MAX_DELAY, passing, str(len(self.names) > 1).lower()))
+
+    def add_node(self, name):
+        (self.folder / name).mkdir(exist_ok=True)
+        node = Alloy(self.folder / name, self.config(name), [EXPERIMENTAL])
+        if len(self.names) > 1:
+            join = ",".join(f"127.0.0.1:{other.port}" for other in self.nodes.values())
+            node._argv += ["--cluster.enabled", f"--cluster.node-name={name}", f"--cluster.join-addresses={join}",
+                           f"--cluster.advertise-address=127.0.0.1:{node.port}", "--cluster.rejoin-interval=5s"]
+        self.nodes[name] = self.enter_context(node)
+
+    def push(self):
+        now = time.time_ns() // 10**6
+        while not self.is_over.wait(0.25):
+            # Like a sender with a queue, it leaves out no sample when it has been held up.
+            while now + 500 <= time.time() * 1000:
+                now += 500
+                for pod in self.pushed:
+                    self.take_samples(pod, now)
+            pods = [pod for pod in self.pushed if pod.unsent and not pod.is_late]
+            series = [one for pod in pods for one in pod.unsent]
+            with contextlib.suppress(OSError):
+                # The buckets of a histogram travel in different requests.
+                for is_first in (True, False) if series else ():
+                    write(f"http://127.0.0.1:{self.port}/api/v1/metrics/write",
+                          [one for one in series if (one[0].get("le") in ("2", "8")) == is_first])
+                for pod in pods:
+                    pod.unsent = []
+                    pod.arrivals.append(time.time())
+
+    def take_samples(self, pod, now):
+        own = {"job": pod.job, "pod": pod.name}
+        for labels, value in pod.series(now):
+            self.pushed_raw.setdefault(tuple(sorted({**labels, **own}.items())), []).append((now, value))
+        for replica in pod.replicas:
+            at = now - 200 * (replica == "b")
+            pod.unsent += [({**labels, **own, "replica": replica}, [(at, value)]) for labels, value in pod.series(at)]
+
+    def sent_until(self):
+        times = [float(series["value"][1]) for name in ("req_total", "load", 'classic_bucket')
+                 for series in self.server.query(f'min by (job) (timestamp({name}{{pod=""}}))')]
+        return min(times) if len(times) == 3 * len(JOBS) else 0
+
+    def settle(self, seconds=0):
+        """Waits until all results have reached a time after now."""
+        end = time.time() + seconds
+        eventually(lambda: self.sent_until() > end, 60, "the results", step=0.5)
+
+    def wait_for_members(self, nodes):
+        eventually(lambda: len(self.names) == 1 or all(
+            sum(value for name, value in node.metrics().items()
+                if name.startswith("cluster_node_peers{") and "participant" in name) == len(nodes)
+            for node in nodes), 60, "the members", step=0.5)
+
+    @contextlib.contextmanager
+    def upset(self, reason):
+        began = self.sent_until()
+        yield
+        self.wait_for_members(self.nodes.values())
+        self.settle()
+        self.upsets.append((reason, (began, time.time())))
+
+    def trouble_pods(self, chance=None):
+        chance = chance or self.chance
+        jobs = chance.sample(range(len(JOBS)), len(JOBS))
+        self.scraped[jobs[0]].has_ended = True
+        self.scraped[jobs[0]] = self.new_pod(JOBS[jobs[0]], chance)
+        for pod in (self.scraped[jobs[1]], self.pushed[jobs[2]]):
+            pod.zero = time.time()
+            pod.changes.append((pod.arrivals[-1] - 1 if pod.arrivals else pod.zero, time.time()))
+        failing, late, pair = self.scraped[jobs[3]], self.pushed[jobs[4]], self.pushed[len(JOBS) + jobs[5]]
+        failing.is_failing = late.is_late = True
+        length = chance.choice([2, 2, MAX_DELAY] if ROUNDS else [2])
+        for replica in "ba":
+            pair.replicas = [replica]
+            time.sleep(length)
+        failing.is_failing = late.is_late = False
+        pair.replicas = ["a", "b"]
+
+    def change_rule(self):
+        pod = self.chance.choice(self.scraped)
+        for passing in (pod.name, ""):
+            for name, node in self.nodes.items():
+                assert node.reload(self.config(name, passing))[0] == 200
+            self.settle(1)
+
+    def victim(self):
+        """Returns a node and the others. In a cluster, the one that takes the pushes stays."""
+        node = self.nodes[self.chance.choice(self.names[1:] or self.names)]
+        return node, [other for other in self.nodes.values() if other is not node]
+
+    def restart(self):
+        node, others = self.victim()
+        began = time.time()
+        assert node.stop() == 0
+        if not others:
+            self.stops.append((began, time.time()))
+        node.start()
+        self.wait_for_members(self.nodes.values())
+
+    def restart_amid_trouble(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            trouble = pool.submit(self.trouble_pods, random.Random(self.chance.random()))
+            self.restart()
+            trouble.result()
+
+    def kill(self):
+        node, others = self.victim()
+        with self.upset("a node was killed"):
+            node.kill()
+            self.wait_for_members(others)
+            node.start()
+
+    def pause(self):
+        node, others = self.victim()
+        with self.upset("a node was taken for dead") if others else contextlib.nullcontext():
+            node.child.send_signal(signal.SIGSTOP)
+            time.sleep(4)
+            self.wait_for_members(others)
+            node.child.send_signal(signal.SIGCONT)
+
+    def mix(self):
+        self.add_node("stranger")
+        self.wait_for_members(self.nodes.values())
+        self.settle(1)
+        assert self.nodes.pop("stranger").stop() == 0
+        self.wait_for_members(self.nodes.values())
+
+    def run(self, events):
+        with self:
+            began = math.ceil(time.time())
+            self.start()
+            for _ in range(ROUNDS or 1):
+                for event in self.chance.sample(events, len(events)) if ROUNDS else events:
+                    self.settle(4 * RANGE if ROUNDS else 3)
+                    self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
+                    event(self)
+            self.settle(RANGE + 3)
+            steps = range(began, int(self.sent_until()) - 1)
+            self.settle()
+            self.is_over.set()
+            self.pusher.join()
+            oracle = Oracle(self.server, self.write_raw(), self.upsets, steps)
+            oracle.judge()
+            return oracle
+
+    def write_raw(self):
+        """Prometheus takes the raw series only in order, which a node that returns from a crash doesn't keep."""
+        with self.sink.lock:
+            raw = [(dict(labels), sorted(dict(samples).items()))
+                   for labels, samples in {**self.sink.series, **self.pushed_raw}.items()]
+        write(self.server.write_url, [({**labels, "__name__": "raw_" + labels["__name__"]}, samples) for labels, samples in raw])
+        passed = {series["metric"]["pod"]: {at for at, _ in series["values"]}
+                  for series in self.server.query('req_total{pod!=""}[1h]')}
+        return [History(pod, samples, passed.get(pod.name, ()), self.stops) for pod in self.pods for labels, samples in raw
+                if labels["__name__"] == "req_total" and labels["pod"] == pod.name]
+
+
+@unittest.skipUnless(has("prometheus", "htpasswd"), "needs prometheus and htpasswd")
+class EveryStep(Story):
+    def test_results_agree_with_the_raw_series(self):
+        events = [Trial.trouble_pods, Trial.change_rule, Trial.pause, Trial.restart, Trial.kill]
+        events += [Trial.restart_amid_trouble] if ROUNDS else []
+        in_cluster = [*events, Trial.mix] if ROUNDS else [Trial.restart, Trial.kill, Trial.mix]
+        trials = [Trial(self.folder / "alone", "a"), Trial(self.folder / "cluster", "abc")]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            oracles = list(pool.map(Trial.run, trials, [events, in_cluster]))
+        for trial, oracle in zip(trials, oracles):
+            print(f"seed {SEED}, {trial.folder.name}: {dict(oracle.verdicts)}, equal within {oracle.error_max:.2%}", file=sys.stderr)
+            with self.subTest(trial.folder.name):
+                self.assertEqual(len(oracle.faults), 0, "\n".join(["", *trial.diary, *oracle.faults[:30]]))
+                self.assertGreater(oracle.verdicts["equal"], 1000 * ROUNDS or 50)
+
+
+if __name__ == "__main__":
+    unittest.main()
