@@ -7,7 +7,7 @@ not what they say. A step has one of three verdicts:
 - `bounded`: the raw answer itself is off, because a pod has begun, ended, been reset, or lacks samples in the range.
   The result lies between the true rates without and with the pods that changed. One that only lacked samples for
   less than max_delay counts in full.
-- the reason of an upset: the result may be absent or too low.
+- the reason of an upset: the result may be absent or too low. A quantile may be wrong only if pushed buckets came apart and too late.
 
 No step may exceed the true rate by more than TOLERANCE, plus a quarter of each pod that is being made up for.
 Where a pod changes between raw and aggregated, PromQL extrapolates both, so it may count twice for one range.
@@ -58,9 +58,9 @@ class History:
             if (begin in passed) != (end in passed):
                 self.switches.append((begin, end))
         self.changes += self.switches + [(at, at) for at in passed]
-        arrivals = pod.arrivals or times
-        for begin, end in zip(arrivals, arrivals[1:]):
-            if end - begin > MAX_DELAY - 3:
+        for begin, end in pod.arrivals or zip(times, times[1:]):
+            # No interval waits for the first push of a pod.
+            if end - begin > MAX_DELAY - 3 or (begin, end) in pod.arrivals[:1]:
                 self.catching_up.append((begin - 1, end + 4 * (end - begin + 1)))
             # A stop closes the intervals until the newest sample of any pod.
             self.catching_up += [(begin, last + 4 * max(last - begin, 1))
@@ -118,6 +118,8 @@ class Oracle:
         verdict = next((reason for reason, span in self.upsets if touches([span], step)), None)
         if not verdict and not any(pod.bounds(step, "load" in query)[0] for pod in pods):
             verdict = "no steady input"
+        if "classic" in query and any(pod.pod.arrivals and touches(pod.catching_up, step) for pod in pods):
+            verdict, low, high = "some buckets of a pushed histogram were overdue", 0, math.inf
         if verdict:
             # A sum of gauges and a quantile may be absent, but not wrong.
             low = low if result is not None and ("quantile" in query or "load" in query) else 0

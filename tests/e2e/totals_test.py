@@ -2,7 +2,10 @@
 restarts and upgrades, and that types and start times reach the aggregation from each source."""
 import json
 import pathlib
+import selectors
 import shutil
+import socket
+import threading
 import time
 import unittest
 import urllib.request
@@ -94,15 +97,49 @@ prometheus.scrape "pods" {
 """
 
 
-class Pages(Server):
-    """Serves the text that `page` returns for the path, without its slash."""
+class Pages:
+    """Serves the text that `page` returns for the path, without its slash, or an error for None.
+
+    One thread serves all connections. On a busy machine, starting one for each takes so long that all scrapes time out."""
 
     def __init__(self, page):
-        class Handler(Quiet):
-            def do_GET(self):
-                self.answer(200, page(self.path[1:]).encode())
+        self.page = page
+        listener = socket.create_server(("127.0.0.1", free_port()), backlog=1024)
+        self.address = "%s:%d" % listener.getsockname()
+        self.sockets = selectors.DefaultSelector()
+        self.sockets.register(listener, selectors.EVENT_READ)
+        self.is_open = True
 
-        super().__init__(Handler)
+    def __enter__(self):
+        threading.Thread(target=self.serve, daemon=True).start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_open = False
+
+    def serve(self):
+        with self.sockets:
+            while self.is_open:
+                for key, _ in self.sockets.select(0.5):
+                    if key.data is None:
+                        self.sockets.register(key.fileobj.accept()[0], selectors.EVENT_READ, bytearray())
+                    elif not self.answer(key.fileobj, key.data):
+                        self.sockets.unregister(key.fileobj).fileobj.close()
+            for key in self.sockets.get_map().values():
+                key.fileobj.close()
+
+    def answer(self, connection, request):
+        """Returns whether the connection is still open."""
+        try:
+            request += (more := connection.recv(65536))
+            if request.endswith(b"\r\n\r\n"):
+                text = self.page(request.split()[1][1:].decode())
+                request.clear()
+                connection.sendall(f"HTTP/1.1 {'500 No' if text is None else '200 OK'}\r\nContent-Length: {len(text or '')}\r\n"
+                                   f"Content-Type: text/plain; version=0.0.4\r\n\r\n{text or ''}".encode())
+            return bool(more)
+        except ConnectionError:
+            return False
 
     def targets(self, pods, job=None):
         return ", ".join(f'{{__address__ = "{self.address}", __metrics_path__ = "/{pod}", pod = "{pod}", '
@@ -208,8 +245,9 @@ class Sources(Story):
         page.open(alloy.url("/component/prometheus.aggregate.a"))
         page.click("q", of="tbody button")
         for text in ('q{job="shop"} = 15 from 3 series', '{pod!=""} without (pod, instance)', "gauge, declared by the sender",
-                     "Its values don't fit", "faults doesn't behave like a gauge", "It has got no series"):
+                     "Its values don't fit", "It has got no series"):
             page.wait_text(text)
+        eventually(lambda: "faults doesn't behave like a gauge" in alloy.component("prometheus.aggregate.a")["health"]["message"])
         value = 1
         page.wait_text('q{job="shop"} = 3 from')
         page.wait(r"/c_total\s+counter, guessed from the name\s+3\s+1\s+[\d.]+ ?m?s\s+3\s+0/.test(document.body.innerText)")

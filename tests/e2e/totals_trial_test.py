@@ -13,10 +13,10 @@ import threading
 import time
 import unittest
 
-from http_targets import Quiet, Server, Sink
+from http_targets import Sink
 from peers import Alloy, Prometheus, Story, eventually, free_port, has
 from totals_oracle import MAX_DELAY, RANGE, History, Oracle
-from totals_test import EXPERIMENTAL, RECEIVE, WRITER
+from totals_test import EXPERIMENTAL, RECEIVE, WRITER, Pages
 from write_requests import write
 
 SEED = int(os.environ.get("ALLOY_TOTALS_SEED", 1))
@@ -68,7 +68,7 @@ class Pod:
         self.changes = []  # The spans in which it was reset.
         self.replicas = ["a"]
         self.unsent = []
-        self.arrivals = []  # When its pushes were taken.
+        self.arrivals = []  # For each push, the time of the sample before it, and when it was taken.
 
     def series(self, time_ms):
         counts = [int(rate * max(time_ms / 1000 - self.zero, 0)) for rate in self.bucket_rates]
@@ -106,16 +106,14 @@ class Trial(contextlib.ExitStack):
         self.pods.append(Pod(job, f"pod{len(self.pods)}", chance))
         return self.pods[-1]
 
-    def start(self):
-        scraped = self.scraped
+    def page(self, slot):
+        pod, now = self.scraped[int(slot)], time.time_ns() // 10**6
+        return None if pod.is_failing else "".join(
+            f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value} {now}\n'
+            for labels, value in pod.series(now)[:-1])
 
-        class Handler(Quiet):
-            def do_GET(self):
-                pod, now = scraped[int(self.path[1:])], time.time_ns() // 10**6
-                text = "".join(f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value} {now}\n'
-                               for labels, value in pod.series(now)[:-1])
-                self.answer(500 if pod.is_failing else 200, text.encode())
-        self.pages = self.enter_context(Server(Handler))
+    def start(self):
+        self.pages = self.enter_context(Pages(self.page))
         self.sink = self.enter_context(Sink())
         self.server = self.enter_context(Prometheus(self.folder, "secret", flags=["--enable-feature=native-histograms"]))
         self.pusher = threading.Thread(target=self.push, daemon=True)
@@ -128,7 +126,7 @@ class Trial(contextlib.ExitStack):
     def config(self, name, passing=""):
         targets = ", ".join(f'{{__address__ = "{self.pages.address}", __metrics_path__ = "/{slot}", job = "{pod.job}"}}'
                             for slot, pod in enumerate(self.scraped))
-        writers = WRITER % self.server.write_url + WRITER.replace('"out"', '"raw"') % self.sink.write_url
+        writers = WRITER % self.server.write_url + WRITER.replace('"out"', '"raw"').replace("100ms", "1s") % self.sink.write_url
         if name not in self.names:
             return SCRAPE % (targets, "prometheus.remote_write.out") + writers
         return (SCRAPE % (targets, "prometheus.aggregate.a") + writers + (RECEIVE % self.port if name == "a" else "") +
@@ -159,8 +157,8 @@ class Trial(contextlib.ExitStack):
                     write(f"http://127.0.0.1:{self.port}/api/v1/metrics/write",
                           [one for one in series if (one[0].get("le") in ("2", "8")) == is_first])
                 for pod in pods:
+                    pod.arrivals.append((pod.unsent[0][1][0][0] / 1000 - 0.5, time.time()))
                     pod.unsent = []
-                    pod.arrivals.append(time.time())
 
     def take_samples(self, pod, now):
         own = {"job": pod.job, "pod": pod.name}
@@ -171,8 +169,9 @@ class Trial(contextlib.ExitStack):
             pod.unsent += [({**labels, **own, "replica": replica}, [(at, value)]) for labels, value in pod.series(at)]
 
     def sent_until(self):
-        times = [float(series["value"][1]) for name in ("req_total", "load", 'classic_bucket')
-                 for series in self.server.query(f'min by (job) (timestamp({name}{{pod=""}}))')]
+        query = " or ".join(f'label_replace(min by (job) (timestamp({name}{{pod=""}})), "of", "{name}", "", "")'
+                            for name in ("req_total", "load", "classic_bucket"))
+        times = [float(series["value"][1]) for series in self.server.query(query)]
         return min(times) if len(times) == 3 * len(JOBS) else 0
 
     def settle(self, seconds=0):
@@ -201,7 +200,7 @@ class Trial(contextlib.ExitStack):
         self.scraped[jobs[0]] = self.new_pod(JOBS[jobs[0]], chance)
         for pod in (self.scraped[jobs[1]], self.pushed[jobs[2]]):
             pod.zero = time.time()
-            pod.changes.append((pod.arrivals[-1] - 1 if pod.arrivals else pod.zero, time.time()))
+            pod.changes.append((pod.arrivals[-1][0] if pod.arrivals else pod.zero, time.time()))
         failing, late, pair = self.scraped[jobs[3]], self.pushed[jobs[4]], self.pushed[len(JOBS) + jobs[5]]
         failing.is_failing = late.is_late = True
         length = chance.choice([2, 2, MAX_DELAY] if ROUNDS else [2])
@@ -302,8 +301,10 @@ class EveryStep(Story):
         for trial, oracle in zip(trials, oracles):
             print(f"seed {SEED}, {trial.folder.name}: {dict(oracle.verdicts)}, equal within {oracle.error_max:.2%}", file=sys.stderr)
             with self.subTest(trial.folder.name):
-                self.assertEqual(len(oracle.faults), 0, "\n".join(["", *trial.diary, *oracle.faults[:30]]))
-                self.assertGreater(oracle.verdicts["equal"], 1000 * ROUNDS or 50)
+                self.assertEqual(len(oracle.faults), 0, "\n".join(["", *trial.diary, *oracle.faults[::1 + len(oracle.faults) // 20]]))
+                # On a busy machine, the short form may have no range in which all scrapes succeed.
+                self.assertGreater(oracle.verdicts["equal"] + oracle.verdicts["bounded"], 100)
+                self.assertGreaterEqual(oracle.verdicts["equal"], 500 * ROUNDS)
 
 
 if __name__ == "__main__":

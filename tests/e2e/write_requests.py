@@ -1,17 +1,24 @@
 """Sends remote write 1.0 as Prometheus does, without a library."""
 import base64
+import functools
 import struct
 import urllib.request
 
 STALE = struct.pack("<Q", 0x7ff0000000000002)
 
 
+@functools.lru_cache(1024)
 def varint(number):
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
 
 
 def field(number, content):
     return bytes([number << 3 | 2]) + varint(len(content)) + content
+
+
+@functools.cache
+def encode_labels(*labels):
+    return b"".join(field(1, field(1, name.encode()) + field(2, value.encode())) for name, value in sorted(labels))
 
 
 def encode_sample(time_ms, value):
@@ -26,9 +33,8 @@ def encode_sample(time_ms, value):
 
 def write(url, series, gauges=()):
     """`series` is [(labels, [(ms, value)])]. The request declares the names in `gauges` as such."""
-    message = b"".join(
-        field(1, b"".join(field(1, field(1, name.encode()) + field(2, labels[name].encode())) for name in sorted(labels)) +
-              b"".join(encode_sample(*sample) for sample in samples)) for labels, samples in series)
+    message = b"".join(field(1, encode_labels(*labels.items()) + b"".join(encode_sample(*sample) for sample in samples))
+                       for labels, samples in series)
     message += b"".join(field(3, b"\x08\x02" + field(2, name.encode())) for name in gauges)
     packed = varint(len(message)) + struct.pack("<BI", 63 << 2, len(message) - 1) + message
     headers = {"Content-Type": "application/x-protobuf", "Content-Encoding": "snappy",
