@@ -44,6 +44,7 @@ loki.source.file "lines" {
 loki.process "shop" {
   forward_to = [loki.write.sink.receiver]
   stage.drop { expression = "debug" }
+  stage.json { expressions = {level = ""} }
 }
 loki.write "sink" {
   endpoint { url = "%(logs)s" }
@@ -158,6 +159,8 @@ class Pages(Story):
         eventually(lambda: self.alloy.metric_sum("loki_process_dropped_lines_total") > 0, what="a line to be dropped")
         self.browser.open(self.alloy.url("/component/loki.process.shop"))
         self.browser.wait("/1\\. stage.drop.*drop stage/s.test(document.body.innerText)")
+        self.write("this is no JSON")
+        self.browser.wait("/2\\. stage.json.*this is no JSON/s.test(document.body.innerText)")
         self.assertEqual(self.browser.complaints(), [])
 
     def test_a_reload_tells_what_is_wrong_and_what_has_changed(self):

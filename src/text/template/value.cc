@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "base/text.h"
+#include "text/number_text.h"
 
 namespace alloy::go_template {
 namespace {
@@ -31,6 +32,8 @@ Value Value::from_json(const JsonValue& value) {
     case JsonKind::boolean:
       return boolean(value.as_boolean());
     case JsonKind::number:
+      if (value.is_long_integer())
+        if (const auto exact = parse_integer(value.as_text())) return integer(*exact);
       return floating(value.as_number());
     case JsonKind::text:
       return text(std::string(value.as_text()));

@@ -18,6 +18,7 @@ function Stage({ body }: { body: Body }) {
     count('lines_dropped'),
     count('lines_unmatched'),
   ];
+  const example = attribute(body, 'unmatched_example');
   return (
     <tr>
       <th scope="row">
@@ -34,6 +35,7 @@ function Stage({ body }: { body: Body }) {
       <td class={unmatched === lines ? 'warn' : ''}>
         {unmatched === lines ? 'never matches' : unmatched > 0 && short(unmatched)}
       </td>
+      <td>{example ? <code>{String(example)}</code> : null}</td>
     </tr>
   );
 }
@@ -55,6 +57,7 @@ export function Stages({ details }: { details: Body }) {
           </th>
           <th scope="col">Dropped</th>
           <th scope="col">Without a match</th>
+          <th scope="col">Last input without a match</th>
         </tr>
       </thead>
       <tbody>

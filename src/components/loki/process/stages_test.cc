@@ -196,6 +196,9 @@ TEST_CASE("input that a stage can't use is counted, with an example") {
        Lines{"stage.cri { }", "stage.docker { }", "stage.split_json { }",
              "stage.json { expressions = {a = \"\"} }", "stage.output { source = \"none\" }",
              "stage.tenant { source = \"none\" }", "stage.labels { values = {none = \"\"} }",
+             "stage.structured_metadata { values = {none = \"\"} }",
+             "stage.replace {\nsource = \"none\"\nexpression = \"(a)\"\n}",
+             extract + "stage.metrics {\nmetric.gauge {\nname = \"t\"\naction = \"set\"\n}\n}",
              extract + "stage.timestamp {\nsource = \"t\"\nformat = \"RFC3339\"\n}",
              extract + "stage.timestamp {\nsource = \"t\"\nformat = \"2006-01-02 15:04 MST\"\n}"}) {
     CAPTURE(stages);

@@ -24,6 +24,7 @@ class StructuredMetadataStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    const std::span<const Label> before = line.metadata;
     for (const MetadataAssignment& assignment : assignments_) {
       set(line, run, assignment.name, line.extracted[assignment.id]);
     }
@@ -33,6 +34,8 @@ class StructuredMetadataStage final : public Stage {
       });
     }
     move_labels(line, run);
+    if (line.metadata.data() == before.data() && line.metadata.size() == before.size())
+      note_unmatched(line);
     pass(line, run);
   }
 

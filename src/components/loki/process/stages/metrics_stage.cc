@@ -162,11 +162,13 @@ class MetricsStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    unusable_.reset();
     for (const MetricPlan& plan : plans_) record(plan, line, run);
+    if (unusable_) note_unmatched(line, unusable_->as_text(run.scratch));
     pass(line, run);
   }
 
-  static void record(const MetricPlan& plan, const Line& line, Run& run) {
+  void record(const MetricPlan& plan, const Line& line, Run& run) {
     const int64_t now = run.wall_ns() / 1'000'000'000;
     ExtractedValue value = line.extracted[plan.source];
     if (plan.matches_all) {
@@ -182,6 +184,7 @@ class MetricsStage final : public Stage {
     if (plan.action == Action::increase) return plan.metric->add(line.labels, 1, now);
     if (plan.action == Action::decrease) return plan.metric->add(line.labels, -1, now);
     const auto number = value.as_number();
+    if (!number || (plan.action == Action::count && *number < 0)) unusable_ = value;
     if (!number) return;
     switch (plan.action) {
       case Action::count:
@@ -199,6 +202,7 @@ class MetricsStage final : public Stage {
   }
 
   const std::vector<MetricPlan> plans_;
+  std::optional<ExtractedValue> unusable_;  // It is a value of the present line.
 };
 
 Action action_of(std::string_view action) {

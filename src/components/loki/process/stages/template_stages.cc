@@ -120,6 +120,8 @@ class ReplaceStage final : public Stage {
         const auto found = replaced.find(first[group]);
         if (found != replaced.end()) line.extracted.set(id, ExtractedValue::text(found->second));
       }
+    } else if (!text || !first.empty()) {
+      note_unmatched(line, text);  // The source is missing, or the template has failed.
     }
     pass(line, run);
   }
