@@ -13,6 +13,8 @@ namespace alloy::loki::source_docker {
 namespace {
 
 constexpr Duration restart_interval = 5s;
+// The engine is expected to send what it has of an open line within this time.
+constexpr Duration backlog_time_max = 30s;
 constexpr int64_t second_ns = 1'000'000'000;
 constexpr size_t error_size_max = 64 << 10;
 constexpr std::string_view cursor_prefix = "cursor-";
@@ -153,7 +155,7 @@ SeriesRef ContainerTail::series_of(std::string_view output,
 }
 
 Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
-  while (!stop.stop_requested()) {
+  while (!stop.stop_requested() && !self->is_leaving_) {
     const auto followed = co_await self->follow(stop);
     self->set_running(false);
     if (stop.stop_requested()) break;
@@ -168,8 +170,18 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
         self->logger_.error("could not fetch logs for container", {{"err", followed.error()}});
       self->set_error(followed.error().message());
     }
-    co_await self->environment_.clock.sleep(restart_interval, stop);
+    if (!self->is_leaving_) co_await self->environment_.clock.sleep(restart_interval, stop);
   }
+}
+
+Task<> ContainerTail::leave(std::shared_ptr<ContainerTail> self, StopSource stop) {
+  self->is_leaving_ = true;
+  const auto about = co_await self->engine_->get(
+      fmt::format("/containers/{}/json", self->container_id_), stop.get_token());
+  // The engine still serves an open request after the container has been removed.
+  const bool has_ended = about ? !about->root()["State"]["Running"].boolean()
+                               : about.error().kind() == ErrorKind::not_found;
+  if (!has_ended) stop.request_stop();
 }
 
 std::string ContainerTail::logs_path() const {
@@ -214,6 +226,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
   LogStream log(form, environment_.memory);
   Place skipped = place_;
   std::string refusal;
+  std::optional<SteadyTime> backlog_end;
   while (true) {
     auto next = co_await read_until(stream, log.deadline(), stop);
     if (!next && next.error().kind() == ErrorKind::stopped && log.deadline() &&
@@ -231,7 +244,11 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
           docker_engine_error(stream->status(), stream->status_line(), refusal));
     }
     std::vector<LogLine> lines;
-    const Result<> fed = log.feed(bytes, lines, environment_.clock.steady());
+    const SteadyTime now = environment_.clock.steady();
+    if (!backlog_end) backlog_end = now + backlog_time_max;
+    for (const Output output : {Output::standard, Output::error})
+      if (now > *backlog_end) limit_skipping(skipped.of(output), log.held_bytes(output));
+    const Result<> fed = log.feed(bytes, lines, now);
     if (bytes.empty()) log.finish(lines);
     set_error("");
     note_untimed(log.take_untimed());
@@ -268,6 +285,8 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, std::optional<
   Place reached = place_;
   for (LogLine& line : batch->lines) {
     if (!remove_known(line, skipped->of(line.output))) continue;
+    // Nothing that comes after a new line can have been delivered.
+    if (!line.is_open) limit_skipping(skipped->of(other_than(line.output)), line.other_held_bytes);
     move_behind(line, reached.of(line.output));
     if (line.text.empty()) continue;
     if (line.is_open) {
@@ -292,6 +311,14 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, std::optional<
   place_ = reached;
   environment_.places->put(container_id_, labels_text_, place_);
   co_return Result<>();
+}
+
+// The delivered bytes of an open line are skipped by their number. If the engine has deleted the
+// beginning of the line since, that would skip new text.
+void ContainerTail::limit_skipping(OutputPlace& known, size_t held_bytes) const {
+  if (known.open_bytes <= held_bytes) return;
+  known.open_bytes = held_bytes;
+  logger_.warn("the engine has deleted the beginning of an open line, so a part may be missing");
 }
 
 void ContainerTail::note_untimed(uint64_t lines) {

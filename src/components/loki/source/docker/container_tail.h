@@ -86,6 +86,11 @@ class ContainerTail {
   // Until it is asked to stop, or the engine knows the container no more.
   static Task<> run(std::shared_ptr<ContainerTail> self, StopToken stop);
 
+  // The container is no target any more. If it has ended, the tail stops at the end of its log,
+  // since discovery may be faster than the receivers. Otherwise, `stop` is requested.
+  static Task<> leave(std::shared_ptr<ContainerTail> self, StopSource stop);
+  bool is_leaving() const { return is_leaving_; }
+
   const std::string& container_id() const { return container_id_; }
   const LabelSet& labels() const { return labels_; }
   // From any thread.
@@ -108,6 +113,7 @@ class ContainerTail {
                                        std::optional<SteadyTime> deadline, StopToken stop);
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;
   std::string logs_path() const;
+  void limit_skipping(OutputPlace& known, size_t held_bytes) const;
   void note_untimed(uint64_t lines);
   void set_running(bool is_running);
   void set_error(std::string error);
@@ -121,6 +127,7 @@ class ContainerTail {
   const SeriesRef standard_output_;
   const SeriesRef standard_error_;
   Place place_;
+  bool is_leaving_ = false;
   std::string end_read_;      // When the container ended, once its logs have been read after that.
   mutable std::mutex mutex_;  // Guards everything below.
   bool is_running_ = false;

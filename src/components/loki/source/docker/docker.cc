@@ -208,6 +208,11 @@ Task<> Docker::reconcile() {
   std::vector<std::string> ending;
   for (const auto& [id, followed] : followed_) {
     const auto found = wanted.find(id);
+    if (found == wanted.end() && followed->tail->status().is_running) {
+      if (!followed->tail->is_leaving())
+        followed->tasks.spawn(ContainerTail::leave(followed->tail, followed->stop));
+      continue;
+    }
     const Arguments& old = *followed->arguments;
     const bool is_same = found != wanted.end() && found->second == followed->tail->labels() &&
                          !followed->is_over && old.host == arguments->host &&

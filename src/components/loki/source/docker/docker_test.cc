@@ -320,6 +320,35 @@ TEST_CASE_FIXTURE(Fixture, "a container that is gone is left alone until the tar
   CHECK(collector->lines() == Lines{"{stream=\"stdout\"} b", "{stream=\"stdout\"} a"});
 }
 
+TEST_CASE_FIXTURE(Fixture, "an open line goes on although the engine has deleted its beginning") {
+  const std::string dots(16 << 10, '.');
+  std::string logs;
+  for (int i = 0; i < 65; ++i) logs += frame_of(2, 1, dots);
+  engine.set_framed();
+  engine.set_logs("a", logs + frame_of(3, 1, "broken"));
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(wait_for(1));
+  engine.set_logs("a", frame_of(2, 1, dots) + frame_of(1, 2, "step\n") + frame_of(2, 1, "done\n"));
+  REQUIRE(wait_for(3));
+  CHECK(collector->lines().back() == "{job=\"j\", stream=\"stderr\"} done");
+}
+
+TEST_CASE_FIXTURE(Fixture, "the log of a container that has ended is read on without its target") {
+  const std::string dots(16 << 10, '.');
+  engine.set_framed();
+  engine.set_logs("a", frame_of(2, 1, dots) + frame_of(1, 2, "step\n"));
+  engine.keep_open();
+  REQUIRE(update(target_a));
+  docker.start();
+  REQUIRE(docker.wait_until([&] { return collector->lines().size() == 1; }));
+  engine.set_finished("1970-01-01T00:00:03Z");
+  REQUIRE(update("[]"));
+  REQUIRE(docker.wait_until([&] { return engine.looks() == 2; }));
+  REQUIRE(wait_for(2));
+  CHECK(collector->lines().back().ends_with(dots));
+}
+
 TEST_CASE_FIXTURE(Fixture, "arguments that can't work are refused") {
   CHECK(docker.update("host = \"unix:\"\ntargets = []\nforward_to = []").error().message() ==
         "failed to create docker client: unable to parse docker host `unix:`");

@@ -19,7 +19,7 @@ constexpr size_t time_size_max = 64;
 // An open line keeps no file open here, so it may wait longer than in a stage.
 constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
 // Docker 20.10 was seen to repeat up to 300 lines when it rotates its file.
-constexpr size_t recent_lines_max = 1024;
+constexpr size_t recent_parts_max = 2048;
 
 enum class Kind : unsigned char { standard_input, standard_output, standard_error, system_error };
 
@@ -103,6 +103,7 @@ Result<> LogStream::take_frames(std::string_view& rest, std::vector<LogLine>& li
 void LogStream::take_part(Output output, std::string_view part, std::vector<LogLine>& lines) {
   std::optional<OpenLine>& line = open(output);
   const auto timed = split_timestamp(part);
+  if (timed && is_repeated(output, timed->timestamp_ns, part)) return;
   // The writer of the open line has ended without a line break.
   if (line && timed && !line->is_split) end_line(output, {}, lines);
   if (!line)
@@ -139,22 +140,37 @@ void LogStream::end_line(Output output, std::string_view last, std::vector<LogLi
   }
   LogLine line{.output = output, .timestamp_ns = *ended.timestamp_ns, .text = take_text(output)};
   line.text += last;
+  line.other_held_bytes = held_bytes(other_than(output));
   if (line.text.ends_with('\r')) line.text.pop_back();
-  if (ended.has_pieces || (!line.text.empty() && !is_repeated(line)))
-    lines.push_back(std::move(line));
+  if (ended.has_pieces || !line.text.empty()) lines.push_back(std::move(line));
 }
 
-// An older time is not enough, because the engine's clock may have been set back.
-bool LogStream::is_repeated(const LogLine& line) {
-  Recent& recent = recent_[static_cast<size_t>(line.output)];
-  const size_t hash = std::hash<std::string>()(line.text) ^ static_cast<size_t>(line.timestamp_ns);
-  recent.is_repeating = (recent.is_repeating || line.timestamp_ns < recent.latest_ns) &&
-                        std::ranges::find(recent.hashes, hash) != recent.hashes.end();
-  if (recent.is_repeating) return true;
-  recent.latest_ns = line.timestamp_ns;
-  recent.hashes.push_back(hash);
-  if (recent.hashes.size() > recent_lines_max) recent.hashes.pop_front();
+// The engine repeats its parts in their order. An older time is not enough to show that, because
+// its clock may have been set back. Neither is an equal part of the open line, which may be all
+// dots.
+bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_view part) {
+  const size_t hash = std::hash<std::string_view>()(part) + static_cast<size_t>(output);
+  if (repeats_left_ > 0 && recent_[recent_.size() - repeats_left_--] == hash) return true;
+  repeats_left_ = 0;
+  LastPart& last = last_[static_cast<size_t>(output)];
+  const bool is_continuation = open(output) && timestamp_ns >= last.timestamp_ns;
+  const bool is_old = timestamp_ns < std::max(last_[0].timestamp_ns, last_[1].timestamp_ns) ||
+                      (timestamp_ns == last.timestamp_ns && last.is_continuation);
+  if (is_old && !is_continuation) {
+    if (const auto found = std::ranges::find(recent_, hash); found != recent_.end()) {
+      repeats_left_ = static_cast<size_t>(recent_.end() - found) - 1;
+      return true;
+    }
+  }
+  last = {.timestamp_ns = timestamp_ns, .is_continuation = is_continuation};
+  recent_.push_back(hash);
+  if (recent_.size() > recent_parts_max) recent_.pop_front();
   return false;
+}
+
+size_t LogStream::held_bytes(Output output) {
+  const auto* group = joiner_.find(output);
+  return group == nullptr ? 0 : group->bytes();
 }
 
 std::optional<int64_t> LogStream::open_since() const {

@@ -16,12 +16,16 @@
 namespace alloy::loki::source_docker {
 
 enum class Output : unsigned char { standard, error };
+constexpr Output other_than(Output output) {
+  return output == Output::standard ? Output::error : Output::standard;
+}
 
 struct LogLine {
   Output output = Output::standard;
   int64_t timestamp_ns = 0;
   std::string text;
-  bool is_open = false;  // It is a piece, and its line goes on. The last piece may be empty.
+  bool is_open = false;         // It is a piece, and its line goes on. The last piece may be empty.
+  size_t other_held_bytes = 0;  // So much of the other output was held back when it ended.
 };
 
 class LogStream {
@@ -44,6 +48,7 @@ class LogStream {
   uint64_t take_untimed() { return std::exchange(untimed_, 0); }
   // Returns the time of the oldest line that has begun and isn't complete yet.
   std::optional<int64_t> open_since() const;
+  size_t held_bytes(Output output);
 
  private:
   // A line that still waits for its line break. The joiner has its text.
@@ -52,11 +57,10 @@ class LogStream {
     bool is_split = false;  // Its last part was full: the engine splits long lines.
     bool has_pieces = false;
   };
-  // The latest lines of an output.
-  struct Recent {
-    std::deque<size_t> hashes;
-    int64_t latest_ns = 0;
-    bool is_repeating = false;
+  // The last part of an output.
+  struct LastPart {
+    int64_t timestamp_ns = 0;
+    bool is_continuation = false;
   };
 
   Result<> take_frames(std::string_view& rest, std::vector<LogLine>& lines);
@@ -64,14 +68,16 @@ class LogStream {
   void pass_piece(Output output, std::vector<LogLine>& lines);
   void end_line(Output output, std::string_view last, std::vector<LogLine>& lines);
   std::string take_text(Output output);
-  bool is_repeated(const LogLine& line);
+  bool is_repeated(Output output, int64_t timestamp_ns, std::string_view part);
   std::optional<OpenLine>& open(Output output) { return open_[static_cast<size_t>(output)]; }
 
   const Form form_;
   std::string unframed_;  // The beginning of a frame, or of a terminal's part.
   LineJoiner<Output, std::monostate> joiner_;
   std::optional<OpenLine> open_[2];
-  Recent recent_[2];
+  LastPart last_[2];
+  std::deque<size_t> recent_;  // The hashes of the latest parts of both outputs.
+  size_t repeats_left_ = 0;    // The engine is about to repeat so many of them.
   SteadyTime now_;
   uint64_t untimed_ = 0;
 };

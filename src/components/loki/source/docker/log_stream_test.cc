@@ -127,6 +127,16 @@ TEST_CASE(
         Lines{"out 1500000000 a", "out 2000000000 b", "out 2000000000 b", "out 1500000000 c"});
 }
 
+TEST_CASE("repeated parts don't get into a line that is open") {
+  const std::string dots(16 << 10, '.');
+  const std::string part = frame(2, timed(second, dots));
+  const std::string file = frame(1, timed(first, "end\n")) + part + part;
+  Reader reader;
+  reader.feed(frame(1, timed(first, dots)) + file + file + part + frame(2, timed(second, "\n")));
+  CHECK(reader.seen() ==
+        Lines{"out 1500000000 " + dots + "end", "err 2000000000 " + dots + dots + dots});
+}
+
 TEST_CASE("an error of the engine, or another kind of stream, ends it") {
   std::vector<LogLine> lines;
   CHECK(LogStream(LogStream::Form::frames).feed(frame(3, "broken"), lines).error().message() ==
