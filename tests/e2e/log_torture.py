@@ -2,6 +2,7 @@
 
 A line contains the name of its file and its number there, and its remaining text is computed from
 them. So the sink recognizes each line, and notices lines that are torn or made up."""
+import bz2
 import collections
 import gzip
 import hashlib
@@ -22,6 +23,13 @@ def line_of(index, number):
     return f"file {index} line {number} {'x' * (number * 7919 % 173)}"
 
 
+def zstd_frame(data):
+    """Returns a frame of raw blocks (RFC 8878), which needs no library."""
+    blocks = [data[at:at + 1024] for at in range(0, len(data), 1024)]
+    return b"\x28\xb5\x2f\xfd\0\0" + b"".join((len(b) << 3).to_bytes(3, "little") + b for b in blocks) + b"\1\0\0"
+
+
+COMPRESSIONS = {".gz": gzip.compress, ".bz2": bz2.compress, ".zst": zstd_frame}
 Arrival = collections.namedtuple("Arrival", "time body answered")
 
 
@@ -82,7 +90,7 @@ class TortureSink(Server):
 class TortureWriter:
     """Writes numbered lines to one file and treats it as real programs treat log files.
 
-    Lines that the writer destroys before the sink has them are excused."""
+    A careful writer destroys no line before the sink has it. A reckless one does, and those lines are excused."""
 
     KEPT = 30  # The rotated files beside the file.
 
@@ -99,6 +107,7 @@ class TortureWriter:
         # Whether rotated files are named by a date instead of a number.
         self.has_dates = index % 3 == 2
         self.rotations = 0
+        self.is_reckless = False
         self.path.touch()
 
     def actions(self):
@@ -113,11 +122,18 @@ class TortureWriter:
     def act(self):
         actions = self.actions()
         action = self.random.choices(list(actions), list(actions.values()))[0]
+        if action.__name__.startswith("rotate") and not self.is_reckless and not self.may_rotate():
+            action = self.append
         before = len(self.written_at)
         action()
         info = self.path.stat()
         self.events.append((time.monotonic(), action.__name__, before, len(self.written_at),
                             info.st_ino, info.st_size))
+
+    def may_rotate(self):
+        """Tells whether the oldest rotated file is sure to have arrived, since it may be deleted."""
+        ends = [event[3] for event in self.events if event[1].startswith("rotate")]
+        return len(ends) < self.KEPT or all(n in self.arrivals for n in range(ends[-self.KEPT]))
 
     def make_lines(self, count):
         begin = len(self.written_at)
@@ -160,7 +176,7 @@ class TortureWriter:
     def may_destroy(self):
         """Allows the deletion mostly of files that have arrived, so that enough lines are left to
         check."""
-        if not self.has_arrived() and self.random.random() < 0.9:
+        if not self.has_arrived() and (not self.is_reckless or self.random.random() < 0.9):
             return False
         self.excuse(self.path)
         return True
@@ -203,7 +219,7 @@ class TortureWriter:
 
     def rotate_by_copy(self):
         self.aside().write_bytes(self.path.read_bytes())
-        if self.random.random() < 0.5:
+        if self.is_reckless and self.random.random() < 0.5:
             # These lines are in no copy: this kind of rotation loses lines that nobody has read
             # yet.
             late = len(self.written_at)
@@ -244,7 +260,7 @@ class TortureWriter:
 
     def missing(self):
         return [n for n in range(len(self.written_at))
-                if n not in self.arrivals and n not in self.excused]
+                if n not in self.arrivals and not (self.is_reckless and n in self.excused)]
 
 
 class LogrotateWriter(TortureWriter):
@@ -292,7 +308,7 @@ class LogrotateWriter(TortureWriter):
         first = len(self.written_at)
         command = ["logrotate", "--force", "--state", self.path.parent / "state", self.config]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as logrotate:
-            while logrotate.poll() is None:
+            while self.is_reckless and logrotate.poll() is None:
                 with open(self.path, "a") as file:
                     file.write(self.make_lines(1))
                 time.sleep(self.random.random() * 0.002)
@@ -311,7 +327,7 @@ class LogrotateWriter(TortureWriter):
 
     def rotate_late(self):
         """Rotates the file while its writer keeps the old one open for a while."""
-        if self.is_copied:
+        if self.is_copied or ("at once" in self.kind and not self.is_reckless):
             return self.rotate()
         first = len(self.written_at)
         with open(self.path, "a") as file:
@@ -327,7 +343,8 @@ class KubeletWriter(TortureWriter):
     """Rotates as the kubelet does, which compresses a file at the next rotation. alloy only knows a
     link to the log, in another folder."""
 
-    def __init__(self, folder, index, seed, sink):
+    def __init__(self, folder, index, seed, sink, ending):
+        self.ending = ending
         pod = pathlib.Path(folder).parent / "pods" / str(index)
         pod.mkdir(parents=True)
         super().__init__(pod, index, seed, sink, "0.log")
@@ -341,8 +358,8 @@ class KubeletWriter(TortureWriter):
         last = self.path.with_name(f"0.log.20240101-{self.rotations:06}")
         if last.exists():
             draft = last.with_name(last.name + ".tmp")
-            draft.write_bytes(gzip.compress(last.read_bytes()))
-            draft.rename(last.with_name(last.name + ".gz"))
+            draft.write_bytes(COMPRESSIONS[self.ending](last.read_bytes()))
+            draft.rename(last.with_name(last.name + self.ending))
             last.unlink()
         self.rotations += 1
         self.path.rename(self.path.with_name(f"0.log.20240101-{self.rotations:06}"))
@@ -352,9 +369,9 @@ class KubeletWriter(TortureWriter):
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    SINK_MODES = ("503", "500", "429", "reset", "silent", "slow")
-
-    def __init__(self, alloy, sink, seed):
+    def __init__(self, alloy, sink, seed, is_reckless):
+        # A sink that takes a request without answering in time makes copies that nobody can avoid.
+        self.sink_modes = ("503", "500", "429", "reset", *(("silent", "slow") if is_reckless else ()))
         self.alloy = alloy
         self.sink = sink
         self.random = random.Random(seed)
@@ -402,6 +419,6 @@ class Tormentor:
     def disturb_sink(self, chance):
         if self.stopping.wait(chance.uniform(0.2, 4)):
             return
-        self.sink.mode = chance.choice(self.SINK_MODES)
+        self.sink.mode = chance.choice(self.sink_modes)
         self.stopping.wait(chance.uniform(0.1, 2))
         self.sink.mode = "ok"

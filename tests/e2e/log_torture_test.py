@@ -1,6 +1,8 @@
 """Writes, rotates, truncates, removes and replaces fifty log files while alloy is killed, stopped
 and started again and the sink fails. Each line must arrive, under the labels of its own file; only
-those that were on their way may arrive twice. No line of a neighbour that is no target may arrive.
+those that were on their way at a kill may arrive twice. No line of a neighbour that is no target may
+arrive. A further run has writers that destroy unread lines and a sink that swallows its answers, and
+excuses what these cause.
 
 ALLOY_TORTURE_SECONDS says for how long (15 by default, so that it runs with every change; 600 for
 the whole thing), ALLOY_TORTURE_SEED which chances, ALLOY_TORTURE_KEEP where to leave the folder of a
@@ -13,7 +15,7 @@ import shutil
 import time
 import unittest
 
-from log_torture import KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
+from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
 
 SECONDS = float(os.environ.get("ALLOY_TORTURE_SECONDS", "15"))
@@ -28,16 +30,12 @@ PATIENCE = 60
 # A stop that takes longer than this leaves the rest to the next run.
 DRAIN_TIME = 5.0
 
-CONFIG = """
-logging {{
-  level = "{level}"
-}}
-
+SOURCE_FILE = """
 loki.source.file "files" {{
   targets = [
     {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
     {{"__path__" = "{folder}/logs/*/*.log", "job" = "logrotate"}},
-    {{"__path__" = "{folder}/all/*.log*", "__path_exclude__" = "{folder}/all/*{{-8443.log,.9100}}", "job" = "all"}},
+    {{"__path__" = "{folder}/all/**/*.log*", "__path_exclude__" = "{folder}/all/*{{-8443.log,.9100}}", "job" = "all"}},
   ]
   forward_to = [loki.write.sink.receiver]
 
@@ -45,6 +43,32 @@ loki.source.file "files" {{
     enabled     = true
     sync_period = "500ms"
   }}
+}}
+"""
+FILELOG = """
+otelcol.receiver.filelog "files" {{
+  include                       = ["{folder}/logs/*.log", "{folder}/logs/*/*.log", "{folder}/all/**/*.log*"]
+  exclude                       = ["{folder}/*/*-8443.log", "{folder}/all/*.9100"]
+  compression                   = "auto"
+  start_at                      = "beginning"
+  include_file_path             = true
+  attributes                    = {{"loki.format" = "raw", "loki.attribute.labels" = "filename"}}
+  operators                     = [{{type = "move", from = `attributes["log.file.path"]`, to = "attributes.filename"}}]
+  force_flush_period            = "1m"
+  preserve_trailing_whitespaces = true
+
+  output {{
+    logs = [otelcol.exporter.loki.sink.input]
+  }}
+}}
+
+otelcol.exporter.loki "sink" {{
+  forward_to = [loki.write.sink.receiver]
+}}
+"""
+WRITER = """
+logging {{
+  level = "{level}"
 }}
 
 loki.write "sink" {{
@@ -60,15 +84,26 @@ loki.write "sink" {{
 
 class LogTorture(Story):
 
-    def test_each_line_arrives_whatever_happens(self):
+    def test_loki_source_file_sends_each_line_once(self):
+        self.torture(SOURCE_FILE, "loki_source_file_files_active_total")
+
+    def test_filelog_sends_each_line_once(self):
+        self.torture(FILELOG, "otelcol_fileconsumer_open_files")
+
+    def test_reckless_writers_only_lose_what_they_destroy(self):
+        self.torture(SOURCE_FILE, "loki_source_file_files_active_total", is_reckless=True)
+
+    def torture(self, source, files_metric, is_reckless=False):
+        self.is_reckless = is_reckless
         sink = self.enter(TortureSink(FILES))
         writers = self.make_writers(sink)
-        alloy = self.enter(Alloy(self.folder, CONFIG.format(
-            folder=self.folder, url=sink.url, level="debug" if KEEP else "info")))
+        for writer in writers:
+            writer.is_reckless = is_reckless
+        config = (source + WRITER).format(folder=self.folder, url=sink.url, level="debug" if KEEP else "info")
+        alloy = self.enter(Alloy(self.folder, config, ["--stability.level=public-preview"]))
         # alloy doesn't read files that were rotated before it first saw the log.
-        eventually(lambda: alloy.metric_sum("loki_source_file_files_active_total") == FILES, 60,
-                   "all files to be followed")
-        with Tormentor(alloy, sink, SEED) as tormentor:
+        eventually(lambda: alloy.metric_sum(files_metric) == FILES, 60, "all files to be followed")
+        with Tormentor(alloy, sink, SEED, is_reckless) as tormentor:
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:
                 tormentor.random.choice(writers).act()
@@ -86,24 +121,28 @@ class LogTorture(Story):
         self.assertEqual(sink.strange, [])
         for writer in writers:
             # Rotated files that are targets have their own names.
-            end = "" if writer.target.parent.name == "all" else '"'
+            end = "" if self.folder / "all" in writer.target.parents else '"'
             for labels in sink.labels[writer.index]:
                 self.assertIn(f'filename="{writer.target}{end}', labels)
         self.assertEqual(repeated["without a reason"], 0)
 
     def make_writers(self, sink):
         """Makes the writers. logrotate rotates a fifth of the files. A tenth each has rotated files
-        that are targets too, is behind a link, and is named like a rotated file of its neighbour."""
+        that are targets too, has such archives, is behind a link, and is named like a rotated file of its neighbour."""
         logs = self.folder / "logs"
         logs.mkdir()
         (self.folder / "all").mkdir()
         kinds = itertools.cycle(LogrotateWriter.CONFIGURATIONS)
+        matched_kinds = itertools.cycle(("nginx", "compressed at once", "copied", "copied, compressed at once"))
+        endings = itertools.cycle(COMPRESSIONS)
 
         def make(i):
+            if i % 10 == 5 and not self.is_reckless:
+                return LogrotateWriter(self.folder / "all", i, SEED, sink, next(matched_kinds))
             if i % 5 == 4:
                 return LogrotateWriter(logs, i, SEED, sink, next(kinds))
             if i % 10 == 7:
-                return KubeletWriter(logs, i, SEED, sink)
+                return KubeletWriter(logs, i, SEED, sink, next(endings))
             name = f"{i - 1}-5433.log" if i % 10 == 2 else None
             return TortureWriter(self.folder / "all" if i % 10 == 0 else logs, i, SEED, sink, name)
 
@@ -139,7 +178,7 @@ class LogTorture(Story):
                 return "request on its way at a kill"
             if first.time >= begin - ON_ITS_WAY:
                 return "read again after a kill"
-        for begin, ended, _ in tormentor.stops:
+        for begin, ended, _ in tormentor.stops if self.is_reckless else ():
             if first.body == second.body and ended - begin >= DRAIN_TIME and begin <= first.time < ended:
                 return "request on its way when a stop ran out of time"
         return "without a reason"

@@ -1,8 +1,12 @@
 """Tests that the positions of other programs are taken over: lines that they have sent aren't sent
 again."""
+import gzip
 import json
+import pathlib
+import shutil
 import unittest
 
+import filelog_test
 from log_files_test import CONFIG
 from log_sink import LogSink
 from peers import Alloy, Story, eventually
@@ -14,6 +18,11 @@ scrape_configs:
   - job_name: files
     static_configs: [{{targets: [localhost], labels: {{job: e2e, __path__: "{folder}/logs/*.log"}}}}]
 """
+FILELOG = filelog_test.CONFIG.replace("  output", 'compression = "auto"\nstorage = otelcol.storage.file.s.handler\noutput') + """
+otelcol.storage.file "s" {{ directory = "{folder}" }}
+"""
+# bbolt has written these databases. They know a file of 50 lines "sent N", and one with the line "old".
+CHECKPOINTS = pathlib.Path(__file__).parents[1] / "fuzz/corpus/filelog_checkpoints"
 
 
 class Migrating(Story):
@@ -23,16 +32,53 @@ class Migrating(Story):
         (self.folder / "logs").mkdir()
         self.log_file = self.folder / "logs/a.log"
         self.sink = self.enter(LogSink())
+        self.rotated = self.folder / "logs/a.log.20260101-000000"
+        self.rotated.write_text("old\n")
         self.sent = "".join(f"sent {i}\n" for i in range(50))
         self.log_file.write_text(self.sent + "new 0\nnew 1\n")
 
     def expect_only_what_is_new(self, alloy):
-        with open(self.log_file, "a") as log:
-            log.write("new 2\n")
-        new = [f"new {i}" for i in range(3)]
-        eventually(lambda: not self.sink.missing(new), what="the new lines to arrive")
-        self.assertEqual(sorted(self.sink.lines), new)
+        """The kubelet's next rotation compresses the file before, which the other program has sent."""
+        eventually(lambda: "new 1" in self.sink.lines, what="the rest of the file")
+        if self.rotated.exists():
+            self.compress_rotated()
+        self.log_file.rename(self.folder / "logs/a.log.20260101-000001")
+        self.log_file.write_text("new 2\n")
+        eventually(lambda: "new 2" in self.sink.lines, what="the next file")
         self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.lines, {f"new {i}": 1 for i in range(3)})
+
+    def compress_rotated(self):
+        pathlib.Path(f"{self.rotated}.gz").write_bytes(gzip.compress(self.rotated.read_bytes()))
+        self.rotated.unlink()
+
+    def filelog(self, pattern):
+        return self.enter(Alloy(self.folder, FILELOG.format(folder=self.folder, pattern=pattern, url=self.sink.url),
+                                ["--stability.level=public-preview"]))
+
+    def test_filelogs_checkpoints_are_taken_over(self):
+        shutil.copy(CHECKPOINTS / "json", self.folder / "receiver_file_log_otelcol.receiver.filelog.files")
+        self.expect_only_what_is_new(self.filelog("*.log"))
+
+    def test_a_collectors_checkpoints_are_taken_over_for_archives_too(self):
+        shutil.copy(CHECKPOINTS / "protobuf", self.folder / "receiver_filelog_files")
+        self.compress_rotated()
+        self.expect_only_what_is_new(self.filelog("*"))
+
+    def test_positions_of_archives_are_taken_from_the_folder_of_earlier_releases(self):
+        self.compress_rotated()
+        alloy = self.filelog("*.gz")
+        eventually(lambda: "old" in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        own, = self.folder.glob("receiver_*.d")
+        (own / "compressed").mkdir()
+        for name in ("positions.yml", "read_marks"):
+            (own / name).rename(own / "compressed" / name)
+        (self.folder / "logs/z.gz").write_bytes(gzip.compress(b"new\n"))
+        alloy.start()
+        eventually(lambda: "new" in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.lines, {"old": 1, "new": 1})
 
     def test_alloys_own_data_folder_is_taken_over(self):
         storage = self.folder / "storage"

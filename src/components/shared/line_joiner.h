@@ -14,7 +14,7 @@
 
 #include "base/clock.h"
 #include "base/memory/memory_budget.h"
-#include "signals/delivery.h"
+#include "components/shared/line_holds.h"
 
 namespace alloy {
 
@@ -60,7 +60,11 @@ class LineJoiner {
   // `memory` is null where there is no budget.
   LineJoiner(JoinLimits limits, MemoryBudget* memory) : limits_(limits), memory_(memory) {}
 
-  const JoinLimits& limits() const { return limits_; }
+  // Returns how often flush() has to be called while lines wait. A file may end at any time.
+  Duration flush_interval() const {
+    constexpr Duration end_check_interval = std::chrono::milliseconds(500);
+    return has_files_ ? std::min(limits_.quiet_max, end_check_interval) : limits_.quiet_max;
+  }
   size_t size() const { return groups_.size(); }
   Group* find(const Key& key) {
     const auto found = groups_.find(key);
@@ -72,16 +76,17 @@ class LineJoiner {
     std::string_view text;
     std::string_view separator = {};  // It stands before the text, unless that is the first.
     DeliveryPointer delivery = nullptr;
+    LineOrigin origin = {};
   };
   // Returns false if the group is full now. The caller then has to take it.
-  [[nodiscard]] bool append(Group& group, Part part, SteadyTime now) {
+  [[nodiscard]] bool append(Group& group, const Part& part, SteadyTime now) {
     auto& [text, deliveries] = group.joined_;
     const size_t before = text.size();
     if (!text.empty()) text += part.separator;
     text += part.text;
     bytes_ += text.size() - before;
-    if (part.delivery != nullptr && (deliveries.empty() || deliveries.back() != part.delivery))
-      deliveries.push_back(std::move(part.delivery));
+    hold_line(part.delivery, part.origin, deliveries);
+    has_files_ = has_files_ || source_of(group) != SourceState::unknown;
     if (group.parts_++ == 0) group.begun_at_ = now;
     group.grown_at_ = now;
     if (text.size() > joined_bytes_short && memory_ != nullptr &&
@@ -101,12 +106,14 @@ class LineJoiner {
   void close(const Key& key) { groups_.erase(key); }
 
   bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
-  // Calls `release(group)`, which has to take it, for each group whose time is up.
+  // Calls `release(group)`, which has to take it, for each group whose time is up or whose source
+  // has ended.
   template <class Release>
   void flush(SteadyTime now, Release release) {
     for (auto entry = groups_.begin(); entry != groups_.end();) {
       Group& group = entry->second;
-      if (group.parts_ > 0 && is_due(group, now)) release(group);
+      if (group.parts_ > 0 && (is_due(group, now) || source_of(group) == SourceState::ended))
+        release(group);
       const bool is_over = group.parts_ == 0 && (!limits_.keeps_heads || is_due(group, now));
       entry = is_over ? groups_.erase(entry) : std::next(entry);
     }
@@ -120,6 +127,10 @@ class LineJoiner {
   }
 
  private:
+  static SourceState source_of(const Group& group) {
+    const std::vector<DeliveryPointer>& holds = group.joined_.deliveries;
+    return holds.empty() ? SourceState::unknown : source_state(holds.back());
+  }
   SteadyTime due_at(const Group& group) const {
     const SteadyTime quiet = group.grown_at_ + limits_.quiet_max;
     return group.parts_ == 0 ? quiet : std::min(quiet, group.begun_at_ + limits_.age_max);
@@ -129,6 +140,7 @@ class LineJoiner {
   MemoryBudget* const memory_;
   std::map<Key, Group> groups_;
   size_t bytes_ = 0;
+  bool has_files_ = false;
 };
 
 }  // namespace alloy

@@ -37,6 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (kind < 3) {
     constexpr Compression formats[] = {Compression::gz, Compression::z, Compression::bz2};
     read_compressed(text, formats[kind]);
+    read_compressed(text, Compression::zstd);
     return 0;
   }
   constexpr const char* names[] = {"", "UTF-16LE", "UTF-16BE", "Shift_JIS", "windows-1252"};

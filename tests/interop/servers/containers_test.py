@@ -20,10 +20,8 @@ from peers import ALLOY, Alloy, Story, eventually, http
 
 MANIFEST = pathlib.Path(__file__).parents[3] / "packaging/kubernetes/agent.yaml"
 SERVERS = pathlib.Path(tempfile.gettempdir())
-# A kill repeats what has arrived within so many seconds before it. stage.cri holds an open line, and with it the
-# position of its file, for 15 seconds.
+# A kill repeats what has arrived within so many seconds before it.
 UNDER_WAY = 2
-BEHIND_OPEN_LINE = 15 + UNDER_WAY
 WRITER = 'loki.write "w" {\nendpoint {\nurl = "%s"\nbatch_wait = "200ms"\n}\n}\n'
 # It prints three lines and its last words, and fails twice.
 CRASHING = "echo >> /kept/runs; n=$(wc -l < /kept/runs); for i in a b c; do echo $n $i; done; " \
@@ -87,7 +85,7 @@ class ContainerStory(Story):
         self.backend = self.enter(Backend())
         self.kills = []
 
-    def check(self, expected, window=UNDER_WAY, **labels):
+    def check(self, expected, **labels):
         """Checks that exactly these lines arrive, and that only a kill repeats any."""
         with self.subTest(**labels):
             with contextlib.suppress(AssertionError):
@@ -97,7 +95,7 @@ class ContainerStory(Story):
             print(f"{labels}: {len(lines)} of {len(expected)} lines, {len(copies)} copies", flush=True)
             faults = {"missing": set(expected) - set(lines), "strange": set(lines) - set(expected), "repeated": {
                 line for line, first, second in copies
-                if not any(kill - window < first and kill < second for kill in self.kills)}}
+                if not any(kill - UNDER_WAY < first and kill < second for kill in self.kills)}}
             self.assertEqual({kind: [(line[:20], len(line)) for line in sorted(found)[:8]]
                               for kind, found in faults.items() if found}, {})
 
@@ -196,7 +194,7 @@ class Kubelet(ContainerStory):
         self.check(counted(20000, 100), pod="rotating")
         self.check(counted(80, 40000), pod="long", stream="stderr")
         self.check(counted(80, 50000), pod="long", stream="stdout")
-        self.check(counted(400, 10), BEHIND_OPEN_LINE, pod="endless", stream="stdout")
+        self.check(counted(400, 10), pod="endless", stream="stdout")
         eventually(lambda: self.backend.count("!", pod="endless"), what="the end of the endless line", step=1)
         dots = self.backend.count(".", pod="endless")
         print(f"{dots} of 40000000 dots;", re.search("VmHWM.*", (self.agent() / "status").read_text())[0])
@@ -264,12 +262,15 @@ class Docker(ContainerStory):
         dots = "head -c 2500000 /dev/zero | tr '\\0' ."
         self.container("huge", f"{dots}; sleep 20; {dots}; echo !" + stay)
         self.container("rotating", counting(20, 600, 100) + stay, "--log-opt=max-size=200k", "--log-opt=max-file=30")
+        self.container("both", f"head -c 20000 /dev/zero | tr '\\0' '#' >&2; {counting(20, 3, 40000)}; echo >&2" + stay,
+                       "--log-opt=max-size=200k", "--log-opt=max-file=30")
         self.container("bar", f"head -c 20000 /dev/zero | tr '\\0' '#' >&2; {counting(20, 1, 1)}; echo >&2" + stay)
         eventually(lambda: len(self.backend.lines(name="/bar")) > 3, what="the first steps", step=1)
         self.assertEqual(alloy.stop(), 0)
         alloy.start()
         self.check(counted(20, 1) + ["#" * 20000], name="/bar")
         self.check(counted(12000, 100), name="/rotating")
+        self.check(counted(60, 40000) + ["#" * 20000], name="/both")
         # The engine replaces both halves of the character at which it cuts.
         self.check(["x" + "é" * 8191 + "\ufffd" * 2 + "é" * 6808], name="/terminal")
         eventually(lambda: self.backend.count("!", name="/huge"), 5, "the end of the huge line", step=1)

@@ -96,7 +96,7 @@ void Pipeline::process(const LogBatch& batch, Run& run) {
   for (const LogEntry& entry : batch.entries) {
     line->labels.reset(entry.labels, run.series.labels_of(*entry.labels));
     line->timestamp_ns = entry.timestamp_ns;
-    line->text = entry.line;
+    line->text = run.origin.line = entry.line;
     line->metadata = entry.structured_metadata;
     line->parsed = entry.parsed;
     line->extracted.clear(names_);

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "components/loki/process/line.h"
-#include "signals/delivery.h"
+#include "components/shared/line_holds.h"
 
 namespace alloy::loki::process {
 
@@ -21,6 +21,7 @@ class Run {
   void begin(DeliveryPointer of_batch) {
     out.clear();
     released.clear();
+    origin = {};
     scratch.reset();
     series.trim();
     delivery = std::move(of_batch);
@@ -58,6 +59,7 @@ class Run {
   std::vector<LogEntry> out;              // The lines that have come through.
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
+  LineOrigin origin;                      // It belongs to the line that is in the stages.
 
  private:
   Clock& clock_;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <zlib.h>
+#include <zstd.h>
 
 namespace alloy::file_tail {
 namespace {
@@ -70,6 +71,25 @@ class ZlibInflater final : public Inflater {
 
  private:
   z_stream stream_ = {};
+};
+
+class ZstdInflater final : public Inflater {
+ public:
+  ZstdInflater() { ASSERT(stream_ != nullptr); }
+  ~ZstdInflater() override { ::ZSTD_freeDStream(stream_); }
+
+  Result<bool> inflate(std::span<char>& in, std::span<char>& out) override {
+    ZSTD_inBuffer from{in.data(), in.size(), 0};
+    ZSTD_outBuffer to{out.data(), out.size(), 0};
+    const size_t result = ::ZSTD_decompressStream(stream_, &to, &from);
+    if (::ZSTD_isError(result) != 0) return fail(::ZSTD_getErrorName(result));
+    in = in.subspan(from.pos);
+    out = out.subspan(to.pos);
+    return result == 0;
+  }
+
+ private:
+  ZSTD_DStream* const stream_ = ::ZSTD_createDStream();
 };
 
 class Bzip2Inflater final : public Inflater {
@@ -174,7 +194,9 @@ class CompressedSource final : public ByteSource {
   void restart() {
     if (headers_ == TarHeaders::zeroed) next_header_ = 0;
     zeros_ = {};
-    if (compression_ == Compression::bz2)
+    if (compression_ == Compression::zstd)
+      inflater_ = std::make_unique<ZstdInflater>();
+    else if (compression_ == Compression::bz2)
       inflater_ = std::make_unique<Bzip2Inflater>();
     else
       inflater_ = std::make_unique<ZlibInflater>(compression_);

@@ -11,7 +11,7 @@
 
 namespace alloy::file_tail {
 
-enum class Compression : unsigned char { none, gz, z, bz2 };
+enum class Compression : unsigned char { none, gz, z, bz2, zstd };
 
 // Says what becomes of tar's headers in compressed data. Zeros are no text, and move no position.
 enum class TarHeaders : unsigned char { kept, zeroed };

@@ -5,57 +5,72 @@
 namespace alloy::file_tail {
 
 DeliveryPointer DeliveryLedger::begin(Range range) {
-  {
-    const std::lock_guard lock(mutex_);
-    const auto known =
-        std::ranges::find_if(entries_, [&](const Entry& entry) { return entry.range == range; });
-    if (known != entries_.end())
-      known->state = State::underway;
-    else
-      entries_.push_back({range, State::underway});
-  }
-  DeliveryPointer delivery = Delivery::create(
-      [ledger = shared_from_this(), range](const Delivery::Settlement& settlement) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(failed_, [&](const auto& failed) {
+    return failed.first >= range.begin && failed.second <= range.end;
+  });
+  end_ = std::max(end_, range.end);
+  const auto underway = underway_.emplace(range.begin, range.end);
+  const auto ledger = shared_from_this();
+  return make_file_delivery(
+      [ledger, underway](const Delivery::Settlement& settlement) {
         // What is refused for good has been counted, and would be refused again.
-        ledger->settle(range, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
-                                                              : settlement.outcome);
-      });
-  delivery->mark_stored();
-  return delivery;
+        ledger->settle(underway, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
+                                                                 : settlement.outcome);
+      },
+      {ledger, &has_ended_});
 }
 
-void DeliveryLedger::settle(Range range, Delivery::Outcome outcome) {
+void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome) {
   std::function<void()> on_failure;
   {
     const std::lock_guard lock(mutex_);
-    const auto entry =
-        std::ranges::find_if(entries_, [&](const Entry& e) { return e.range == range; });
-    ASSERT(entry != entries_.end());
-    const bool is_delivered = outcome == Delivery::Outcome::delivered;
-    entry->state = is_delivered ? State::delivered : State::failed;
-    if (!is_delivered) on_failure = on_failure_;
-    while (!entries_.empty() && entries_.front().state == State::delivered) {
-      committed_ = entries_.front().range.end;
-      entries_.pop_front();
+    const Range range{underway->first, underway->second};
+    underway_.erase(underway);
+    if (outcome == Delivery::Outcome::failed) failed_.emplace(range.begin, range.end);
+    committed_ = end_;
+    for (const Ranges* open : {&underway_, &failed_})
+      if (!open->empty()) committed_ = std::min(committed_, open->begin()->first);
+    if (mark_) {
+      mark_->set_offset(committed_);
+      if (range.end > committed_) note_delivered(range);
+      if (has_notes_) has_notes_ = marks_->trim_delivered(*mark_);
     }
-    if (mark_) mark_->set_offset(committed_);
+    if (!failed_.empty()) on_failure = on_failure_;
   }
   if (on_failure) on_failure();
 }
 
-std::optional<Range> DeliveryLedger::take_failed() {
-  const std::lock_guard lock(mutex_);
-  for (Entry& entry : entries_) {
-    if (entry.state != State::failed) continue;
-    entry.state = State::underway;
-    return entry.range;
+// Notes the parts of the range that nothing waits for.
+void DeliveryLedger::note_delivered(Range range) {
+  // The search must stay short however many lines are held. A missing note only risks copies.
+  if (underway_.size() + failed_.size() > ReadMarks::delivered_max) return;
+  Ranges open = {{range.end, range.end}};
+  for (const Ranges* ranges : {&underway_, &failed_})
+    for (const auto& [begin, end] : *ranges)
+      if (begin < range.end && end > range.begin) open.emplace(begin, end);
+  int64_t from = std::max(range.begin, committed_);
+  for (const auto& [begin, end] : open) {
+    if (from < begin) marks_->add_delivered(*mark_, {from, begin});
+    from = std::max(from, end);
   }
-  return std::nullopt;
+  has_notes_ = true;
+}
+
+std::optional<Range> DeliveryLedger::find_failed() const {
+  const std::lock_guard lock(mutex_);
+  if (failed_.empty()) return std::nullopt;
+  Range first{failed_.begin()->first, failed_.begin()->second};
+  for (auto next = failed_.begin(); next != failed_.end() && next->first < first.end; ++next)
+    first.end = std::max(first.end, next->second);
+  const bool is_held = std::any_of(underway_.begin(), underway_.lower_bound(first.end),
+                                   [&](const auto& other) { return other.second > first.begin; });
+  return is_held ? std::nullopt : std::optional(first);
 }
 
 bool DeliveryLedger::is_settled() const {
   const std::lock_guard lock(mutex_);
-  return entries_.empty();
+  return underway_.empty() && failed_.empty();
 }
 
 int64_t DeliveryLedger::committed() const {

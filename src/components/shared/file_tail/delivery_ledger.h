@@ -1,25 +1,18 @@
 // Tracks the parts of a file that have been passed on but not acknowledged. The mark advances when
-// everything before it has been acknowledged.
+// everything before it has been acknowledged. What is acknowledged further on is noted beside it.
 #pragma once
 
-#include <deque>
+#include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 
 #include "components/shared/file_tail/rotation/read_marks.h"
-#include "signals/delivery.h"
+#include "components/shared/line_holds.h"
 
 namespace alloy::file_tail {
-
-// A stretch of a file.
-struct Range {
-  int64_t begin = 0;
-  int64_t end = 0;
-
-  friend bool operator==(const Range&, const Range&) = default;
-};
 
 // From any thread.
 class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
@@ -30,12 +23,16 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
       : marks_(std::move(marks)),
         mark_(mark),
         committed_(mark.offset()),
+        end_(committed_),
+        has_notes_(!marks_->delivered(mark).empty()),
         on_failure_(std::move(on_failure)) {}
 
-  // For a range that follows the last one, or was taken from the failed ones.
+  // The range follows the last one, has failed, or lies within one that is under way.
   DeliveryPointer begin(Range range);
-  // A range whose delivery has failed.
-  std::optional<Range> take_failed();
+  // Returns a range whose delivery has failed, once nobody holds lines of it any more.
+  std::optional<Range> find_failed() const;
+  // Tells those who hold lines whether further ones may follow.
+  void set_source_state(SourceState state) { has_ended_ = state == SourceState::ended; }
   // Tells whether everything has been acknowledged.
   bool is_settled() const;
   int64_t committed() const;
@@ -45,20 +42,21 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   void abandon();
 
  private:
-  enum class State : unsigned char { underway, failed, delivered };
-  struct Entry {
-    Range range;
-    State state;
-  };
+  using Ranges = std::multimap<int64_t, int64_t>;  // From the beginning to the end. They may nest.
 
-  void settle(Range range, Delivery::Outcome outcome);
+  void settle(Ranges::iterator underway, Delivery::Outcome outcome);
+  void note_delivered(Range range);
 
+  std::atomic<bool> has_ended_ = false;
   const std::shared_ptr<ReadMarks> marks_;  // Keeps the mark's memory.
   mutable std::mutex mutex_;                // Guards everything below.
   std::optional<ReadMark> mark_;
   int64_t committed_;
+  int64_t end_;  // Everything before it has been begun.
+  bool has_notes_;
   std::function<void()> on_failure_;
-  std::deque<Entry> entries_;  // In the order of the file.
+  Ranges underway_;
+  Ranges failed_;
 };
 
 }  // namespace alloy::file_tail

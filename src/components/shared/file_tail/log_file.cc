@@ -30,6 +30,7 @@ LogFile::LogFile(const ReadEnvironment& environment, ReadMark mark, std::functio
       mark_(mark),
       wake_(std::move(wake)),
       ledger_(std::make_shared<DeliveryLedger>(environment.marks, mark, wake_)),
+      delivered_(environment.marks->delivered(mark)),
       head_(mark.head()),
       print_(mark.print()),
       position_(mark.offset()),
@@ -94,6 +95,14 @@ void LogFile::skip_to(int64_t end) {
   // No component keeps the delivery, so it is acknowledged once everything before it is.
   ledger_->begin({position_, end});
   position_ = scanned_ = end;
+}
+
+void LogFile::skip_delivered() {
+  for (; !delivered_.empty() && delivered_.back().begin <= position_; delivered_.pop_back()) {
+    // A copy may be shorter than the file that was read.
+    const int64_t end = delivered_.back().end;
+    skip_to(compression_ == Compression::none ? std::min(end, size_) : end);
+  }
 }
 
 void LogFile::hand_over() {
@@ -269,7 +278,7 @@ bool LogFile::is_confirmed(Range range, std::string_view text) {
     if (is_doubtful_) return false;
     set_head(*grown);
   }
-  set_print(Print::of(text, range.end));
+  if (delivered_.empty()) set_print(Print::of(text, range.end));
   if (info) mark_.set_modified_ns(info->modified_ns);
   return true;
 }
@@ -288,13 +297,15 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
     auto [range, delivery] = *std::exchange(refused_, std::nullopt);
     return hand_on_again(range, std::move(delivery), buffers, labels, counters);
   }
-  if (const auto failed = ledger_->take_failed())
+  if (const auto failed = ledger_->find_failed())
     return hand_on_again(*failed, ledger_->begin(*failed), buffers, labels, counters);
   if (has_ended_) return Progress::at_end;
-  const auto range = piece_bytes_ > 0 ? find_piece(buffers) : find_lines(buffers);
+  skip_delivered();
+  auto range = piece_bytes_ > 0 ? find_piece(buffers) : find_lines(buffers);
   if (!range) return fail_with(range.error());
   failed_since_.reset();
   if (!*range) return zeros_at_ ? pass_zeros(buffers, labels, counters) : Progress::at_end;
+  if (!delivered_.empty()) (*range)->end = std::min((*range)->end, delivered_.back().begin);
   const std::string_view text(buffers.bytes.data(),
                               static_cast<size_t>((*range)->end - (*range)->begin));
   // It may have had other content since it was looked at, which is to be looked for first.
@@ -391,7 +402,12 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
                                    ReadCounters& counters) {
   split(text, buffers, labels);
   const int64_t now = environment_.clock.wall().time_since_epoch().count();
+  if (piece_bytes_ == 0) offer_lines(delivery, text);
   const auto result = environment_.fanout.receive(buffers.batch.batch(delivery, now));
+  detach_held_lines(delivery, [&](std::string_view held) {
+    const int64_t begin = range.begin + (held.data() - text.data());
+    return ledger_->begin({begin, begin + std::ssize(held)});
+  });
   const uint64_t lines = buffers.batch.entries().size();
   buffers.batch.clear();
   if (!result && result.error().kind() == ErrorKind::invalid) {

@@ -175,6 +175,7 @@ class LogFile {
 
   ByteSource& source();
   void watch_changes();
+  void skip_delivered();
   Result<int64_t> skip_byte_order_mark(const ReadSettings& settings);
   Result<std::optional<Range>> find_lines(ReadBuffers& buffers);
   Result<std::optional<Range>> find_piece(ReadBuffers& buffers);
@@ -197,6 +198,7 @@ class LogFile {
   ReadMark mark_;
   const std::function<void()> wake_;
   std::shared_ptr<DeliveryLedger> ledger_;
+  std::vector<Range> delivered_;  // An earlier run has delivered these. The next one is the last.
   Descriptor file_;
   Inode open_inode_;
   std::unique_ptr<ByteSource> source_;

@@ -32,6 +32,18 @@ constexpr Duration rotated_timeout_short = 5s;
 constexpr size_t rotated_many = 8;  // With more than these, the short one.
 // A copy of a replaced file may contain more, so it is searched for during this time.
 constexpr Duration continuation_timeout = 10s;
+// A removed target may be a mistake that has been taken back, so a larger rest isn't read. The
+// kubelet's files are smaller.
+constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
+
+// Tells whether reading has stopped before the end, for a reason that will pass.
+bool is_interrupted(LogFile& file) {
+  if (file.awaits_text()) return file.text_size() == file.size();
+  if (!file.is_untouched()) return false;
+  const int64_t modified_before = file.modified_ns();
+  file.look();
+  return file.modified_ns() != modified_before;
+}
 
 }  // namespace
 
@@ -63,6 +75,7 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   // A stop cuts searches short: what they would have found comes before whatever is read now.
   if (turn_.environment.is_stopped()) return next(false);
   const bool has_more = read_files(buffers);
+  announce_end(!has_more && !is_refused_);
   finish_files();
   path_.look_back();
   files_.show();
@@ -88,23 +101,49 @@ bool Tail::read_files(ReadBuffers& buffers) {
   is_refused_ = false;
   has_progress_ = false;
   int budget = chunks_a_turn;
+  const bool is_last_read = is_retired();
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
     if (!file.is_open()) continue;
     if (!is_current(file)) file.look();
-    // If the target is gone, the file that is still under its path is left alone.
-    if (is_retired() && is_current(file)) file.end_here();
+    if (is_last_read && is_current(file)) limit_last_read(file);
     if (!read_file(file, buffers, budget)) return !is_refused_;
     read_rest(file, i + 1 < files_.size() ? &files_[i + 1] : nullptr, buffers);
     if (is_refused_) return false;
+    if (is_last_read && !is_interrupted(file)) file.end_here();
   }
   return false;
+}
+
+// A target that is gone still reads what its file had by then.
+void Tail::limit_last_read(LogFile& file) {
+  if (file.has_ended()) return;
+  const int64_t rest =
+      size_at_retirement(file.inode()) - (turn_.is_compressed() ? 0 : file.position());
+  if (rest > last_read_bytes_max)
+    files_.count_lost(file, rest, "a target was removed long before its file was read to its end");
+  if (rest <= 0 || rest > last_read_bytes_max) file.end_here();
+}
+
+// Lets stages stop waiting for the rest of a line. A rotation is no end: the line may go on in the
+// next file.
+void Tail::announce_end(bool is_all_read) {
+  if (files_.empty()) return;
+  const LogFile& last = files_.last();
+  const bool is_deleted = turn_.is_missing && last.links() == 0 &&
+                          last.position() >= last.text_size() &&
+                          (!last.is_open() || has_writer(last.descriptor()) != true);
+  const bool has_ended = is_all_read && (is_deleted || last.has_ended());
+  for (size_t i = 0; i < files_.size(); ++i)
+    files_[i].ledger()->set_source_state(has_ended ? SourceState::ended : SourceState::open);
 }
 
 // Returns whether the file was read to its end. Otherwise, its turn was over or data was refused.
 bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   const bool is_plain = !turn_.is_compressed();
-  if (is_plain && file.is_untouched() && file.size() > 0 && is_archive(file.descriptor())) {
+  // An earlier run may have read the file with decompression.
+  const bool is_unknown = !std::exchange(has_read_, true) || file.is_untouched();
+  if (is_plain && is_unknown && file.size() > 0 && is_archive(file.descriptor())) {
     // Its bytes are no lines, and what is in it was read before it was compressed.
     turn_.report_once("left alone, since it is compressed", "no decompression is configured");
     file.end_here();
@@ -179,9 +218,13 @@ bool Tail::is_over(LogFile& file) const {
 
 bool Tail::is_finished(const LogFile& file) const {
   if (!file.is_settled()) return false;
-  if (is_current(file)) return is_retired();
-  if (file.has_ended() || is_retired() || is_given_away(file)) return true;
   const bool is_last = &file == &files_.last();
+  // The last file goes last, or another one would count as the file under the path.
+  if (is_retired())
+    return (file.has_ended() || !file.is_open() || is_given_away(file)) &&
+           (!is_last || files_.size() == 1);
+  if (is_current(file)) return false;
+  if (file.has_ended() || is_given_away(file)) return true;
   const SteadyTime now = turn_.now();
   // A new file under the path may continue the last one, and a copy of a replaced file may appear
   // later. The files are remembered until then.

@@ -39,6 +39,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   bool read_files(ReadBuffers& buffers);
   bool read_file(LogFile& file, ReadBuffers& buffers, int& budget);
   void read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffers);
+  void limit_last_read(LogFile& file);
+  void announce_end(bool is_all_read);
   bool is_current(const LogFile& file) const;
   bool is_over(LogFile& file) const;
   bool is_finished(const LogFile& file) const;
@@ -59,6 +61,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   Inode wanted_;      // The file that another target waits for in this turn.
   const SteadyTime begin_at_;
   bool had_marks_ = false;
+  bool has_read_ = false;
   bool is_refused_ = false;
   bool has_progress_ = false;
   Duration refused_pause_ = Duration::zero();

@@ -30,7 +30,8 @@ struct TailSettings {
   OnPositionError on_position_error = OnPositionError::restart_from_beginning;
   // Files that match are not read for having a rotated name.
   std::vector<Glob> excluded = {};
-  // Tells whether an archive is, or will be, read as a target of its own. It may be empty.
+  // Tells whether an archive is, or will be, read as a target of its own, with gzip. Such a target
+  // leaves out what others have read before it was compressed. It may be empty.
   std::function<bool(const std::string& path)> is_compressed_target = {};
 };
 
@@ -50,8 +51,6 @@ struct TailEnvironment {
   // The folder for unpacking compressed files, and whether that has to stop.
   std::string data_folder = "/tmp";
   std::function<bool()> is_stopped = [] { return false; };
-  // For compressed targets, this belongs to the plain targets that may have read their content.
-  const TailEnvironment* plain = nullptr;
   const FileTable* table = nullptr;
 };
 

@@ -60,9 +60,20 @@ void TargetState::publish_end() {
   if (current_) current_->set_published(publishing_);
 }
 
-void TargetState::retire() {
+void TargetState::retire(const std::optional<FileInfo>& at_path) {
   const MutexLock lock(mutex_);
+  if (at_path) at_retirement_ = {.inode = at_path->inode, .bytes = at_path->size};
   is_retired_ = true;
+}
+
+int64_t TargetState::size_at_retirement(Inode inode) const {
+  const MutexLock lock(mutex_);
+  return at_retirement_.inode == inode ? at_retirement_.bytes : -1;
+}
+
+Compression TargetState::compression() const {
+  const MutexLock lock(mutex_);
+  return settings_->read.compression;
 }
 
 void TargetState::linger() {

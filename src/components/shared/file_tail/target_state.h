@@ -24,8 +24,11 @@ class TargetState {
   // The target has other labels now.
   void set_key(PositionKey key, SeriesRef labels);
   void set_settings(std::shared_ptr<const TailSettings> settings);
-  // The target is gone: what was rotated away or deleted is read to its end, the rest left alone.
-  void retire();
+  // The target is gone. What was rotated away or deleted is read to its end. The file under the
+  // path is read up to the size in `at_path`, if that is given.
+  void retire(const std::optional<FileInfo>& at_path = std::nullopt);
+  // Returns how much of the file under the path is to be read after that, or -1 for another file.
+  int64_t size_at_retirement(Inode inode) const;
   // The same in a while, unless it is revived until then: its file has vanished, but may come back.
   void linger();
   // Returns whether it continues as if it had never been removed. Otherwise, it is already ending.
@@ -38,6 +41,7 @@ class TargetState {
   void publish_end();
 
   PositionKey key() const;
+  Compression compression() const;
   bool is_retired() const { return is_retired_; }
   // Tells whether its file was moved away and back. Grafana Alloy reads such a file again.
   bool begins_anew() const { return begins_anew_; }
@@ -112,6 +116,7 @@ class TargetState {
   std::shared_ptr<DeliveryLedger> current_ledger_ GUARDED_BY(mutex_);
   Inode vanished_ GUARDED_BY(mutex_);  // The last file at the time when it disappeared.
   int64_t vanished_begun_ns_ GUARDED_BY(mutex_) = 0;
+  Durable at_retirement_ GUARDED_BY(mutex_);
   Inode asked_for_ GUARDED_BY(mutex_);
   // For a compressed file, its size once it has been read to its end, and 0 before.
   std::optional<int64_t> unpacked_size_ GUARDED_BY(mutex_);

@@ -1,7 +1,9 @@
 #include "components/shared/file_tail/targets.h"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "base/system/private_storage.h"
 #include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
@@ -52,6 +54,31 @@ bool FileSearch::asks_for(const std::string& path) const {
   });
 }
 
+Result<StoredPositions> StoredPositions::open(const std::string& folder,
+                                              outgoing::StoredData* stored,
+                                              const std::string& legacy) {
+  TRY(make_private_folder(folder));
+  const std::string path = folder + "/positions.yml";
+  StoredPositions opened;
+  TRY(opened.positions, legacy.empty() ? PositionsFile::open(path, stored)
+                                       : PositionsFile::open(path, stored, legacy));
+  TRY(opened.marks, ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
+  return opened;
+}
+
+// After a kill, it is simply done again.
+Result<> StoredPositions::absorb(const std::string& folder) const {
+  if (!inspect(folder)) return {};
+  TRY(const StoredPositions other, open(folder, nullptr));
+  TRY(marks->absorb(*other.marks));
+  for (const auto& [key, position] : other.positions->all()) positions->put(key, position);
+  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  if (error) return fail("remove " + folder + ": " + error.message());
+  return {};
+}
+
 TailedTargets::TailedTargets(TargetsOptions options)
     : options_(std::move(options)),
       mounts_(std::move(options_.mounts)),
@@ -83,7 +110,6 @@ TailEnvironment TailedTargets::make_environment() {
           .find_target = [this](const PositionKey& key) { return find_target(key); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
-          .plain = options_.plain != nullptr ? &options_.plain->environment_ : nullptr,
           .table = options_.table};
 }
 
@@ -171,10 +197,12 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
   std::ranges::move(exclusions_of(search.targets), std::back_inserter(settings->excluded));
+  const auto archive_settings = std::make_shared<TailSettings>(*settings);
+  archive_settings->read.compression = Compression::gz;
   {
     const std::lock_guard lock(mutex_);
     settings_ = settings;
-    for (const auto& [key, tail] : tails_) tail->set_settings(settings);
+    archive_settings_ = archive_settings;
   }
   relabel(wanted);
   retire_others(wanted);
@@ -233,23 +261,45 @@ void TailedTargets::relabel(const Labels& wanted) {
   }
 }
 
+const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
+    const std::string& path) const {
+  const auto& is_archive = settings_->is_compressed_target;
+  return is_archive && is_archive(path) ? archive_settings_ : settings_;
+}
+
+// The targets that stay get the new settings. One whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted) {
   const std::lock_guard lock(mutex_);
   for (auto entry = tails_.begin(); entry != tails_.end();) {
-    if (wanted.contains(entry->first)) {
+    const std::string& path = entry->first.path;
+    const bool is_wanted = wanted.contains(entry->first);
+    const auto& settings = settings_of(path);
+    if (is_wanted && entry->second->compression() == settings->read.compression) {
+      entry->second->set_settings(settings);
       ++entry;
       continue;
     }
     // A writer may remove and create a file again. Anything in between would be lost.
-    const auto there = inspect(entry->first.path);
-    if (!there && there.error().kind() == ErrorKind::not_found)
+    const auto there = inspect(path);
+    const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
+    if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();
-    else
+    else if (!there || is_wanted || std::ranges::any_of(settings->excluded, excludes))
       entry->second->retire();
+    else
+      entry->second->retire(*there);
     queue_.wake(entry->second);
     retired_.emplace(entry->first, std::move(entry->second));
     entry = tails_.erase(entry);
   }
+}
+
+// Tells whether a removed target, with any labels, is still reading the file under the path.
+bool TailedTargets::is_leaving(const std::string& path) const {
+  for (auto at = retired_.lower_bound({path, ""}); at != retired_.end() && at->first.path == path;
+       ++at)
+    if (at->second->is_retired()) return true;
+  return false;
 }
 
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
@@ -271,7 +321,12 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
       retired_.erase(leaving);
       continue;
     }
-    auto tail = std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_);
+    if (is_leaving(key.path)) {
+      is_complete_ = false;
+      continue;
+    }
+    auto tail =
+        std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_of(key.path));
     tails_.emplace(key, tail);
     fresh.push_back(std::move(tail));
   }
@@ -293,8 +348,8 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
       if (wanted.contains(key) || retired_.contains(key) || options_.marks->find(key).empty())
         continue;
       if (inspect(key.path)) continue;  // It is no target any more, or has other labels.
-      vanished.push_back(
-          std::make_shared<Tail>(environment_, key, series_of(key, wanted.at(rotated)), settings_));
+      vanished.push_back(std::make_shared<Tail>(
+          environment_, key, series_of(key, wanted.at(rotated)), settings_of(key.path)));
       retired_.emplace(key, vanished.back());
     }
   }

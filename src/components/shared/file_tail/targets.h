@@ -38,7 +38,17 @@ struct TailState {
   uint64_t lines = 0;
 };
 
-class TailedTargets;
+// What a component knows about its files from earlier runs.
+struct StoredPositions {
+  // `legacy` names a file in Promtail's format, or is empty. Blocks.
+  static Result<StoredPositions> open(const std::string& folder, outgoing::StoredData* stored,
+                                      const std::string& legacy = {});
+  // Takes over those of another folder, if there is one, and removes it. Blocks.
+  Result<> absorb(const std::string& folder) const;
+
+  std::shared_ptr<PositionsFile> positions;
+  std::shared_ptr<ReadMarks> marks;
+};
 
 // The environment of a component's targets. It outlives them.
 struct TargetsOptions {
@@ -52,8 +62,6 @@ struct TargetsOptions {
   std::shared_ptr<ReadMarks> marks;
   std::shared_ptr<PositionsFile> positions;
   MountWatch::System mounts = MountWatch::real_system();
-  // Compressed targets leave out what these have read before it was compressed.
-  const TailedTargets* plain = nullptr;
   FileTable* table = nullptr;  // It is null where the component runs without a program.
 };
 
@@ -101,7 +109,9 @@ class TailedTargets {
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
+  const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const;
   void retire_others(const Labels& wanted);
+  bool is_leaving(const std::string& path) const;
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
@@ -127,6 +137,7 @@ class TailedTargets {
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<const TailSettings> settings_;
+  std::shared_ptr<const TailSettings> archive_settings_;  // They are for is_compressed_target.
   std::map<PositionKey, std::shared_ptr<Tail>> tails_;
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;

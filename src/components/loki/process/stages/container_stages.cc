@@ -57,7 +57,7 @@ std::optional<CriLine> parse_cri(std::string_view text) {
 }
 
 // A runtime writes the parts of a line at once, unless the container is slow to write it or has
-// ended without a newline. Meanwhile, the line keeps its file open and its position from moving.
+// ended without a newline. Meanwhile, the line keeps its file open.
 constexpr JoinLimits part_limits = {.quiet_max = std::chrono::seconds(5),
                                     .age_max = std::chrono::seconds(15)};
 
@@ -108,7 +108,9 @@ class CriStage final : public JoiningStage {
     const std::string_view text = truncated(line.text, group.bytes());
     // A part that is cut off whole has nothing to wait for.
     const bool is_cut_off = text.empty() && group.parts() > 0;
-    append(group, {.text = text, .delivery = is_cut_off ? nullptr : run.delivery}, run);
+    append(group,
+           {.text = text, .delivery = is_cut_off ? nullptr : run.delivery, .origin = run.origin},
+           run);
     if (!parsed->is_partial) release(group, run);
     if (group.parts() == 0) joiner().close(key);
   }
@@ -173,7 +175,7 @@ class DockerStage final : public JoiningStage {
     if (!is_partial && joiner().find(key) == nullptr) return pass(line, run);
     Joiner::Group& group = joiner().open(key);
     if (group.parts() == 0) group.head = std::make_unique<HeldLine>(line, nullptr);
-    append(group, {.text = line.text, .delivery = run.delivery}, run);
+    append(group, {.text = line.text, .delivery = run.delivery, .origin = run.origin}, run);
     if (!is_partial) release(group, run);
     if (group.parts() == 0) joiner().close(key);
   }

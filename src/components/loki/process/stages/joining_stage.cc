@@ -13,8 +13,8 @@ void JoiningStage::flush(SteadyTime now, Run& run) {
   joiner_.flush(now, [&](Joiner::Group& group) { release(group, run); });
 }
 
-void JoiningStage::append(Joiner::Group& group, Joiner::Part part, Run& run) {
-  if (joiner_.append(group, std::move(part), run.steady())) return;
+void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {
+  if (joiner_.append(group, part, run.steady())) return;
   metrics_
       .counter("loki_process_split_lines_total",
                "A count of pieces that were passed on because their line was too long to join",
@@ -29,9 +29,11 @@ void JoiningStage::release(Joiner::Group& group, Run& run) {
   Run::BorrowedLine line(run);
   group.head->restore(*line, names_, run);
   line->text = run.scratch.keep(joined.text);
-  for (DeliveryPointer& delivery : joined.deliveries) run.released.push_back(std::move(delivery));
   complete(*line);
+  const LineOrigin outer = std::exchange(run.origin, {.parts = joined.deliveries});
   pass(*line, run);
+  run.origin = outer;
+  release_holds(std::move(joined.deliveries), run.delivery, run.released);
 }
 
 }  // namespace alloy::loki::process

@@ -11,7 +11,7 @@ namespace alloy::loki::process {
 class JoiningStage : public Stage {
  public:
   std::optional<SteadyTime> deadline() const final { return joiner_.deadline(); }
-  std::optional<Duration> wait_min() const final { return joiner_.limits().quiet_max; }
+  std::optional<Duration> wait_min() const final { return joiner_.flush_interval(); }
   void flush(SteadyTime now, Run& run) final;
 
  protected:
@@ -22,7 +22,7 @@ class JoiningStage : public Stage {
 
   Joiner& joiner() { return joiner_; }
   // Appends a part. If that fills the group, it is passed on as a piece of its line.
-  void append(Joiner::Group& group, Joiner::Part part, Run& run);
+  void append(Joiner::Group& group, const Joiner::Part& part, Run& run);
   // Passes on what the group has, if anything.
   void release(Joiner::Group& group, Run& run);
   // Is called with each joined line before it is passed on.

@@ -126,9 +126,14 @@ class WaitingLimitStage final : public Stage {
     const bool is_end = now == SteadyTime::max();
     while (!held_.empty() && (is_end || bucket_.take(now))) {
       Run::BorrowedLine line(run);
+      const auto before = static_cast<ptrdiff_t>(run.released.size());
       held_.front().restore(*line, context_names_, run);
       held_.pop_front();
+      // A later stage may hold the line again.
+      const std::vector holds(run.released.begin() + before, run.released.end());
+      run.origin = {.parts = holds};
       pass(*line, run);
+      run.origin = {};
     }
     if (!held_.empty()) next_ = bucket_.next(now);
   }
@@ -138,7 +143,9 @@ class WaitingLimitStage final : public Stage {
     const SteadyTime now = run.steady();
     if (held_.empty() && bucket_.take(now)) return pass(line, run);
     if (held_.empty()) next_ = bucket_.next(now);
-    held_.emplace_back(line, run.delivery);
+    std::vector<DeliveryPointer> holds;
+    hold_line(run.delivery, {.parts = run.origin.parts}, holds);
+    held_.emplace_back(line, Delivery::join(std::move(holds)));
   }
 
   TokenBucket bucket_;

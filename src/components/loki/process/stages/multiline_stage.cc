@@ -36,7 +36,8 @@ class MultilineStage final : public JoiningStage {
     if (is_first) block->head = std::make_unique<HeldLine>(line, nullptr);
     std::string_view text = line.text;
     if (arguments_.trim_newlines) text = text.substr(0, text.find_last_not_of("\r\n") + 1);
-    append(*block, {.text = text, .separator = "\n", .delivery = run.delivery}, run);
+    append(*block,
+           {.text = text, .separator = "\n", .delivery = run.delivery, .origin = run.origin}, run);
     if (block->parts() == arguments_.max_lines) release(*block, run);
   }
 

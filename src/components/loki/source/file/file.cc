@@ -2,7 +2,6 @@
 // whatever is done to the files.
 
 #include "base/backoff.h"
-#include "base/system/private_storage.h"
 #include "component/component.h"
 #include "components/loki/source/file/arguments.h"
 #include "components/loki/source/file/metrics.h"
@@ -12,7 +11,6 @@
 namespace alloy::loki::source_file {
 
 using file_tail::Compression;
-using file_tail::ReadMarks;
 using file_tail::TailedTargets;
 
 file_tail::FileSearch Arguments::search() const {
@@ -102,32 +100,13 @@ void SourceFile::report_health() {
 }
 
 Task<Result<>> SourceFile::start(std::string legacy_positions) {
-  struct Kept {
-    std::unique_ptr<PositionsFile> positions;
-    std::shared_ptr<ReadMarks> marks;
-  };
-  struct Opener {
-    std::string folder;
-    std::string legacy;
-    outgoing::StoredData* stored;
-    Result<Kept> operator()() const {
-      TRY(make_private_folder(folder));
-      Kept kept;
-      const std::string path = folder + "/positions.yml";
-      if (legacy.empty()) {
-        TRY(kept.positions, PositionsFile::open(path, stored));
-      } else {
-        TRY(kept.positions, PositionsFile::open(path, stored, legacy));
-      }
-      TRY(kept.marks, ReadMarks::open(folder + "/read_marks", kept.positions->text_hash()));
-      return kept;
-    }
-  };
   auto* store = options().services.find<SeriesStore>();
   ASSERT(store != nullptr);
-  CO_TRY(Kept kept, co_await run_blocking(options().executor.blocking(),
-                                          Opener{options().data_path, std::move(legacy_positions),
-                                                 options().services.find<outgoing::StoredData>()}));
+  CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), [&] {
+           return file_tail::StoredPositions::open(options().data_path,
+                                                   options().services.find<outgoing::StoredData>(),
+                                                   legacy_positions);
+         }));
   if (auto events = FileEvents::create())
     events_ = *std::move(events);
   else

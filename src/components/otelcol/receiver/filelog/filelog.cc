@@ -4,7 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/system/private_storage.h"
+#include "base/file.h"
+#include "components/otelcol/receiver/filelog/checkpoints.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/receiver/filelog/record_maker.h"
 #include "components/shared/file_tail/file_health.h"
@@ -52,15 +53,6 @@ bool is_compressed(const Arguments& arguments, std::string_view path) {
          (arguments.compression == "auto" && path.ends_with(".gz"));
 }
 
-// The files of one kind, plain or compressed, that are being read.
-struct Following {
-  std::vector<std::string> paths;
-  std::unique_ptr<TailedTargets> targets;
-  file_tail::FileSearch search;
-  bool is_complete = false;
-  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable;  // At the last look.
-};
-
 class Filelog final : public AwaitingComponentWith<Arguments> {
  public:
   explicit Filelog(Options options)
@@ -79,10 +71,10 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (encoding == "nop" || encoding == "utf8-raw" || encoding == "utf-8") encoding.clear();
     CO_TRY(file_tail::TextEncoding::find(encoding));
     CO_TRY(records_->update(arguments));
-    if (!events_) CO_TRY(co_await start(arguments.storage));
+    if (!targets_) CO_TRY(co_await start(arguments.storage));
     forwarder_->set_output(arguments.output);
     arguments.encoding = std::move(encoding);
-    plain_.targets->announce([search](const std::string& path) { return search.includes(path); });
+    targets_->announce([search](const std::string& path) { return search.includes(path); });
     given_ = std::make_shared<const Given>(std::move(arguments), std::move(search), piece_bytes);
     pause_.request_stop();
     co_return Result<>();
@@ -91,14 +83,14 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   Task<> run(StopToken stop) override {
     TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
     tasks.spawn(events_->run(event_pause, stop));
-    for (Following* following : {&plain_, &compressed_}) tasks.spawn(following->targets->run(stop));
+    tasks.spawn(targets_->run(stop));
     tasks.spawn(follow(stop));
     tasks.spawn(flush(stop));
     tasks.spawn(save_positions(stop));
     co_await tasks.join();
     co_await run_blocking(options().executor.blocking(), [this] {
       records_->flush(SteadyTime::max());
-      for (Following* following : {&plain_, &compressed_}) following->targets->save_positions();
+      targets_->save_positions();
     });
   }
 
@@ -115,41 +107,29 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
         storage ? storage->claim_folder("receiver_filelog_" + options().id, options())
                 : options().data_path;
     CO_TRY(events_, FileEvents::create());
-    CO_TRY(co_await open(folder, plain_));
-    CO_TRY(co_await open(folder + "/compressed", compressed_));
-    options().metrics.collector([this](MetricFamilies& families) { collect(families); });
-    co_return Result<>();
-  }
-
-  Task<Result<>> open(std::string folder, Following& following) {
-    struct Kept {
-      std::unique_ptr<PositionsFile> positions;
-      std::shared_ptr<file_tail::ReadMarks> marks;
-    };
+    using file_tail::StoredPositions;
     auto* const stored = options().services.find<outgoing::StoredData>();
-    CO_TRY(Kept kept,
-           co_await run_blocking(options().executor.blocking(), [folder, stored]() -> Result<Kept> {
-             TRY(make_private_folder(folder));
-             Kept opened;
-             TRY(opened.positions, PositionsFile::open(folder + "/positions.yml", stored));
-             TRY(opened.marks,
-                 file_tail::ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
-             return opened;
-           }));
+    const auto open = [&]() -> Result<StoredPositions> {
+      TRY(auto opened, StoredPositions::open(folder, stored));
+      TRY(opened.absorb(folder + "/compressed"));  // Earlier releases have kept archives apart.
+      return opened;
+    };
+    CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), open));
     // Since an earlier run, new files may have been written that nobody has read.
-    is_first_look_ &= kept.positions->text_hash() == 0;
-    following.targets = std::make_unique<TailedTargets>(file_tail::TargetsOptions{
-        .executor = options().executor,
-        .clock = clock(),
-        .logger = logger(),
-        .store = options().services.get<SeriesStore>(),
-        .fanout = fanout_,
-        .events = events_.get(),
-        .data_folder = folder,
-        .marks = std::move(kept.marks),
-        .positions = std::move(kept.positions),
-        .plain = &following == &compressed_ ? plain_.targets.get() : nullptr,
-        .table = options().services.find<file_tail::FileTable>()});
+    is_first_look_ = kept.positions->text_hash() == 0;
+    positions_ = std::move(kept.positions);
+    targets_ = std::make_unique<TailedTargets>(
+        file_tail::TargetsOptions{.executor = options().executor,
+                                  .clock = clock(),
+                                  .logger = logger(),
+                                  .store = options().services.get<SeriesStore>(),
+                                  .fanout = fanout_,
+                                  .events = events_.get(),
+                                  .data_folder = folder,
+                                  .marks = std::move(kept.marks),
+                                  .positions = positions_,
+                                  .table = options().services.find<file_tail::FileTable>()});
+    options().metrics.collector([this](MetricFamilies& families) { collect(families); });
     co_return Result<>();
   }
 
@@ -173,38 +153,67 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   void look(const GivenPointer& pointer, const StopToken& stop) {
     const Given& given = *pointer;
     const bool is_new = std::exchange(last_, pointer) != pointer;
-    const std::vector<std::string> followed = followed_paths();
     const file_tail::HangingMounts hanging = mounts_.look();
     file_tail::Problems problems;
     const auto find = [&] {
-      return given.search.find(followed, hanging, [&](const std::string&, const Error& error) {
+      return given.search.find(followed_, hanging, [&](const std::string&, const Error& error) {
         problems.insert(error.message());
       });
     };
     auto found = find();
     if (!found) return;  // Files that are already being read stay.
     std::vector<std::string> vanished;
-    std::ranges::set_difference(followed, *found, std::back_inserter(vanished));
+    std::ranges::set_difference(followed_, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
+    if (is_first_look_ && given.arguments.storage) take_over_checkpoints(given.arguments, *found);
     leave_out_quiet(given, hanging, *found);
-    std::vector<std::string> plain;
-    std::vector<std::string> compressed;
-    for (std::string& path : *found) {
-      (is_compressed(given.arguments, path) ? compressed : plain).push_back(std::move(path));
-    }
-    plain_.is_complete &= !is_new;
-    compressed_.is_complete &= !is_new;
-    reconcile(given, std::move(plain), file_tail::Compression::none, plain_);
-    reconcile(given, std::move(compressed), file_tail::Compression::gz, compressed_);
-    for (const Following* following : {&plain_, &compressed_})
-      problems.merge(following->targets->problems());
+    if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
+    problems.merge(targets_->problems());
     health_.report(std::move(problems));
     is_first_look_ = false;
-    records_->forget_others(followed_paths());
+    records_->forget_others(followed_);
     if (given.arguments.delete_after_read || given.arguments.file_cache_advise)
-      for (Following* following : {&plain_, &compressed_})
-        tidy_up(given.arguments, hanging, *following);
+      tidy_up(given.arguments, hanging);
+  }
+
+  // Returns the paths that the database of Grafana Alloy or of a Collector may have.
+  std::vector<std::string> checkpoint_paths(const StorageHandler& storage) const {
+    std::string id;
+    for (const char c : options().global_id()) id += c == '/' ? "~002F" : std::string(1, c);
+    // A Collector's filelog/pod-logs has the label default_pod_logs here.
+    std::string label = id.substr(id.rfind('.') + 1);
+    if (label.starts_with("default_")) label.erase(0, label.find('_') + 1);
+    std::string with_hyphens = label;
+    std::ranges::replace(with_hyphens, '_', '-');
+    std::vector<std::string> paths;
+    for (const std::string& name : {id, label, label == "default" ? std::string() : with_hyphens})
+      for (const char* type : {"file_log", "filelog"})
+        paths.push_back(fmt::format("{}/receiver_{}_{}", storage.folder(), type, name));
+    return paths;
+  }
+
+  void take_over_checkpoints(const Arguments& arguments, const std::vector<std::string>& paths) {
+    using file_tail::Compression;
+    for (const std::string& database : checkpoint_paths(*arguments.storage)) {
+      if (const auto info = inspect(database); !info || !info->is_regular) continue;
+      const auto bytes = read_file(database);
+      const auto checkpoints = bytes ? parse_checkpoints(*bytes) : std::unexpected(bytes.error());
+      if (!checkpoints) {
+        logger().warn("can't take over the positions of another program",
+                      {{"path", database}, {"err", checkpoints.error()}});
+      }
+      if (!checkpoints || checkpoints->empty()) continue;
+      for (const std::string& path : paths) {
+        const auto compression =
+            is_compressed(arguments, path) ? Compression::gz : Compression::none;
+        if (const auto offset = find_checkpoint(*checkpoints, path, compression))
+          positions_->put({path, "{}"}, std::to_string(*offset));
+      }
+      logger().info("took over the positions of another program", {{"path", database}});
+      is_first_look_ = false;  // The other files have appeared since it ran.
+      return;
+    }
   }
 
   // Old files are closed once they have been read. Their marks stay.
@@ -215,54 +224,42 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (arguments.exclude_older_than == 0s || arguments.delete_after_read ||
         arguments.include_file_record_number)
       return;
-    for (const Following* following : {&plain_, &compressed_}) {
-      for (const file_tail::TailState& state : following->targets->states()) {
-        if (hanging.concern(state.key.path)) continue;
-        const auto info = inspect(state.key.path);
-        if (info && given.search.is_too_old(*info) &&
-            state.durable == file_tail::Tail::Durable{info->inode, info->size})
-          std::erase(paths, state.key.path);
-      }
+    for (const file_tail::TailState& state : targets_->states()) {
+      if (hanging.concern(state.key.path)) continue;
+      const auto info = inspect(state.key.path);
+      if (info && given.search.is_too_old(*info) &&
+          state.durable == file_tail::Tail::Durable{info->inode, info->size})
+        std::erase(paths, state.key.path);
     }
   }
 
-  std::vector<std::string> followed_paths() const {
-    std::vector<std::string> followed = plain_.paths;
-    followed.insert(followed.end(), compressed_.paths.begin(), compressed_.paths.end());
-    std::ranges::sort(followed);
-    return followed;
-  }
-
-  void reconcile(const Given& given, std::vector<std::string> paths,
-                 file_tail::Compression compression, Following& following) {
-    if (paths == following.paths && following.is_complete) return;
+  void reconcile(const Given& given, std::vector<std::string> paths) {
     std::vector<Target> targets;
     for (const std::string& path : paths)
       targets.push_back(Target(std::vector<Label>{{"__path__", path}}));
     const Arguments& arguments = given.arguments;
-    following.search = {
+    search_ = {
         .targets = TargetList(std::move(targets)),
-        .settings = {.read = {.encoding = arguments.encoding,
-                              .compression = compression,
-                              .piece_bytes = given.piece_bytes},
+        .settings = {.read = {.encoding = arguments.encoding, .piece_bytes = given.piece_bytes},
                      .poll_min = arguments.poll_interval,
                      .poll_max = arguments.poll_interval,
                      .partial_line_timeout = arguments.force_flush_period,
                      .tail_from_end = is_first_look_ && arguments.start_at == "end",
                      .excluded = given.search.excluded(),
-                     .is_compressed_target = [kept = last_](const std::string& path) {
-                       return is_compressed(kept->arguments, path) && kept->search.includes(path);
+                     .is_compressed_target = [kept = last_, paths](const std::string& path) {
+                       return is_compressed(kept->arguments, path) &&
+                              (std::ranges::binary_search(paths, path) ||
+                               kept->search.includes(path));
                      }}};
-    following.paths = std::move(paths);
-    following.is_complete = following.targets->reconcile(following.search);
+    followed_ = std::move(paths);
+    is_complete_ = targets_->reconcile(search_);
   }
 
   // Deletes files that are durable to their end, and lets the system forget what was read.
-  void tidy_up(const Arguments& arguments, const file_tail::HangingMounts& hanging,
-               Following& following) const {
-    for (const file_tail::TailState& state : following.targets->states()) {
+  void tidy_up(const Arguments& arguments, const file_tail::HangingMounts& hanging) {
+    for (const file_tail::TailState& state : targets_->states()) {
       if (hanging.concern(state.key.path)) continue;
-      file_tail::Tail::Durable& before = following.durable[state.key.path];
+      file_tail::Tail::Durable& before = durable_[state.key.path];
       const bool has_progress = std::exchange(before, state.durable) != state.durable;
       if (has_progress && arguments.file_cache_advise) {
         if (const auto file = file_tail::open_file(state.key.path))
@@ -278,7 +275,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
         logger().error("could not delete",
                        {{"path", state.key.path}, {"err", Error::from_errno("unlink")}});
       }
-      following.durable.erase(state.key.path);
+      durable_.erase(state.key.path);
     }
   }
 
@@ -290,25 +287,17 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
 
   Task<> save_positions(StopToken stop) {
     while (co_await clock().sleep(positions_interval, stop) == Wake::elapsed) {
-      co_await run_blocking(options().executor.blocking(), [this] {
-        for (Following* following : {&plain_, &compressed_}) following->targets->save_positions();
-      });
+      co_await run_blocking(options().executor.blocking(), [this] { targets_->save_positions(); });
     }
   }
 
   void collect(MetricFamilies& families) const {
     double open_files = 0;
     double reading = 0;
-    uint64_t lost_bytes = 0;
-    uint64_t zero_bytes = 0;
-    for (const Following* following : {&plain_, &compressed_}) {
-      const auto losses = following->targets->losses();
-      lost_bytes += losses.bytes;
-      zero_bytes += losses.zero_bytes;
-      for (const file_tail::TailState& state : following->targets->states()) {
-        open_files += state.is_running;
-        reading += state.is_running && state.position < state.size;
-      }
+    const auto [lost_bytes, uncopied, zero_bytes] = targets_->losses();
+    for (const file_tail::TailState& state : targets_->states()) {
+      open_files += state.is_running;
+      reading += state.is_running && state.position < state.size;
     }
     const auto add = [&](std::string_view name, std::string_view help, double value) {
       MetricFamily& family = families[std::string(name)];
@@ -339,6 +328,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   const std::shared_ptr<RecordMaker> records_;
   LogsFanout fanout_;
   std::unique_ptr<FileEvents> events_;
+  std::shared_ptr<PositionsFile> positions_;
+  std::unique_ptr<TailedTargets> targets_;
   GivenPointer given_;
   StopSource pause_;  // Ends the pause between two searches for files.
   // Only for look():
@@ -346,8 +337,10 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   GivenPointer last_;
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
-  Following plain_;
-  Following compressed_;
+  std::vector<std::string> followed_;  // They are sorted.
+  file_tail::FileSearch search_;
+  bool is_complete_ = false;
+  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable_;  // At the last look.
 };
 
 Result<> check_without_files(const Arguments& arguments) {

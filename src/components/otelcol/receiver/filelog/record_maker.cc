@@ -160,7 +160,12 @@ void RecordMaker::add_line(std::string_view line, Source& source, const Rules& r
   }
   source.is_in_header = is_header;
   if (is_header) return;
-  if (!rules.pattern) return add_record(line, source, rules, batch, entries);
+  if (!rules.pattern) {
+    const size_t before = entries.size();
+    add_record(line, source, rules, batch, entries);
+    for (Entry& entry : std::span(entries).subspan(before)) entry.origin.line = line;
+    return;
+  }
   (source.text += line) += '\n';
   source.parts.emplace_back(line.size() + 1, batch.delivery);
   source.unsearched += line.size() + 1;
@@ -277,9 +282,10 @@ void RecordMaker::finish_waiting(const RulesPointer& rules, const Sources& sourc
     const std::lock_guard lock(sources_mutex_);
     const Duration timeout = rules->arguments.force_flush_period;
     for (const auto& [path, source] : sources) {
+      if (source->text.empty()) continue;
       const bool is_due =
           now == SteadyTime::max() || (timeout > 0s && now - source->grown_at >= timeout);
-      if (source->text.empty() || !is_due) continue;
+      if (!is_due && source_state(source->parts.back().second) != SourceState::ended) continue;
       batch.kept.push_back(source->facts);
       add_record(source->text, *source, *rules, batch, entries);
       for (auto& [size, delivery] : source->parts)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "components/shared/line_holds.h"
 #include "signals/otlp/any_value.h"
 
 namespace alloy::otelcol::operators {
@@ -29,6 +30,7 @@ struct Entry {
   std::string_view span_id;
   uint32_t flags = 0;
   std::string_view scope_name;
+  LineOrigin origin;  // It is only valid while the entry is in the operators.
 };
 
 // The same entry in other memory, texts included.

@@ -18,10 +18,10 @@ void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {
   // It can be set: it was read from there.
   (void)settings_.field.set(
       entry, AnyValue::text(batch.scratch.keep(std::string_view(joined.text))), batch.scratch);
-  for (DeliveryPointer& delivery : joined.deliveries)
-    if (delivery != batch.delivery) batch.released.push_back(std::move(delivery));
   group.head = {};
+  entry.origin = {.parts = joined.deliveries};
   pass_(entry, batch);
+  release_holds(std::move(joined.deliveries), batch.delivery, batch.released);
 }
 
 void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
@@ -46,9 +46,12 @@ void Recombiner::add(Entry& entry, bool is_match, Batch& batch) {
     head.entry = keep_entry(entry, *head.scratch);
   }
   head.has_match |= is_match;
-  const bool has_room = joiner_.append(
-      *group, {.text = text->as_text(), .separator = settings_.between, .delivery = batch.delivery},
-      clock_.steady());
+  const bool has_room = joiner_.append(*group,
+                                       {.text = text->as_text(),
+                                        .separator = settings_.between,
+                                        .delivery = batch.delivery,
+                                        .origin = entry.origin},
+                                       clock_.steady());
   const size_t count = group->parts();
   const bool is_too_long =
       (settings_.entries_max > 0 && count >= settings_.entries_max) ||

@@ -13,7 +13,8 @@ struct Ending {
   std::string_view text;
   Compression compression;
 };
-constexpr std::array endings = {Ending{".gz", Compression::gz}, Ending{".bz2", Compression::bz2}};
+constexpr std::array endings = {Ending{".gz", Compression::gz}, Ending{".bz2", Compression::bz2},
+                                Ending{".zst", Compression::zstd}};
 
 bool has_name(const Listing& listing, std::string_view name) {
   return std::ranges::binary_search(listing, name, {}, &DirectoryEntry::name);

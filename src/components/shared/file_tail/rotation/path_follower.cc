@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/start_position.h"
 
@@ -70,7 +71,8 @@ void PathFollower::follow() {
     is_waiting_ = was_missing_ = false;
     return;
   }
-  if (turn_.state.is_retired()) return;
+  // The log may have been rotated just before its target was removed.
+  if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
   auto found = open_at_path();
   if (!found) return;
   turn_.reported.clear();
@@ -128,7 +130,7 @@ void PathFollower::begin_first(FoundFile found) {
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
   if (begun < folder_.now_ns()) ++begun;  // Nothing can be made with that time any more.
   if (!files_.add(std::move(found), start->offset, begun)) return;
-  if (start->skips_lines) {
+  if (start->skips_lines && !is_archive(files_.last().descriptor())) {
     if (const auto skipped = files_.last().skip_lines(); !skipped)
       turn_.report_once("failed to find the last line", skipped.error().message());
   }

@@ -17,6 +17,10 @@ namespace {
 
 // The first record of the file says what the file is.
 constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
+// A delivered range is a record with this path and the sequence 0, so earlier releases take it for
+// free. It goes from `offset` to `print_end`. `labels` is the sequence of its mark, and `device` is
+// the path of its mark.
+constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
 
@@ -82,6 +86,78 @@ Result<> ReadMarks::load(std::optional<uint64_t> positions_text, uint64_t boot) 
       enter(record);
     }
   }
+  load_delivered(!may_have_lost_power);
+  return {};
+}
+
+void ReadMarks::load_delivered(bool is_valid) {
+  std::erase_if(free_, [&](ReadMark::Record* range) {
+    if (range->path != range_magic) return false;
+    const auto [begin, end] = by_path_.equal_range(range->device);
+    const auto mark = std::find_if(
+        begin, end, [&](const auto& entry) { return entry.second->sequence == range->labels; });
+    if (is_valid && mark != end &&
+        delivered_[mark->second].emplace(ReadMark(range).offset(), range).second)
+      return true;
+    range->path = 0;
+    return false;
+  });
+}
+
+void ReadMarks::add_delivered(ReadMark mark, Range range) {
+  const std::lock_guard lock(mutex_);
+  auto& ranges = delivered_[mark.record_];
+  if (const auto next = ranges.upper_bound(range.begin); next != ranges.begin()) {
+    uint64_t& end = std::prev(next)->second->print_end;
+    if (end >= ReadMark::as_bits(range.begin))
+      return ReadMark::store(end, std::max(end, ReadMark::as_bits(range.end)));
+  }
+  if (ranges.size() >= delivered_max || (free_.empty() && !add_free_block())) return;
+  ReadMark::Record* record = ranges[range.begin] = free_.back();
+  free_.pop_back();
+  ReadMark::store(record->labels, mark.sequence());
+  ReadMark::store(record->device, mark.record_->path);
+  ReadMark::store(record->offset, ReadMark::as_bits(range.begin));
+  ReadMark::store(record->print_end, ReadMark::as_bits(range.end));
+  ReadMark::store_behind(record->path, range_magic);
+}
+
+bool ReadMarks::trim_delivered(ReadMark mark) {
+  const std::lock_guard lock(mutex_);
+  return free_delivered(mark, mark.offset());
+}
+
+bool ReadMarks::free_delivered(ReadMark mark, int64_t until) {
+  const auto found = delivered_.find(mark.record_);
+  if (found == delivered_.end()) return false;
+  for (auto& ranges = found->second; !ranges.empty(); ranges.erase(ranges.begin())) {
+    ReadMark::Record* first = ranges.begin()->second;
+    if (first->print_end > ReadMark::as_bits(until)) return true;
+    ReadMark::store(first->path, 0);
+    free_.push_back(first);
+  }
+  delivered_.erase(found);
+  return false;
+}
+
+std::vector<Range> ReadMarks::delivered(ReadMark mark) {
+  std::vector<Range> ranges;
+  const std::lock_guard lock(mutex_);
+  if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
+    for (const auto& [begin, record] : found->second)
+      ranges.push_back({begin, static_cast<int64_t>(record->print_end)});
+  std::ranges::reverse(ranges);
+  return ranges;
+}
+
+// Both have just been opened, so no other thread uses them.
+Result<> ReadMarks::absorb(ReadMarks& other) {
+  std::map<uint64_t, const ReadMark::Record*> in_order;
+  for (const auto& [path, record] : other.by_path_) {
+    in_order[record->sequence] = record;
+    while (by_path_.contains(path)) free(ReadMark(by_path_.find(path)->second));
+  }
+  for (const auto& [sequence, record] : in_order) TRY(add_record(*record));
   return {};
 }
 
@@ -155,24 +231,31 @@ Result<> ReadMarks::keep_file() {
 void ReadMarks::set_newest(ReadMark mark) {
   const std::lock_guard lock(mutex_);
   ReadMark::store(mark.record_->sequence, next_sequence_++);
+  if (const auto found = delivered_.find(mark.record_); found != delivered_.end())
+    for (const auto& [begin, range] : found->second)
+      ReadMark::store(range->labels, mark.sequence());
 }
 
 Result<ReadMark> ReadMarks::add(const PositionKey& key, Inode inode, Head head, int64_t offset,
                                 const Beginning& beginning) {
+  return add_record({.path = hash(key.path),
+                     .labels = hash(key.labels),
+                     .device = inode.device,
+                     .inode = inode.number,
+                     .head = head.bits(),
+                     .offset = static_cast<uint64_t>(offset),
+                     .publishing = ReadMark::as_bits(beginning.publishing),
+                     .published = ReadMark::as_bits(beginning.published),
+                     .begun_ns = ReadMark::as_bits(beginning.begun_ns),
+                     .born_ns = ReadMark::as_bits(beginning.born_ns)});
+}
+
+Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
   const std::lock_guard lock(mutex_);
   if (free_.empty()) TRY(add_free_block());
   ReadMark::Record* record = free_.back();
   free_.pop_back();
-  const ReadMark::Record fresh = {.path = hash(key.path),
-                                  .labels = hash(key.labels),
-                                  .device = inode.device,
-                                  .inode = inode.number,
-                                  .head = head.bits(),
-                                  .offset = static_cast<uint64_t>(offset),
-                                  .publishing = ReadMark::as_bits(beginning.publishing),
-                                  .published = ReadMark::as_bits(beginning.published),
-                                  .begun_ns = ReadMark::as_bits(beginning.begun_ns),
-                                  .born_ns = ReadMark::as_bits(beginning.born_ns)};
+  fresh.sequence = 0;
   // Another target may still be looking at the mark that had this record.
   const auto words = std::bit_cast<std::array<uint64_t, sizeof fresh / sizeof(uint64_t)>>(fresh);
   for (size_t i = 0; i < words.size(); ++i)
@@ -185,6 +268,7 @@ Result<ReadMark> ReadMarks::add(const PositionKey& key, Inode inode, Head head, 
 
 void ReadMarks::free(ReadMark mark) {
   const std::lock_guard lock(mutex_);
+  free_delivered(mark, std::numeric_limits<int64_t>::max());
   erase(by_path_, mark.record_->path, mark.record_);
   erase(by_inode_, mark.record_->inode, mark.record_);
   std::atomic_ref(mark.record_->sequence).store(0, std::memory_order_relaxed);

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,14 @@ namespace alloy::file_tail {
 
 // A new file is expected to become a target within this time.
 inline constexpr std::chrono::minutes discovery_time_max{10};
+
+// A stretch of a file.
+struct Range {
+  int64_t begin = 0;
+  int64_t end = 0;
+
+  friend bool operator==(const Range&, const Range&) = default;
+};
 
 class ReadMarks;
 
@@ -164,6 +173,18 @@ class ReadMarks {
   // Writes the marks again if somebody has removed or replaced the file. Blocks.
   Result<> keep_file();
 
+  // Takes over the marks of another file. They replace those of the same paths.
+  Result<> absorb(ReadMarks& other);
+
+  // Ranges beyond a mark's offset may have been delivered while a line before them is held back.
+  // They are noted as far as there is room, so that a kill doesn't repeat them.
+  static constexpr size_t delivered_max = 1024;
+  void add_delivered(ReadMark mark, Range range);
+  // Forgets those that the offset has passed, and returns whether any are left.
+  bool trim_delivered(ReadMark mark);
+  // Returns them from the last to the first.
+  std::vector<Range> delivered(ReadMark mark);
+
   // The marks of a target, older ones first.
   std::vector<ReadMark> find(const PositionKey& key);
   // Returns the marks of a path with any labels.
@@ -201,6 +222,9 @@ class ReadMarks {
   ReadMark::Record& header() { return blocks_.front()[0]; }
   Result<> add_block();
   Result<> add_free_block();
+  Result<ReadMark> add_record(ReadMark::Record fresh);
+  void load_delivered(bool is_valid);
+  bool free_delivered(ReadMark mark, int64_t until);
   void enter(ReadMark::Record* record);
   static void erase(Index& index, uint64_t key, const ReadMark::Record* record);
 
@@ -216,6 +240,8 @@ class ReadMarks {
   uint64_t next_sequence_ = 1;
   Index by_path_;
   Index by_inode_;
+  // The records of the delivered ranges of each mark, by their beginnings.
+  std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_;
 };
 
 }  // namespace alloy::file_tail

@@ -29,8 +29,8 @@ bool is_copy_of_target(const FoundFile& found, Turn& turn, GrowthWatch& growth) 
 
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
 Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
-  const TailEnvironment& plain = *turn.environment.plain;
-  if (growth.original && plain.open_files.has(*growth.original)) return {.has_to_wait = true};
+  OpenFiles& open_files = turn.environment.open_files;
+  if (growth.original && open_files.has(*growth.original)) return {.has_to_wait = true};
   growth.original.reset();
   // An archive can't be compared before it is complete.
   const auto is_written = has_writer(found.file.get());
@@ -41,13 +41,13 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   ArchiveReader archive({{found.path, Descriptor(::dup(found.file.get())), found.info},
                          turn.settings->read.compression});
   Takeover takeover;
-  for (const ReadMark mark : plain.read.marks->find_beginning(archive.beginning())) {
+  for (const ReadMark mark : turn.marks().find_beginning(archive.beginning())) {
     const Identity content = mark.identity();
     if (mark.is_only_known() || !archive.has_content_of(content)) continue;
     // Files may begin with the same few lines, so these only count if they are all there is.
     const int64_t end = content.print.end();
     const bool is_it = end >= int64_t{Head::size_max} || !archive.has_more_than(end);
-    if (!plain.open_files.has(mark)) {
+    if (!open_files.has(mark)) {
       if (is_it) takeover.content_read = std::max(takeover.content_read, mark.offset());
       continue;
     }
@@ -82,8 +82,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     return mark.head().empty() || mark.is_only_known() || !is_same_file(found, mark) ||
            own.has(mark);
   });
-  if (marks.empty())
-    return turn.environment.plain != nullptr ? take_over_content(found, turn, growth) : Takeover();
+  const bool may_be_read = turn.is_compressed() && turn.settings->is_compressed_target;
+  if (marks.empty()) return may_be_read ? take_over_content(found, turn, growth) : Takeover();
   // Unfinished ones are of targets that are gone since an earlier run. If they come back, they are
   // not to read it again; so that comes first, in case of a kill.
   for (ReadMark& mark : marks)

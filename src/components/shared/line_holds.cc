@@ -1,0 +1,144 @@
+#include "components/shared/line_holds.h"
+
+#include <utility>
+
+#include "base/mutex.h"
+
+namespace alloy {
+namespace {
+
+struct LineHold {
+  // These lie in the offered text. They are empty once the offer has ended.
+  std::vector<std::string_view> stretches;
+  // It is the batch's delivery at first, and those of the stretches afterwards.
+  std::vector<DeliveryPointer> waiting;
+};
+
+struct OfferedLines {
+  std::shared_ptr<const std::atomic<bool>> has_ended;
+  Mutex mutex;  // It also guards the stretches of the holds.
+  std::string_view text GUARDED_BY(mutex);
+  std::vector<std::weak_ptr<Delivery>> holds GUARDED_BY(mutex);
+};
+
+// As the deleter of a delivery, it travels with every pointer to it.
+struct LinesAttachment {
+  std::shared_ptr<OfferedLines> lines;
+  LineHold* hold = nullptr;  // The delivery's callback owns it. It is null for the batch itself.
+  void operator()(Delivery* delivery) const { delete delivery; }
+};
+
+const LinesAttachment* attachment_of(const DeliveryPointer& delivery) {
+  return std::get_deleter<LinesAttachment>(delivery);
+}
+
+DeliveryPointer make_attached(Delivery::Settled settled, LinesAttachment attachment) {
+  DeliveryPointer delivery(new Delivery(std::move(settled)), std::move(attachment));
+  delivery->mark_stored();
+  return delivery;
+}
+
+DeliveryPointer make_line_hold(const DeliveryPointer& batch) {
+  auto hold = std::make_unique<LineHold>();
+  hold->waiting.push_back(batch);
+  LinesAttachment attachment{.lines = attachment_of(batch)->lines, .hold = hold.get()};
+  return make_attached(
+      [hold = std::move(hold)](const Delivery::Settlement& settlement) {
+        if (settlement.outcome == Delivery::Outcome::delivered) return;
+        for (const DeliveryPointer& delivery : hold->waiting) delivery->fail(settlement.refusal);
+      },
+      std::move(attachment));
+}
+
+// Returns the line of the text in which `part` lies, with its newline, or nothing.
+std::string_view line_around(std::string_view part, std::string_view text) {
+  const size_t at =
+      reinterpret_cast<uintptr_t>(part.data()) - reinterpret_cast<uintptr_t>(text.data());
+  if (at >= text.size()) return {};
+  const size_t begin = text.substr(0, at).rfind('\n') + 1;
+  const size_t newline = text.find('\n', at + part.size());
+  return text.substr(begin, newline == text.npos ? newline : newline + 1 - begin);
+}
+
+bool hold_single_line(const DeliveryPointer& batch, std::string_view part,
+                      std::vector<DeliveryPointer>& holds) {
+  const LinesAttachment* source = attachment_of(batch);
+  if (source == nullptr || source->hold != nullptr) return false;
+  OfferedLines& lines = *source->lines;
+  const MutexLock lock(lines.mutex);
+  const std::string_view line = line_around(part, lines.text);
+  if (line.empty()) return false;
+  const LinesAttachment* last = holds.empty() ? nullptr : attachment_of(holds.back());
+  if (last == nullptr || last->lines != source->lines || last->hold == nullptr ||
+      last->hold->stretches.empty()) {
+    if (!lines.holds.empty() && lines.holds.back().expired()) lines.holds.pop_back();
+    lines.holds.push_back(holds.emplace_back(make_line_hold(batch)));
+    last = attachment_of(holds.back());
+  }
+  std::vector<std::string_view>& stretches = last->hold->stretches;
+  if (!stretches.empty() && stretches.back().end() == line.begin())
+    stretches.back() = {stretches.back().begin(), line.end()};
+  else
+    stretches.push_back(line);
+  return true;
+}
+
+}  // namespace
+
+DeliveryPointer make_file_delivery(Delivery::Settled settled,
+                                   std::shared_ptr<const std::atomic<bool>> has_ended) {
+  auto lines = std::make_shared<OfferedLines>();
+  lines->has_ended = std::move(has_ended);
+  return make_attached(std::move(settled), {.lines = std::move(lines)});
+}
+
+void offer_lines(const DeliveryPointer& batch, std::string_view text) {
+  OfferedLines& lines = *attachment_of(batch)->lines;
+  const MutexLock lock(lines.mutex);
+  lines.text = text;
+}
+
+void detach_held_lines(const DeliveryPointer& batch,
+                       const std::function<DeliveryPointer(std::string_view lines)>& begin) {
+  OfferedLines& lines = *attachment_of(batch)->lines;
+  std::vector<std::weak_ptr<Delivery>> holds;
+  {
+    const MutexLock lock(lines.mutex);
+    lines.text = {};  // No other thread gets to the stretches from now on.
+    holds.swap(lines.holds);
+  }
+  for (const auto& each : holds) {
+    const DeliveryPointer alive = each.lock();
+    if (alive == nullptr) continue;
+    LineHold& hold = *attachment_of(alive)->hold;
+    hold.waiting.clear();
+    for (const std::string_view stretch : std::exchange(hold.stretches, {}))
+      hold.waiting.push_back(begin(stretch));
+  }
+}
+
+void hold_line(const DeliveryPointer& batch, LineOrigin origin,
+               std::vector<DeliveryPointer>& holds) {
+  if (origin.parts.empty() && hold_single_line(batch, origin.line, holds)) return;
+  for (const DeliveryPointer& each : origin.parts.empty() ? std::span(&batch, 1) : origin.parts)
+    if (each != nullptr && (holds.empty() || holds.back() != each)) holds.push_back(each);
+}
+
+void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& batch,
+                   std::vector<DeliveryPointer>& released) {
+  const LinesAttachment* source = attachment_of(batch);
+  for (DeliveryPointer& hold : holds) {
+    const LinesAttachment* held = attachment_of(hold);
+    const bool is_within = source != nullptr && source->hold == nullptr && held != nullptr &&
+                           held->lines == source->lines;
+    if (hold != batch && !is_within) released.push_back(std::move(hold));
+  }
+}
+
+SourceState source_state(const DeliveryPointer& hold) {
+  const LinesAttachment* attachment = attachment_of(hold);
+  if (attachment == nullptr) return SourceState::unknown;
+  return *attachment->lines->has_ended ? SourceState::ended : SourceState::open;
+}
+
+}  // namespace alloy
