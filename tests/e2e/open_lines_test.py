@@ -44,7 +44,7 @@ class OpenLines(Story):
 
         alloy = self.enter(Alloy(self.folder, config.format(folder=self.folder, pattern="*.log", url=sink.url),
                                  ["--stability.level=public-preview"]))
-        write("stdout F 1", "stderr P pan", "stdout F 2", "stderr F ic", "stdout F 3")
+        write("stdout F 1", "stderr P pan", "stdout F 2", "stderr P ic", "stderr F ", "stdout F 3")
         for number in (4, 5):
             write(f"stderr F at {number}", f"stdout F {number}")
             # Only these can be under way at the kill.

@@ -78,6 +78,22 @@ TEST_CASE("stage.cri passes a container's last words on") {
   CHECK(lines == std::vector<std::string>{R"({job="t", stream="stderr"} fatal: no database)"});
 }
 
+TEST_CASE("a block ends with its file, but not before its delayed lines") {
+  ProcessFixture process;
+  REQUIRE(
+      process.configure("stage.limit {\nrate = 1\nburst = 1\n}\n"
+                        "stage.multiline {\nfirstline = \"^a\"\nmax_wait_time = \"10000h\"\n}"));
+  process.harness.start();
+  REQUIRE(process.send({"a", "b", "c"},
+                       make_file_delivery({}, std::make_shared<std::atomic<bool>>(true))));
+  std::vector<std::string> lines;
+  REQUIRE(process.harness.wait_until([&] {
+    process.harness.clock().advance(200ms);
+    return !(lines = process.sink->take()).empty();
+  }));
+  CHECK(lines == std::vector<std::string>{"{job=\"t\"} a\nb\nc"});
+}
+
 TEST_CASE("a part that stage.cri cuts off holds nothing") {
   ProcessFixture process;
   REQUIRE(process.configure(

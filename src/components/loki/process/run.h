@@ -22,6 +22,7 @@ class Run {
     out.clear();
     released.clear();
     origin = {};
+    has_delayed_lines = false;
     scratch.reset();
     series.trim();
     delivery = std::move(of_batch);
@@ -60,6 +61,7 @@ class Run {
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
   LineOrigin origin;                      // It belongs to the line that is in the stages.
+  bool has_delayed_lines = false;         // In a flush, an earlier stage has kept lines for later.
 
  private:
   Clock& clock_;

@@ -75,7 +75,11 @@ class ZlibInflater final : public Inflater {
 
 class ZstdInflater final : public Inflater {
  public:
-  ZstdInflater() { ASSERT(stream_ != nullptr); }
+  ZstdInflater() {
+    ASSERT(stream_ != nullptr);
+    constexpr int window_bits_max = 23;  // That is enough for all levels without --ultra or --long.
+    ::ZSTD_DCtx_setParameter(stream_, ZSTD_d_windowLogMax, window_bits_max);
+  }
   ~ZstdInflater() override { ::ZSTD_freeDStream(stream_); }
 
   Result<bool> inflate(std::span<char>& in, std::span<char>& out) override {

@@ -6,9 +6,6 @@ namespace alloy::file_tail {
 
 DeliveryPointer DeliveryLedger::begin(Range range) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(failed_, [&](const auto& failed) {
-    return failed.first >= range.begin && failed.second <= range.end;
-  });
   end_ = std::max(end_, range.end);
   const auto underway = underway_.emplace(range.begin, range.end);
   const auto ledger = shared_from_this();
@@ -66,6 +63,13 @@ std::optional<Range> DeliveryLedger::find_failed() const {
   const bool is_held = std::any_of(underway_.begin(), underway_.lower_bound(first.end),
                                    [&](const auto& other) { return other.second > first.begin; });
   return is_held ? std::nullopt : std::optional(first);
+}
+
+DeliveryPointer DeliveryLedger::begin_again(Range failed) {
+  DeliveryPointer delivery = begin(failed);
+  const std::lock_guard lock(mutex_);
+  failed_.erase(failed_.lower_bound(failed.begin), failed_.lower_bound(failed.end));
+  return delivery;
 }
 
 bool DeliveryLedger::is_settled() const {

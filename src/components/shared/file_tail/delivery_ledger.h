@@ -27,10 +27,11 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
         has_notes_(!marks_->delivered(mark).empty()),
         on_failure_(std::move(on_failure)) {}
 
-  // The range follows the last one, has failed, or lies within one that is under way.
+  // The range follows the last one, or lies within one that is under way.
   DeliveryPointer begin(Range range);
   // Returns a range whose delivery has failed, once nobody holds lines of it any more.
   std::optional<Range> find_failed() const;
+  DeliveryPointer begin_again(Range failed);
   // Tells those who hold lines whether further ones may follow.
   void set_source_state(SourceState state) { has_ended_ = state == SourceState::ended; }
   // Tells whether everything has been acknowledged.

@@ -298,7 +298,7 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
     return hand_on_again(range, std::move(delivery), buffers, labels, counters);
   }
   if (const auto failed = ledger_->find_failed())
-    return hand_on_again(*failed, ledger_->begin(*failed), buffers, labels, counters);
+    return hand_on_again(*failed, ledger_->begin_again(*failed), buffers, labels, counters);
   if (has_ended_) return Progress::at_end;
   skip_delivered();
   auto range = piece_bytes_ > 0 ? find_piece(buffers) : find_lines(buffers);

@@ -122,6 +122,8 @@ class LogFile {
   bool is_handed_over() const { return is_handed_over_; }
   // Nothing more is to be read, but what failed is handed on again.
   void end_here();
+  // No text is read beyond this position.
+  void end_at(int64_t end) { end_ = end; }
   bool has_ended() const { return has_ended_; }
   // Tells whether everything that was read has been acknowledged.
   bool is_settled() const;
@@ -211,6 +213,7 @@ class LogFile {
   int64_t begun_ns_ = 0;  // When its first lines were read; 0: by an earlier run.
   int64_t position_;      // Everything before has been handed on at least once.
   int64_t scanned_;       // No newline lies between the position and here.
+  int64_t end_ = std::numeric_limits<int64_t>::max();
   int64_t size_ = 0;
   uint64_t links_ = 1;
   int64_t modified_ns_ = 0;

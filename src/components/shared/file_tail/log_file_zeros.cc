@@ -15,6 +15,7 @@ constexpr Duration zero_search_interval = 10s;
 
 // Reads as if the file ended at the first run of zeros.
 Result<size_t> LogFile::read_text(int64_t position, std::span<char> into) {
+  into = into.first(static_cast<size_t>(std::clamp<int64_t>(end_ - position, 0, std::ssize(into))));
   TRY(const size_t size, source().read(position, into));
   const size_t text = size_before_zeros({into.data(), size}, encoding_.newline().size());
   zeros_at_ = text < size ? std::optional(position + static_cast<int64_t>(text)) : std::nullopt;

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <unordered_map>
 
+#include "components/shared/file_tail/byte_source.h"
 #include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
 
@@ -30,7 +31,10 @@ class OpenFiles {
   std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
   // Held from the question whether anybody reads a file until its reader is added: two targets that
   // find one file at the same time, as it is renamed, must not both begin it.
-  std::unique_lock<std::mutex> lock_taking() { return std::unique_lock(taking_); }
+  // Archives have their own lock, because it takes long to compare them.
+  std::unique_lock<std::mutex> lock_taking(Compression compression) {
+    return std::unique_lock(compression == Compression::none ? taking_ : taking_archive_);
+  }
 
  private:
   struct Reader {
@@ -43,6 +47,7 @@ class OpenFiles {
   Readers::iterator find(ReadMark mark);
 
   std::mutex taking_;
+  std::mutex taking_archive_;
   std::mutex mutex_;  // Guards everything below.
   Readers readers_;   // The key is the inode.
 };

@@ -123,6 +123,7 @@ void Tail::limit_last_read(LogFile& file) {
   if (rest > last_read_bytes_max)
     files_.count_lost(file, rest, "a target was removed long before its file was read to its end");
   if (rest <= 0 || rest > last_read_bytes_max) file.end_here();
+  if (!turn_.is_compressed()) file.end_at(file.position() + std::max<int64_t>(rest, 0));
 }
 
 // Lets stages stop waiting for the rest of a line. A rotation is no end: the line may go on in the

@@ -106,6 +106,7 @@ TEST_CASE("a target that is removed while it lags reads the rest") {
   SUBCASE("of a rotated file too") { std::filesystem::rename(folder.log, folder.log + ".1"); }
   folder.write("last\n");
   run.tail->retire(*inspect(folder.log));
+  folder.write("too late\n");
   ReadBuffers buffers;
   int turns = 0;
   while (!run.tail->work(buffers).is_over) REQUIRE(++turns < 100);

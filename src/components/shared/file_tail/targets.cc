@@ -203,6 +203,12 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     const std::lock_guard lock(mutex_);
     settings_ = settings;
     archive_settings_ = archive_settings;
+    const auto renew = [this](const auto& entry) {
+      const auto& own = settings_of(entry.first.path);
+      if (entry.second->compression() == own->read.compression) entry.second->set_settings(own);
+    };
+    std::ranges::for_each(tails_, renew);
+    std::ranges::for_each(retired_, renew);
   }
   relabel(wanted);
   retire_others(wanted);
@@ -267,7 +273,7 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
   return is_archive && is_archive(path) ? archive_settings_ : settings_;
 }
 
-// The targets that stay get the new settings. One whose compression changes has to begin again.
+// A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted) {
   const std::lock_guard lock(mutex_);
   for (auto entry = tails_.begin(); entry != tails_.end();) {
@@ -275,7 +281,6 @@ void TailedTargets::retire_others(const Labels& wanted) {
     const bool is_wanted = wanted.contains(entry->first);
     const auto& settings = settings_of(path);
     if (is_wanted && entry->second->compression() == settings->read.compression) {
-      entry->second->set_settings(settings);
       ++entry;
       continue;
     }

@@ -107,7 +107,7 @@ class CriStage final : public JoiningStage {
     group.head = std::make_unique<HeldLine>(line, nullptr);
     const std::string_view text = truncated(line.text, group.bytes());
     // A part that is cut off whole has nothing to wait for.
-    const bool is_cut_off = text.empty() && group.parts() > 0;
+    const bool is_cut_off = parsed->is_partial && text.empty() && group.parts() > 0;
     append(group,
            {.text = text, .delivery = is_cut_off ? nullptr : run.delivery, .origin = run.origin},
            run);

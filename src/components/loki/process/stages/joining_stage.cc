@@ -10,7 +10,10 @@ JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContex
       joiner_(limits, context.memory) {}
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
-  joiner_.flush(now, [&](Joiner::Group& group) { release(group, run); });
+  joiner_.flush(now, [&](Joiner::Group& group) {
+    // The rest of a line may still be on its way, although its source has ended.
+    if (!run.has_delayed_lines || joiner_.is_due(group, now)) release(group, run);
+  });
 }
 
 void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {

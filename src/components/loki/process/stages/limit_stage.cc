@@ -135,7 +135,9 @@ class WaitingLimitStage final : public Stage {
       pass(*line, run);
       run.origin = {};
     }
-    if (!held_.empty()) next_ = bucket_.next(now);
+    if (held_.empty()) return;
+    next_ = bucket_.next(now);
+    run.has_delayed_lines = true;
   }
 
  private:

@@ -155,7 +155,8 @@ SeriesRef ContainerTail::series_of(std::string_view output,
 }
 
 Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
-  while (!stop.stop_requested() && !self->is_leaving_) {
+  for (bool is_last = false; !is_last && !stop.stop_requested();) {
+    is_last = self->is_leaving_;
     const auto followed = co_await self->follow(stop);
     self->set_running(false);
     if (stop.stop_requested()) break;
@@ -204,6 +205,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   // One that has ended has nothing new to say since we have read to the end. The engine's clock and
   // ours need not agree.
   if (!is_alive && !finished.empty() && finished == end_read_) co_return Result<>();
+  if (is_alive && is_leaving_) co_return Result<>();
   set_running(true);
   CO_TRY(std::string url, co_await engine_->url_of(logs_path(), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
@@ -249,6 +251,10 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     for (const Output output : {Output::standard, Output::error})
       if (now > *backlog_end) limit_skipping(skipped.of(output), log.held_bytes(output));
     const Result<> fed = log.feed(bytes, lines, now);
+    const auto is_known = [&](const LogLine& line) {
+      return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
+    };
+    if (std::ranges::any_of(lines, is_known)) backlog_end = now + backlog_time_max;
     if (bytes.empty()) log.finish(lines);
     set_error("");
     note_untimed(log.take_untimed());

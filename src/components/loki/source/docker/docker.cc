@@ -208,7 +208,7 @@ Task<> Docker::reconcile() {
   std::vector<std::string> ending;
   for (const auto& [id, followed] : followed_) {
     const auto found = wanted.find(id);
-    if (found == wanted.end() && followed->tail->status().is_running) {
+    if (found == wanted.end() && !followed->is_over) {
       if (!followed->tail->is_leaving())
         followed->tasks.spawn(ContainerTail::leave(followed->tail, followed->stop));
       continue;

@@ -154,14 +154,19 @@ bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_vie
   repeats_left_ = 0;
   LastPart& last = last_[static_cast<size_t>(output)];
   const bool is_continuation = open(output) && timestamp_ns >= last.timestamp_ns;
-  const bool is_old = timestamp_ns < std::max(last_[0].timestamp_ns, last_[1].timestamp_ns) ||
-                      (timestamp_ns == last.timestamp_ns && last.is_continuation);
+  const bool is_old =
+      timestamp_ns < std::max(last_[0].timestamp_ns, last_[1].timestamp_ns) ||
+      (timestamp_ns == last.timestamp_ns && (last.is_continuation || has_fine_clock_));
   if (is_old && !is_continuation) {
     if (const auto found = std::ranges::find(recent_, hash); found != recent_.end()) {
       repeats_left_ = static_cast<size_t>(recent_.end() - found) - 1;
       return true;
     }
   }
+  const Duration step(timestamp_ns > last.timestamp_ns && last.timestamp_ns > 0
+                          ? timestamp_ns - last.timestamp_ns
+                          : 0);
+  has_fine_clock_ |= step < 500us && step % 1us != 0ns;
   last = {.timestamp_ns = timestamp_ns, .is_continuation = is_continuation};
   recent_.push_back(hash);
   if (recent_.size() > recent_parts_max) recent_.pop_front();

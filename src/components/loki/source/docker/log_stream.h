@@ -76,8 +76,9 @@ class LogStream {
   LineJoiner<Output, std::monostate> joiner_;
   std::optional<OpenLine> open_[2];
   LastPart last_[2];
-  std::deque<size_t> recent_;  // The hashes of the latest parts of both outputs.
-  size_t repeats_left_ = 0;    // The engine is about to repeat so many of them.
+  std::deque<size_t> recent_;    // The hashes of the latest parts of both outputs.
+  size_t repeats_left_ = 0;      // The engine is about to repeat so many of them.
+  bool has_fine_clock_ = false;  // No two lines get the same time from the engine.
   SteadyTime now_;
   uint64_t untimed_ = 0;
 };

@@ -127,6 +127,13 @@ TEST_CASE(
         Lines{"out 1500000000 a", "out 2000000000 b", "out 2000000000 b", "out 1500000000 c"});
 }
 
+TEST_CASE("a single line that the engine repeats is known by its nanoseconds") {
+  Reader reader(LogStream::Form::terminal);
+  const std::string line = "1970-01-01T00:00:02.000004321Z a\n";
+  reader.feed(timed(second, "a\n") + line + line);
+  CHECK(reader.seen() == Lines{"out 2000000000 a", "out 2000004321 a"});
+}
+
 TEST_CASE("repeated parts don't get into a line that is open") {
   const std::string dots(16 << 10, '.');
   const std::string part = frame(2, timed(second, dots));

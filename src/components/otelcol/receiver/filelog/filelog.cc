@@ -166,7 +166,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     std::ranges::set_difference(followed_, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
-    if (is_first_look_ && given.arguments.storage) take_over_checkpoints(given.arguments, *found);
+    if (is_first_look_ && given.arguments.storage)
+      take_over_checkpoints(given.arguments, *found, stop);
+    if (stop.stop_requested()) return;
     leave_out_quiet(given, hanging, *found);
     if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
     problems.merge(targets_->problems());
@@ -193,7 +195,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     return paths;
   }
 
-  void take_over_checkpoints(const Arguments& arguments, const std::vector<std::string>& paths) {
+  void take_over_checkpoints(const Arguments& arguments, const std::vector<std::string>& paths,
+                             const StopToken& stop) {
     using file_tail::Compression;
     for (const std::string& database : checkpoint_paths(*arguments.storage)) {
       if (const auto info = inspect(database); !info || !info->is_regular) continue;
@@ -204,12 +207,15 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                       {{"path", database}, {"err", checkpoints.error()}});
       }
       if (!checkpoints || checkpoints->empty()) continue;
+      Positions taken;
       for (const std::string& path : paths) {
+        if (stop.stop_requested()) return;  // The next run does it all.
         const auto compression =
             is_compressed(arguments, path) ? Compression::gz : Compression::none;
         if (const auto offset = find_checkpoint(*checkpoints, path, compression))
-          positions_->put({path, "{}"}, std::to_string(*offset));
+          taken[{path, "{}"}] = std::to_string(*offset);
       }
+      for (const auto& [key, position] : taken) positions_->put(key, position);
       logger().info("took over the positions of another program", {{"path", database}});
       is_first_look_ = false;  // The other files have appeared since it ran.
       return;

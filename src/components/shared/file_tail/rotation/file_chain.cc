@@ -128,7 +128,7 @@ bool FileChain::add(FoundFile found, int64_t offset, int64_t begun_ns, const Ide
 void FileChain::add_all(std::vector<Unread> unread) {
   OpenFiles& open_files = turn_.environment.open_files;
   for (auto& [file, offset] : unread) {
-    const auto taking = open_files.lock_taking();
+    const auto taking = open_files.lock_taking(turn_.settings->read.compression);
     // It has become a target since. Its path tells nothing: that of an archive may be a target,
     // too, which leaves it alone, and another file may be there by now.
     if (open_files.find_other(file, turn_.tail) != nullptr) continue;

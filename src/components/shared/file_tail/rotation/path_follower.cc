@@ -119,7 +119,7 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
 }
 
 void PathFollower::begin_first(FoundFile found) {
-  auto taking = turn_.environment.open_files.lock_taking();
+  auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found)) return;
   const auto start = find_start_position(turn_, found.info);
   is_skipped_ = !start;
@@ -163,7 +163,7 @@ void PathFollower::note_left_out(int64_t before_ns) {
 // Begins a file that has come under the path after another one.
 void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
   if (go_back_to(found)) return;
-  auto taking = turn_.environment.open_files.lock_taking();
+  auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found) || !files_.add(std::move(found), 0, begun_ns)) return;
   taking.unlock();
   was_missing_ = false;

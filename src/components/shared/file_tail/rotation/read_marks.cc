@@ -107,6 +107,11 @@ void ReadMarks::load_delivered(bool is_valid) {
 void ReadMarks::add_delivered(ReadMark mark, Range range) {
   const std::lock_guard lock(mutex_);
   auto& ranges = delivered_[mark.record_];
+  if (const auto next = ranges.extract(range.end)) {
+    range.end = static_cast<int64_t>(next.mapped()->print_end);
+    ReadMark::store(next.mapped()->path, 0);
+    free_.push_back(next.mapped());
+  }
   if (const auto next = ranges.upper_bound(range.begin); next != ranges.begin()) {
     uint64_t& end = std::prev(next)->second->print_end;
     if (end >= ReadMark::as_bits(range.begin))
