@@ -3,7 +3,9 @@ line must arrive; only those that were on their way at a kill may arrive twice."
 import collections
 import gzip
 import itertools
+import pathlib
 import random
+import shutil
 import time
 import unittest
 
@@ -85,6 +87,39 @@ class LogFiles(Story):
         alloy.start()
         eventually(lambda: "two" in self.sink.lines)
         self.assertEqual(set(self.sink.lines), {"one", "two"})
+
+    def check_rotation_while_stopped(self, first, rotate, last):
+        """The log has `first` at the stop, and gets one more line before it is rotated."""
+        log = self.folder / "logs/a.log"
+        log.write_text(first + "\n")
+        alloy = self.enter(self.alloy())
+        eventually(lambda: first in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        with open(log, "a") as file:
+            file.write("unread\n")
+        rotate(log)
+        if last:
+            log.write_text("".join(line + "\n" for line in last))
+        alloy.start()
+        expected = collections.Counter([first, "unread", *last])
+        eventually(lambda: self.sink.lines == expected, what="each line once")
+        return alloy
+
+    def test_a_rotation_that_leaves_no_new_file_is_finished(self):
+        self.check_rotation_while_stopped("one", lambda log: log.rename(f"{log}.1"), [])
+
+    def test_a_long_header_hides_no_copy(self):
+        header = "h" * 1500
+        self.check_rotation_while_stopped(header, lambda log: shutil.copy(log, f"{log}.1"), [header, "new"])
+
+    def test_a_header_hides_no_archive_and_its_unpacked_copy_is_closed(self):
+        def compress(log):
+            log.with_name("a.log.1.gz").write_bytes(gzip.compress(log.read_bytes()))
+            log.unlink()
+
+        alloy = self.check_rotation_while_stopped("a,b", compress, ["a,b", "new"])
+        descriptors = pathlib.Path(f"/proc/{alloy.child.pid}/fd")
+        eventually(lambda: not any(".files/#" in str(each.readlink()) for each in descriptors.iterdir()))
 
     def test_a_storm_of_rotations_loses_and_repeats_nothing(self):
         writers = self.writers(6)

@@ -96,6 +96,18 @@ class Migrating(Story):
         self.assertIn("labels: '{job=\"e2e\"}'", positions.read_text())
         self.assertEqual(json.loads((storage / "alloy_seed.json").read_text())["UID"], seed["UID"])
 
+    def test_a_position_follows_a_rotation_before_the_first_start(self):
+        positions = self.folder / "storage/loki.source.file.files/positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text(f"positions:\n  ? path: {self.log_file}\n    labels: '{{job=\"e2e\"}}'\n"
+                             f"  : \"{len(self.sent)}\"\n")
+        eventually(lambda: self.log_file.touch() or self.log_file.stat().st_mtime_ns > positions.stat().st_mtime_ns)
+        self.rotated.unlink()
+        self.log_file.rename(f"{self.log_file}.1")
+        self.log_file.write_text("x" * 999 + "\n")
+        self.enter(Alloy(self.folder, CONFIG.format(folder=self.folder, pattern="*.log", url=self.sink.url)))
+        eventually(lambda: self.sink.lines == {"new 0": 1, "new 1": 1, "x" * 999: 1})
+
     def test_promtails_positions_are_taken_over(self):
         (self.folder / "positions.yaml").write_text(
             f"positions:\n  {self.log_file}: \"{len(self.sent)}\"\n")

@@ -117,7 +117,8 @@ bool Tail::read_files(ReadBuffers& buffers) {
 
 // A target that is gone still reads what its file had by then.
 void Tail::limit_last_read(LogFile& file) {
-  if (file.has_ended()) return;
+  const bool is_rotated = size_at_retirement(file.inode()) < 0 && !is_at_path(file.inode());
+  if (file.has_ended() || is_rotated) return;
   const int64_t rest =
       size_at_retirement(file.inode()) - (turn_.is_compressed() ? 0 : file.position());
   if (rest > last_read_bytes_max)

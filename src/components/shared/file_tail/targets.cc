@@ -1,9 +1,8 @@
 #include "components/shared/file_tail/targets.h"
 
 #include <algorithm>
-#include <filesystem>
 
-#include "base/system/private_storage.h"
+#include "components/shared/file_tail/rotation/archives.h"
 #include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
@@ -35,6 +34,14 @@ std::vector<Glob> exclusions_of(const TargetList& targets) {
   return patterns;
 }
 
+bool has_pattern_for(const Target& target, const std::string& path) {
+  const auto matches = [&](std::string_view text) {
+    const auto pattern = Glob::parse(text);
+    return pattern && pattern->matches(path);
+  };
+  return matches(target.get(path_label)) && !matches(target.get(exclude_label));
+}
+
 bool is_older_than(const std::string& path, Duration age) {
   const auto info = inspect(path);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -44,39 +51,9 @@ bool is_older_than(const std::string& path, Duration age) {
 }  // namespace
 
 bool FileSearch::asks_for(const std::string& path) const {
-  const auto matches = [&](std::string_view text) {
-    const auto pattern = Glob::parse(text);
-    return pattern && pattern->matches(path);
-  };
   return std::ranges::any_of(targets, [&](const Target& target) {
-    if (!has_patterns) return target.get(path_label) == path;
-    return matches(target.get(path_label)) && !matches(target.get(exclude_label));
+    return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;
   });
-}
-
-Result<StoredPositions> StoredPositions::open(const std::string& folder,
-                                              outgoing::StoredData* stored,
-                                              const std::string& legacy) {
-  TRY(make_private_folder(folder));
-  const std::string path = folder + "/positions.yml";
-  StoredPositions opened;
-  TRY(opened.positions, legacy.empty() ? PositionsFile::open(path, stored)
-                                       : PositionsFile::open(path, stored, legacy));
-  TRY(opened.marks, ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
-  return opened;
-}
-
-// After a kill, it is simply done again.
-Result<> StoredPositions::absorb(const std::string& folder) const {
-  if (!inspect(folder)) return {};
-  TRY(const StoredPositions other, open(folder, nullptr));
-  TRY(marks->absorb(*other.marks));
-  for (const auto& [key, position] : other.positions->all()) positions->put(key, position);
-  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
-  std::error_code error;
-  std::filesystem::remove_all(folder, error);
-  if (error) return fail("remove " + folder + ": " + error.message());
-  return {};
 }
 
 TailedTargets::TailedTargets(TargetsOptions options)
@@ -189,6 +166,7 @@ SeriesRef TailedTargets::series_of(const PositionKey& key, const LabelSet& label
 bool TailedTargets::reconcile(const FileSearch& search) {
   const HangingMounts hanging = mounts_.look();
   std::optional<Labels> found = find_wanted(search, hanging);
+  const bool is_first = previous_ == nullptr;
   const bool is_same_search = std::exchange(previous_, &search) == &search;
   if (found && is_same_search && any_is_back(paths_besides(*found)))
     found = find_wanted(search, hanging);
@@ -214,6 +192,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
+  if (is_first) begin_rotated_away(search, hanging, vanished);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
     tail->load();
@@ -314,20 +293,15 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
-    if (leaving != retired_.end()) {
-      const std::shared_ptr<Tail>& tail = leaving->second;
-      queue_.wake(tail);
-      // One that is not quite gone yet would be in the way.
-      if (!tail->revive()) {
-        is_complete_ = false;
-        continue;
-      }
-      tails_.emplace(key, tail);
-      retired_.erase(leaving);
+    const bool is_known = leaving != retired_.end();
+    if (is_known) queue_.wake(leaving->second);
+    // One that is not quite gone yet would be in the way.
+    if (is_known ? !leaving->second->revive() : is_leaving(key.path)) {
+      is_complete_ = false;
       continue;
     }
-    if (is_leaving(key.path)) {
-      is_complete_ = false;
+    if (is_known) {
+      tails_.insert(retired_.extract(leaving));
       continue;
     }
     auto tail =
@@ -359,6 +333,31 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     }
   }
   return vanished;
+}
+
+// The same for logs that no search finds, because a rotation has left no new file.
+void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+                                       std::vector<std::shared_ptr<Tail>>& vanished) {
+  for (const auto& [key, position] : options_.positions->all()) {
+    if (hanging.concern(key.path) || find_target(key) || inspect(key.path) ||
+        options_.marks->find(key).empty())
+      continue;
+    std::optional<LabelSet> labels;
+    if (search.would_find && search.would_find(key.path)) labels.emplace();
+    for (const Target& target : search.targets)
+      if (search.has_patterns && public_labels(target).describe() == key.labels &&
+          has_pattern_for(target, key.path))
+        labels = public_labels(target);
+    const auto is_rotated = [&](const DirectoryEntry& entry) {
+      return is_rotated_name(name_in(key.path), name_before_compression(entry.name));
+    };
+    if (!labels || std::ranges::none_of(*directories_.list(folder_of(key.path)), is_rotated))
+      continue;
+    const std::lock_guard lock(mutex_);
+    vanished.push_back(
+        std::make_shared<Tail>(environment_, key, series_of(key, *labels), settings_of(key.path)));
+    retired_.emplace(key, vanished.back());
+  }
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
 #include "signals/targets.h"
@@ -23,6 +24,9 @@ struct FileSearch {
   bool has_patterns = false;  // Tells whether these are patterns, optionally with __path_exclude__.
   Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
   TailSettings settings;
+  // A component that searches by itself tells whether a missing file would be a target, without
+  // labels.
+  std::function<bool(const std::string& path)> would_find = {};
 
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
@@ -36,18 +40,6 @@ struct TailState {
   Tail::Durable durable;
   int64_t size = 0;
   uint64_t lines = 0;
-};
-
-// What a component knows about its files from earlier runs.
-struct StoredPositions {
-  // `legacy` names a file in Promtail's format, or is empty. Blocks.
-  static Result<StoredPositions> open(const std::string& folder, outgoing::StoredData* stored,
-                                      const std::string& legacy = {});
-  // Takes over those of another folder, if there is one, and removes it. Blocks.
-  Result<> absorb(const std::string& folder) const;
-
-  std::shared_ptr<PositionsFile> positions;
-  std::shared_ptr<ReadMarks> marks;
 };
 
 // The environment of a component's targets. It outlives them.
@@ -115,6 +107,8 @@ class TailedTargets {
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
+  void begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+                          std::vector<std::shared_ptr<Tail>>& vanished);
   void forget(const std::shared_ptr<Tail>& tail);
   Task<> await_vanished(StopToken stop);
   void wake_returned();

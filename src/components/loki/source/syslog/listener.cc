@@ -19,10 +19,10 @@ class MessageSink final : public incoming::LineSink {
       stream_.add(bytes);
       return gather(stream_, ends);
     }
-    const size_t piece = splitting().length_max;
-    for (size_t at = 0; at < bytes.size(); at += piece) {
+    for (size_t piece = 0; !bytes.empty(); bytes.remove_prefix(piece)) {
+      piece = piece_size(bytes, splitting().length_max);
       Splitter datagram(splitting());
-      datagram.add(bytes.substr(at, piece));
+      datagram.add(bytes.substr(0, piece));
       datagram.finish();
       gather(datagram, ends);
     }

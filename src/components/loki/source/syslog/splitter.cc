@@ -23,6 +23,13 @@ size_t length_digits(std::string_view text, bool& is_cut) {
 
 }  // namespace
 
+size_t piece_size(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return text.size();
+  for (size_t end = bytes_max; end > 0 && end + 4 > bytes_max; --end)
+    if ((static_cast<unsigned char>(text[end]) & 0xC0) != 0x80) return end;
+  return bytes_max;
+}
+
 void Splitter::add(std::string_view bytes) {
   buffer_.erase(0, begin_);
   begin_ = 0;
@@ -71,6 +78,9 @@ bool Splitter::is_plausible(std::string_view behind_length, size_t length) const
   if (framing_ == Framing::lines || behind_length.size() < length ||
       behind_length.find(options_.delimiter) < length - 1)
     return false;
+  // A first line such as "10 disks down" may fit by chance.
+  if (framing_ == Framing::unknown && behind_length.find(options_.delimiter) <= length)
+    return false;
   const std::string_view next = behind_length.substr(length);
   bool is_cut = false;
   return next.empty() || next.front() == options_.delimiter || length_digits(next, is_cut) > 0 ||
@@ -78,9 +88,11 @@ bool Splitter::is_plausible(std::string_view behind_length, size_t length) const
 }
 
 std::optional<std::string_view> Splitter::next_counted() {
-  const size_t wanted = std::min(counted_left_, std::max<size_t>(options_.length_max, 1));
-  const std::string_view text = rest().substr(0, wanted);
+  const size_t piece_max = std::max<size_t>(options_.length_max, 1);
+  const size_t wanted = std::min(counted_left_, piece_max + 1);
+  std::string_view text = rest().substr(0, wanted);
   if (text.empty() || (text.size() < wanted && !is_finished_)) return std::nullopt;
+  text = text.substr(0, piece_size(text, piece_max));
   begin_ += text.size();
   counted_left_ -= text.size();
   return text;

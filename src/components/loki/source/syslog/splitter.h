@@ -8,6 +8,9 @@
 
 namespace alloy::loki::source_syslog {
 
+// Returns the size of the first piece of a long text. It doesn't end within a character of UTF-8.
+size_t piece_size(std::string_view text, size_t bytes_max);
+
 class Splitter {
  public:
   struct Options {

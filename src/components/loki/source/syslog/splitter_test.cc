@@ -65,6 +65,10 @@ TEST_CASE("a message above the limit comes in pieces, and the next ones are read
   }
 }
 
+TEST_CASE("pieces end between characters") {
+  CHECK(split("7 <1>éé", 1, {.length_max = 6}) == Messages{"<1>é", "é"});
+}
+
 TEST_CASE("a number at the beginning of a line is no length") {
   for (const bool is_raw : {true, false}) {
     for (size_t piece = 1; piece < 40; ++piece) {
@@ -73,6 +77,7 @@ TEST_CASE("a number at the beginning of a line is no length") {
             Messages{"200 GET /a", "3 new", "2026 plain", "<1>x"});
     }
   }
+  CHECK(split("10 disks down\n", 100) == Messages{"10 disks down"});
   CHECK(split("5 hello5 world", 100, {.is_raw = true}) == Messages{"hello", "world"});
 }
 

@@ -257,6 +257,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                               (std::ranges::binary_search(paths, path) ||
                                kept->search.includes(path));
                      }}};
+    search_.would_find = [kept = last_](const std::string& path) {
+      return kept->search.includes(path);
+    };
     followed_ = std::move(paths);
     is_complete_ = targets_->reconcile(search_);
   }

@@ -164,7 +164,9 @@ ArchiveReader::ArchiveReader(Archive archive)
 // Returns the available data. It is shorter at the end of the file or if it is damaged.
 std::string ArchiveReader::read(int64_t position, size_t size) {
   std::string text(size, '\0');
-  text.resize(source_->read(position, text).value_or(0));
+  const auto got = source_->read(position, text);
+  has_failed_ |= !got;
+  text.resize(got.value_or(0));
   return text;
 }
 
@@ -244,6 +246,9 @@ Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& fol
   const std::array times = {time, time};
   if (::futimens(out.get(), times.data()) != 0)
     return std::unexpected(Error::from_errno("set the time of a file"));
+  // A file is kept open as long as anybody may write to it.
+  if (auto reading = open_file("/proc/self/fd/" + std::to_string(out.get())))
+    out = *std::move(reading);
   TRY(FileInfo info, inspect(out.get()));
   info.born_ns = written;
   info.is_birth_known = true;

@@ -46,6 +46,9 @@ class ArchiveReader {
   // Tells whether there is data after this position.
   bool has_more_than(int64_t position);
 
+  // Tells whether one of these has met damage, or the end of an unfinished archive.
+  bool has_failed() const { return has_failed_; }
+
   // The content from `position` on as a file without a name, in a folder with room for it. Before
   // that, it has only what tells it from other files. `is_stopped` is asked now and then.
   Result<FoundFile> unpack(int64_t position, const std::string& folder,
@@ -56,6 +59,7 @@ class ArchiveReader {
   std::optional<uint32_t> size_written() const;
 
   Archive archive_;
+  bool has_failed_ = false;
   std::unique_ptr<ByteSource> source_;
 };
 

@@ -169,13 +169,19 @@ std::vector<Unread> DiskFolder::unpack_unread(
     if (info.modified_ns - second_ns > window.before_ns) break;
     if (info.is_birth_known && info.born_ns < window.after_ns) continue;
     const auto& is_target = turn_.settings->is_compressed_target;
-    if (is_excluded(archive.file) || (is_target && is_target(archive.file.path))) continue;
+    if ((is_target && is_target(archive.file.path)) || is_of_other_log(archive.file)) continue;
+    const bool is_unwanted = is_excluded(archive.file);
     const std::string path = archive.file.path;
     ArchiveReader reader(std::move(archive));
     const int64_t known = part_of_archive_read(history, reader).value_or(0);
     const auto is_made_of = [&](Bytes file) { return reader.is_made_of(file.descriptor()); };
     if (!reader.has_more_than(known) || std::ranges::any_of(taken, is_made_of)) continue;
     if (known == 0 && !was_rotated({.path = path, .info = info})) continue;
+    if (is_unwanted) {
+      turn_.logger().warn("a rotated file that nobody has read is left out, since it is excluded",
+                          {{"path", turn_.key.path}, {"other", path}});
+      continue;
+    }
     auto unpacked = reader.unpack(known, environment.data_folder, environment.is_stopped);
     if (unpacked) {
       unread.push_back({*std::move(unpacked), known});

@@ -29,6 +29,26 @@ int64_t common_end(int left, int right, int64_t from) {
   }
 }
 
+// Another program's position names only a path. If the log has been rotated since it was written,
+// it belongs to the rotated file. Returns whether the first file is settled by that.
+bool begin_before_rotation(FoundFile& found, Turn& turn, FileChain& files, Folder& folder) {
+  const int64_t offset = published_position(turn.environment.positions, turn.key);
+  if (offset <= 0 || !found.info.is_birth_known) return false;
+  const auto saved = inspect(turn.environment.data_folder + "/positions.yml");
+  const int64_t born = found.info.born_ns;
+  if (!saved || born <= saved->modified_ns) return false;
+  std::vector<FoundFile> older = folder.find_between(0, saved->modified_ns);
+  std::erase_if(older, [&](const FoundFile& file) {
+    return !is_clearly_rotated(name_in(file.path), folder);
+  });
+  if (older.empty() || older.back().info.size < offset ||
+      older.back().info.changed_ns <= saved->modified_ns)
+    return folder.has_archives(saved->modified_ns) && files.add(std::move(found), 0, born);
+  if (folder.is_excluded(older.back()) || folder.is_read_elsewhere(older.back()))
+    return files.add(std::move(found), 0, born);
+  return files.add(std::move(older.back()), offset, saved->modified_ns);
+}
+
 }  // namespace
 
 bool PathFollower::start() {
@@ -125,6 +145,8 @@ void PathFollower::begin_first(FoundFile found) {
   is_skipped_ = !start;
   if (is_skipped_) return;
   if (!turn_.is_compressed()) folder_.find_paths();
+  if (!turn_.is_compressed() && begin_before_rotation(found, turn_, files_, folder_)) return;
+  if (!found.file) return;  // It couldn't be added.
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);

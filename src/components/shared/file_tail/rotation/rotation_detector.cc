@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+
 namespace alloy::file_tail {
 namespace {
 
@@ -106,6 +109,24 @@ bool is_still_at_path(const ReadHistory& history, const FoundFile& at_path, Fold
   return history.is_compressed || at_path.info.size >= last.position;
 }
 
+// Tells whether all that was read is a header, with which the file under the path begins too. A
+// rotated file or an archive then has it as well, and goes on differently.
+bool shares_only_header(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
+  const KnownFile& last = history.last();
+  if (last.is_untouched() || history.is_compressed || !has_content_of(at_path, last.identity) ||
+      folder.changed_ns().value_or(0) < last.seen_ns)
+    return false;
+  if (is_other_file(at_path.info, last.identity) && folder.find_renamed(last.identity))
+    return false;
+  const int64_t since = std::max(last.seen_ns, last.modified_ns);
+  auto rest = find_copy_of(last, at_path.info.inode, since, folder);
+  if (!rest || rest->info.modified_ns <= since) rest = folder.unpack_rest(last);
+  if (!rest || rest->info.modified_ns <= since || history.knows(*rest)) return false;
+  const int64_t size = rest->info.size;
+  return size > last.position && is_clearly_rotated(name_before_compression(rest->path), folder) &&
+         Print::of_file(rest->bytes(), size) != Print::of_file(at_path.bytes(), size);
+}
+
 }  // namespace
 
 Finding after_truncation(const ReadHistory& history, const FoundFile& at_path, WaitMode wait_mode,
@@ -152,7 +173,9 @@ Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMod
 Finding after_restart(ReadHistory history, const FoundFile* at_path,
                       std::vector<FoundFile> rewritten, Folder& folder) {
   KnownFile& last = history.files.back();
-  const bool is_begun_alike = at_path != nullptr && has_begun_alike(history, *at_path, folder);
+  const bool is_begun_alike = at_path != nullptr && (has_begun_alike(history, *at_path, folder) ||
+                                                     shares_only_header(history, *at_path, folder));
+  if (folder.is_cut_short()) return {};
   if (at_path != nullptr && !is_begun_alike && is_still_at_path(history, *at_path, folder))
     return {.kind = Kind::same_file};
   const Inode inode = at_path != nullptr ? at_path->info.inode : Inode();

@@ -1,5 +1,6 @@
 #include "components/shared/file_tail/rotation/takeover.h"
 
+#include <algorithm>
 #include <unistd.h>
 #include <utility>
 
@@ -27,6 +28,20 @@ bool is_copy_of_target(const FoundFile& found, Turn& turn, GrowthWatch& growth) 
   return false;
 }
 
+// Tells whether an archive that begins like the file was made of it before its last lines came.
+bool is_earlier_state(const FoundFile& found, ArchiveReader& archive, ReadMark mark,
+                      const ReadMarks& marks) {
+  const std::string folder = found.path.substr(0, found.path.rfind('/') + 1);
+  const auto is_its_log = [&](const std::string& name) {
+    return marks.has_path(mark, folder + name);
+  };
+  return mark.head().size() == int64_t{Head::size_max} &&
+         found.info.modified_ns >= mark.begun_ns() &&
+         found.info.modified_ns <= mark.modified_ns() &&
+         std::ranges::any_of(original_names(name_before_compression(found.path)), is_its_log) &&
+         !archive.has_more_than(mark.print().end() - 1);
+}
+
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
 Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   OpenFiles& open_files = turn.environment.open_files;
@@ -34,8 +49,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   growth.original.reset();
   // An archive can't be compared before it is complete.
   const auto is_written = has_writer(found.file.get());
-  const bool is_fresh = file_time_now() - found.info.changed_ns < second_ns;
-  if (is_written.value_or(is_fresh) && growth.is_growing(found.info, 2s, turn.now()))
+  const Duration age(file_time_now() - found.info.changed_ns);
+  if (is_written.value_or(age < 1s) && growth.is_growing(found.info, 2s, turn.now()))
     return {.has_to_wait = true};
 
   ArchiveReader archive({{found.path, Descriptor(::dup(found.file.get())), found.info},
@@ -43,7 +58,11 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   Takeover takeover;
   for (const ReadMark mark : turn.marks().find_beginning(archive.beginning())) {
     const Identity content = mark.identity();
-    if (mark.is_only_known() || !archive.has_content_of(content)) continue;
+    if (mark.is_only_known()) continue;
+    if (is_written == true && content.head.size() == int64_t{Head::size_max})
+      return {.has_to_wait = true};
+    if (!archive.has_content_of(content) && !is_earlier_state(found, archive, mark, turn.marks()))
+      continue;
     // Files may begin with the same few lines, so these only count if they are all there is.
     const int64_t end = content.print.end();
     const bool is_it = end >= int64_t{Head::size_max} || !archive.has_more_than(end);
@@ -55,6 +74,9 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     if (is_it || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
       return {.has_to_wait = true};
   }
+  takeover.has_to_wait =
+      archive.has_failed() && (is_written == true || age < GrowthWatch::wait_max);
+  if (takeover.has_to_wait) takeover.content_read = 0;
   return takeover;
 }
 

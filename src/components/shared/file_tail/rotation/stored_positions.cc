@@ -1,0 +1,34 @@
+#include "components/shared/file_tail/rotation/stored_positions.h"
+
+#include <filesystem>
+
+#include "base/system/private_storage.h"
+
+namespace alloy::file_tail {
+
+Result<StoredPositions> StoredPositions::open(const std::string& folder,
+                                              outgoing::StoredData* stored,
+                                              const std::string& legacy) {
+  TRY(make_private_folder(folder));
+  const std::string path = folder + "/positions.yml";
+  StoredPositions opened;
+  TRY(opened.positions, legacy.empty() ? PositionsFile::open(path, stored)
+                                       : PositionsFile::open(path, stored, legacy));
+  TRY(opened.marks, ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
+  return opened;
+}
+
+// After a kill, it is simply done again.
+Result<> StoredPositions::absorb(const std::string& folder) const {
+  if (!inspect(folder)) return {};
+  TRY(const StoredPositions other, open(folder, nullptr));
+  TRY(marks->absorb(*other.marks));
+  for (const auto& [key, position] : other.positions->all()) positions->put(key, position);
+  TRY(positions->save([&](uint64_t text) { marks->set_publishing(text); }));
+  std::error_code error;
+  std::filesystem::remove_all(folder, error);
+  if (error) return fail("remove " + folder + ": " + error.message());
+  return {};
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,22 @@
+// Opens what a component knows about its files from earlier runs.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "components/shared/file_tail/rotation/read_marks.h"
+
+namespace alloy::file_tail {
+
+struct StoredPositions {
+  // `legacy` names a file in Promtail's format, or is empty. Blocks.
+  static Result<StoredPositions> open(const std::string& folder, outgoing::StoredData* stored,
+                                      const std::string& legacy = {});
+  // Takes over those of another folder, if there is one, and removes it. Blocks.
+  Result<> absorb(const std::string& folder) const;
+
+  std::shared_ptr<PositionsFile> positions;
+  std::shared_ptr<ReadMarks> marks;
+};
+
+}  // namespace alloy::file_tail
