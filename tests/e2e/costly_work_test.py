@@ -50,8 +50,7 @@ class CostlyWork(Story):
         long = 'string.replace(string.format("%%999999d", 1), " ", "%s")'
         stage = 'loki.process "a" {\nforward_to = []\nstage.template {\nsource = "a"\ntemplate = "{{" + %s + "}}"\n}\n}'
         for text in (stage % (long % "1 1 "), 'prometheus.exporter.static "a" { text = %s }' % (long % "a 1\\na 1\\n")):
-            request = urllib.request.Request(alloy.url("/api/v1/configuration/check"), json.dumps({"text": text}).encode(),
-                                             {"Content-Type": "application/json"})
+            request = urllib.request.Request(alloy.url("/api/v1/configuration/check"), text.encode())
             with urllib.request.urlopen(request, timeout=60 * BUSY) as answer:
                 self.assertIn(b"makes more than 64 MiB", answer.read())
 

@@ -9,6 +9,7 @@ function Stage({ body }: { body: Body }) {
     count('lines_dropped'),
     count('lines_unmatched'),
   ];
+  const example = attribute(body, 'unmatched_example');
   return (
     <tr>
       <th scope="row">
@@ -25,6 +26,7 @@ function Stage({ body }: { body: Body }) {
       <td class={unmatched === lines ? 'warn' : ''}>
         {unmatched === lines ? 'never matches' : unmatched > 0 && short(unmatched)}
       </td>
+      <td>{example ? <code>{String(example)}</code> : null}</td>
     </tr>
   );
 }
@@ -44,6 +46,7 @@ export function Stages({ details }: { details: Body }) {
           </th>
           <th scope="col">Dropped</th>
           <th scope="col">Without a match</th>
+          <th scope="col">Last input without a match</th>
         </tr>
       </thead>
       <tbody>

@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "components/loki/process/batch_budget.h"
 #include "components/loki/process/line.h"
-#include "signals/delivery.h"
+#include "components/shared/line_holds.h"
 
 namespace alloy::loki::process {
 
@@ -23,6 +23,8 @@ class Run {
   void begin(DeliveryPointer of_batch) {
     out.clear();
     released.clear();
+    origin = {};
+    has_delayed_lines = false;
     scratch.reset();
     budget.begin_batch();
     too_costly = 0;
@@ -71,6 +73,8 @@ class Run {
   std::vector<LogEntry> out;              // The lines that have come through.
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
+  LineOrigin origin;                      // It belongs to the line that is in the stages.
+  bool has_delayed_lines = false;         // In a flush, an earlier stage has kept lines for later.
 
  private:
   friend class HeldLine;

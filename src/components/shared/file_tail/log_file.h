@@ -122,6 +122,8 @@ class LogFile {
   bool is_handed_over() const { return is_handed_over_; }
   // Nothing more is to be read, but what failed is handed on again.
   void end_here();
+  // No text is read beyond this position.
+  void end_at(int64_t end) { end_ = end; }
   bool has_ended() const { return has_ended_; }
   // Tells whether everything that was read has been acknowledged.
   bool is_settled() const;
@@ -175,6 +177,7 @@ class LogFile {
 
   ByteSource& source();
   void watch_changes();
+  void skip_delivered();
   Result<int64_t> skip_byte_order_mark(const ReadSettings& settings);
   Result<std::optional<Range>> find_lines(ReadBuffers& buffers);
   Result<std::optional<Range>> find_piece(ReadBuffers& buffers);
@@ -197,6 +200,7 @@ class LogFile {
   ReadMark mark_;
   const std::function<void()> wake_;
   std::shared_ptr<DeliveryLedger> ledger_;
+  std::vector<Range> delivered_;  // An earlier run has delivered these. The next one is the last.
   Descriptor file_;
   Inode open_inode_;
   std::unique_ptr<ByteSource> source_;
@@ -209,6 +213,7 @@ class LogFile {
   int64_t begun_ns_ = 0;  // When its first lines were read; 0: by an earlier run.
   int64_t position_;      // Everything before has been handed on at least once.
   int64_t scanned_;       // No newline lies between the position and here.
+  int64_t end_ = std::numeric_limits<int64_t>::max();
   int64_t size_ = 0;
   uint64_t links_ = 1;
   int64_t modified_ns_ = 0;

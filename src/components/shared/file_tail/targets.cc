@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "text/patterns/glob.h"
 
 namespace alloy::file_tail {
@@ -33,6 +34,14 @@ std::vector<Glob> exclusions_of(const TargetList& targets) {
   return patterns;
 }
 
+bool has_pattern_for(const Target& target, const std::string& path) {
+  const auto matches = [&](std::string_view text) {
+    const auto pattern = Glob::parse(text);
+    return pattern && pattern->matches(path);
+  };
+  return matches(target.get(path_label)) && !matches(target.get(exclude_label));
+}
+
 bool is_older_than(const std::string& path, Duration age) {
   const auto info = inspect(path);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -42,13 +51,8 @@ bool is_older_than(const std::string& path, Duration age) {
 }  // namespace
 
 bool FileSearch::asks_for(const std::string& path) const {
-  const auto matches = [&](std::string_view text) {
-    const auto pattern = Glob::parse(text);
-    return pattern && pattern->matches(path);
-  };
   return std::ranges::any_of(targets, [&](const Target& target) {
-    if (!has_patterns) return target.get(path_label) == path;
-    return matches(target.get(path_label)) && !matches(target.get(exclude_label));
+    return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;
   });
 }
 
@@ -83,7 +87,6 @@ TailEnvironment TailedTargets::make_environment() {
           .find_target = [this](const PositionKey& key) { return find_target(key); },
           .data_folder = options_.data_folder,
           .is_stopped = [this] { return is_stopped_.load(); },
-          .plain = options_.plain != nullptr ? &options_.plain->environment_ : nullptr,
           .table = options_.table};
 }
 
@@ -163,6 +166,7 @@ SeriesRef TailedTargets::series_of(const PositionKey& key, const LabelSet& label
 bool TailedTargets::reconcile(const FileSearch& search) {
   const HangingMounts hanging = mounts_.look();
   std::optional<Labels> found = find_wanted(search, hanging);
+  const bool is_first = previous_ == nullptr;
   const bool is_same_search = std::exchange(previous_, &search) == &search;
   if (found && is_same_search && any_is_back(paths_besides(*found)))
     found = find_wanted(search, hanging);
@@ -171,15 +175,24 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
   std::ranges::move(exclusions_of(search.targets), std::back_inserter(settings->excluded));
+  const auto archive_settings = std::make_shared<TailSettings>(*settings);
+  archive_settings->read.compression = Compression::gz;
   {
     const std::lock_guard lock(mutex_);
     settings_ = settings;
-    for (const auto& [key, tail] : tails_) tail->set_settings(settings);
+    archive_settings_ = archive_settings;
+    const auto renew = [this](const auto& entry) {
+      const auto& own = settings_of(entry.first.path);
+      if (entry.second->compression() == own->read.compression) entry.second->set_settings(own);
+    };
+    std::ranges::for_each(tails_, renew);
+    std::ranges::for_each(retired_, renew);
   }
   relabel(wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
+  if (is_first) begin_rotated_away(search, hanging, vanished);
   for (const auto& tail : fresh) tail->load();
   for (const auto& tail : vanished) {
     tail->load();
@@ -233,23 +246,44 @@ void TailedTargets::relabel(const Labels& wanted) {
   }
 }
 
+const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
+    const std::string& path) const {
+  const auto& is_archive = settings_->is_compressed_target;
+  return is_archive && is_archive(path) ? archive_settings_ : settings_;
+}
+
+// A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted) {
   const std::lock_guard lock(mutex_);
   for (auto entry = tails_.begin(); entry != tails_.end();) {
-    if (wanted.contains(entry->first)) {
+    const std::string& path = entry->first.path;
+    const bool is_wanted = wanted.contains(entry->first);
+    const auto& settings = settings_of(path);
+    if (is_wanted && entry->second->compression() == settings->read.compression) {
       ++entry;
       continue;
     }
     // A writer may remove and create a file again. Anything in between would be lost.
-    const auto there = inspect(entry->first.path);
-    if (!there && there.error().kind() == ErrorKind::not_found)
+    const auto there = inspect(path);
+    const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
+    if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();
-    else
+    else if (!there || is_wanted || std::ranges::any_of(settings->excluded, excludes))
       entry->second->retire();
+    else
+      entry->second->retire(*there);
     queue_.wake(entry->second);
     retired_.emplace(entry->first, std::move(entry->second));
     entry = tails_.erase(entry);
   }
+}
+
+// Tells whether a removed target, with any labels, is still reading the file under the path.
+bool TailedTargets::is_leaving(const std::string& path) const {
+  for (auto at = retired_.lower_bound({path, ""}); at != retired_.end() && at->first.path == path;
+       ++at)
+    if (at->second->is_retired()) return true;
+  return false;
 }
 
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
@@ -259,19 +293,19 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
-    if (leaving != retired_.end()) {
-      const std::shared_ptr<Tail>& tail = leaving->second;
-      queue_.wake(tail);
-      // One that is not quite gone yet would be in the way.
-      if (!tail->revive()) {
-        is_complete_ = false;
-        continue;
-      }
-      tails_.emplace(key, tail);
-      retired_.erase(leaving);
+    const bool is_known = leaving != retired_.end();
+    if (is_known) queue_.wake(leaving->second);
+    // One that is not quite gone yet would be in the way.
+    if (is_known ? !leaving->second->revive() : is_leaving(key.path)) {
+      is_complete_ = false;
       continue;
     }
-    auto tail = std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_);
+    if (is_known) {
+      tails_.insert(retired_.extract(leaving));
+      continue;
+    }
+    auto tail =
+        std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_of(key.path));
     tails_.emplace(key, tail);
     fresh.push_back(std::move(tail));
   }
@@ -293,12 +327,37 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
       if (wanted.contains(key) || retired_.contains(key) || options_.marks->find(key).empty())
         continue;
       if (inspect(key.path)) continue;  // It is no target any more, or has other labels.
-      vanished.push_back(
-          std::make_shared<Tail>(environment_, key, series_of(key, wanted.at(rotated)), settings_));
+      vanished.push_back(std::make_shared<Tail>(
+          environment_, key, series_of(key, wanted.at(rotated)), settings_of(key.path)));
       retired_.emplace(key, vanished.back());
     }
   }
   return vanished;
+}
+
+// The same for logs that no search finds, because a rotation has left no new file.
+void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+                                       std::vector<std::shared_ptr<Tail>>& vanished) {
+  for (const auto& [key, position] : options_.positions->all()) {
+    if (hanging.concern(key.path) || find_target(key) || inspect(key.path) ||
+        options_.marks->find(key).empty())
+      continue;
+    std::optional<LabelSet> labels;
+    if (search.would_find && search.would_find(key.path)) labels.emplace();
+    for (const Target& target : search.targets)
+      if (search.has_patterns && public_labels(target).describe() == key.labels &&
+          has_pattern_for(target, key.path))
+        labels = public_labels(target);
+    const auto is_rotated = [&](const DirectoryEntry& entry) {
+      return is_rotated_name(name_in(key.path), name_before_compression(entry.name));
+    };
+    if (!labels || std::ranges::none_of(*directories_.list(folder_of(key.path)), is_rotated))
+      continue;
+    const std::lock_guard lock(mutex_);
+    vanished.push_back(
+        std::make_shared<Tail>(environment_, key, series_of(key, *labels), settings_of(key.path)));
+    retired_.emplace(key, vanished.back());
+  }
 }
 
 void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
 #include "signals/targets.h"
@@ -23,6 +24,9 @@ struct FileSearch {
   bool has_patterns = false;  // Tells whether these are patterns, optionally with __path_exclude__.
   Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
   TailSettings settings;
+  // A component that searches by itself tells whether a missing file would be a target, without
+  // labels.
+  std::function<bool(const std::string& path)> would_find = {};
 
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
@@ -38,8 +42,6 @@ struct TailState {
   uint64_t lines = 0;
 };
 
-class TailedTargets;
-
 // The environment of a component's targets. It outlives them.
 struct TargetsOptions {
   Executor& executor;
@@ -52,8 +54,6 @@ struct TargetsOptions {
   std::shared_ptr<ReadMarks> marks;
   std::shared_ptr<PositionsFile> positions;
   MountWatch::System mounts = MountWatch::real_system();
-  // Compressed targets leave out what these have read before it was compressed.
-  const TailedTargets* plain = nullptr;
   FileTable* table = nullptr;  // It is null where the component runs without a program.
 };
 
@@ -101,10 +101,14 @@ class TailedTargets {
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
   void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
+  const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const;
   void retire_others(const Labels& wanted);
+  bool is_leaving(const std::string& path) const;
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
+  void begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
+                          std::vector<std::shared_ptr<Tail>>& vanished);
   void forget(const std::shared_ptr<Tail>& tail);
   Task<> await_vanished(StopToken stop);
   void wake_returned();
@@ -127,6 +131,7 @@ class TailedTargets {
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<const TailSettings> settings_;
+  std::shared_ptr<const TailSettings> archive_settings_;  // They are for is_compressed_target.
   std::map<PositionKey, std::shared_ptr<Tail>> tails_;
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;

@@ -10,11 +10,14 @@ JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContex
       joiner_(limits, context.memory) {}
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
-  joiner_.flush(now, [&](Joiner::Group& group) { release(group, run); });
+  joiner_.flush(now, [&](Joiner::Group& group) {
+    // The rest of a line may still be on its way, although its source has ended.
+    if (!run.has_delayed_lines || joiner_.is_due(group, now)) release(group, run);
+  });
 }
 
-void JoiningStage::append(Joiner::Group& group, Joiner::Part part, Run& run) {
-  if (joiner_.append(group, std::move(part), run.steady())) return;
+void JoiningStage::append(Joiner::Group& group, const Joiner::Part& part, Run& run) {
+  if (joiner_.append(group, part, run.steady())) return;
   metrics_
       .counter("loki_process_split_lines_total",
                "A count of pieces that were passed on because their line was too long to join",
@@ -30,9 +33,11 @@ void JoiningStage::release(Joiner::Group& group, Run& run) {
   Run::BorrowedLine line(run);
   group.head->restore(*line, names_, run);
   line->text = run.scratch.keep(joined.text);
-  for (DeliveryPointer& delivery : joined.deliveries) run.released.push_back(std::move(delivery));
   if (!run.budget.is_exceeded()) complete(*line);
+  const LineOrigin outer = std::exchange(run.origin, {.parts = joined.deliveries});
   pass(*line, run);
+  run.origin = outer;
+  release_holds(std::move(joined.deliveries), run.delivery, run.released);
 }
 
 }  // namespace alloy::loki::process

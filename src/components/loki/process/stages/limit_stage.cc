@@ -129,11 +129,18 @@ class WaitingLimitStage final : public Stage {
     while (!held_.empty() && (is_end || bucket_.take(now))) {
       run.budget.begin_line(held_.front().bytes());
       Run::BorrowedLine line(run);
+      const auto before = static_cast<ptrdiff_t>(run.released.size());
       held_.front().restore(*line, context_names_, run);
       held_.pop_front();
+      // A later stage may hold the line again.
+      const std::vector holds(run.released.begin() + before, run.released.end());
+      run.origin = {.parts = holds};
       pass(*line, run);
+      run.origin = {};
     }
-    if (!held_.empty()) next_ = bucket_.next(now);
+    if (held_.empty()) return;
+    next_ = bucket_.next(now);
+    run.has_delayed_lines = true;
   }
 
  private:
@@ -141,7 +148,9 @@ class WaitingLimitStage final : public Stage {
     const SteadyTime now = run.steady();
     if (held_.empty() && bucket_.take(now)) return pass(line, run);
     if (held_.empty()) next_ = bucket_.next(now);
-    held_.emplace_back(line, run.delivery, run);
+    std::vector<DeliveryPointer> holds;
+    hold_line(run.delivery, {.parts = run.origin.parts}, holds);
+    held_.emplace_back(line, Delivery::join(std::move(holds)), run);
   }
 
   TokenBucket bucket_;

@@ -25,6 +25,7 @@ class StructuredMetadataStage final : public Stage {
  private:
   void process(Line& line, Run& run) override {
     metadata_.assign(line.metadata);
+    has_found_ = false;
     for (const MetadataAssignment& assignment : assignments_) {
       set(run, assignment.name, line.extracted[assignment.id]);
     }
@@ -34,14 +35,20 @@ class StructuredMetadataStage final : public Stage {
       });
     }
     move_labels(line);
+    if (!has_found_) return pass_unmatched(line, run);
     line.metadata = run.scratch.keep(metadata_.elements());
     pass(line, run);
+  }
+
+  void add(Label label) {
+    metadata_.set(label);
+    has_found_ = true;
   }
 
   void set(Run& run, std::string_view name, const ExtractedValue& value) {
     const auto text = run.read(value);
     if (!text || !is_utf8(*text)) return;
-    metadata_.set({.name = name, .value = *text});
+    add({.name = name, .value = *text});
   }
 
   // Labels become metadata instead.
@@ -49,14 +56,14 @@ class StructuredMetadataStage final : public Stage {
     for (const MetadataAssignment& assignment : assignments_) {
       const Label* label = line.labels.find(assignment.source);
       if (label == nullptr) continue;
-      metadata_.set({.name = assignment.name, .value = label->value});
+      add({.name = assignment.name, .value = label->value});
     }
     for (const MetadataAssignment& assignment : assignments_) line.labels.erase(assignment.source);
     if (!expression_) return;
     bool is_any = false;
     for (const Label& label : line.labels.get()) {
       if (!expression_->matches(label.name)) continue;
-      metadata_.set(label);
+      add(label);
       is_any = true;
     }
     if (!is_any) return;
@@ -65,7 +72,9 @@ class StructuredMetadataStage final : public Stage {
 
   const std::vector<MetadataAssignment> assignments_;
   const std::optional<SearchExpression> expression_;
-  NamedList<Label> metadata_;  // Belongs to the current line.
+  // These two belong to the current line.
+  NamedList<Label> metadata_;
+  bool has_found_ = false;
 };
 
 class StructuredMetadataDropStage final : public Stage {

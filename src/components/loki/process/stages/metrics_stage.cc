@@ -188,7 +188,9 @@ class MetricsStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
+    unusable_.reset();
     for (const MetricPlan& plan : plans_) record(plan, line, run);
+    if (unusable_) note_unmatched(line, unusable_->as_text(run.scratch));
     pass(line, run);
   }
 
@@ -211,6 +213,7 @@ class MetricsStage final : public Stage {
     if (plan.action == Action::increase) return change(add, 1);
     if (plan.action == Action::decrease) return change(add, -1);
     const auto number = value.as_number();
+    if (!number || (plan.action == Action::count && *number < 0)) unusable_ = value;
     if (!number) return;
     switch (plan.action) {
       case Action::count:
@@ -229,6 +232,7 @@ class MetricsStage final : public Stage {
 
   const std::vector<MetricPlan> plans_;
   CustomMetrics& metrics_;
+  std::optional<ExtractedValue> unusable_;  // It is a value of the present line.
 };
 
 Action action_of(std::string_view action) {

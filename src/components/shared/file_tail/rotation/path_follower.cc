@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/start_position.h"
 
@@ -26,6 +27,26 @@ int64_t common_end(int left, int right, int64_t from) {
     from += end - a.begin();
     if (end - a.begin() < static_cast<ssize_t>(step)) return from;
   }
+}
+
+// Another program's position names only a path. If the log has been rotated since it was written,
+// it belongs to the rotated file. Returns whether the first file is settled by that.
+bool begin_before_rotation(FoundFile& found, Turn& turn, FileChain& files, Folder& folder) {
+  const int64_t offset = published_position(turn.environment.positions, turn.key);
+  if (offset <= 0 || !found.info.is_birth_known) return false;
+  const auto saved = inspect(turn.environment.data_folder + "/positions.yml");
+  const int64_t born = found.info.born_ns;
+  if (!saved || born <= saved->modified_ns) return false;
+  std::vector<FoundFile> older = folder.find_between(0, saved->modified_ns);
+  std::erase_if(older, [&](const FoundFile& file) {
+    return !is_clearly_rotated(name_in(file.path), folder);
+  });
+  if (older.empty() || older.back().info.size < offset ||
+      older.back().info.changed_ns <= saved->modified_ns)
+    return folder.has_archives(saved->modified_ns) && files.add(std::move(found), 0, born);
+  if (folder.is_excluded(older.back()) || folder.is_read_elsewhere(older.back()))
+    return files.add(std::move(found), 0, born);
+  return files.add(std::move(older.back()), offset, saved->modified_ns);
 }
 
 }  // namespace
@@ -70,7 +91,8 @@ void PathFollower::follow() {
     is_waiting_ = was_missing_ = false;
     return;
   }
-  if (turn_.state.is_retired()) return;
+  // The log may have been rotated just before its target was removed.
+  if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
   auto found = open_at_path();
   if (!found) return;
   turn_.reported.clear();
@@ -117,18 +139,20 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
 }
 
 void PathFollower::begin_first(FoundFile found) {
-  auto taking = turn_.environment.open_files.lock_taking();
+  auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found)) return;
   const auto start = find_start_position(turn_, found.info);
   is_skipped_ = !start;
   if (is_skipped_) return;
   if (!turn_.is_compressed()) folder_.find_paths();
+  if (!turn_.is_compressed() && begin_before_rotation(found, turn_, files_, folder_)) return;
+  if (!found.file) return;  // It couldn't be added.
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
   if (begun < folder_.now_ns()) ++begun;  // Nothing can be made with that time any more.
   if (!files_.add(std::move(found), start->offset, begun)) return;
-  if (start->skips_lines) {
+  if (start->skips_lines && !is_archive(files_.last().descriptor())) {
     if (const auto skipped = files_.last().skip_lines(); !skipped)
       turn_.report_once("failed to find the last line", skipped.error().message());
   }
@@ -161,7 +185,7 @@ void PathFollower::note_left_out(int64_t before_ns) {
 // Begins a file that has come under the path after another one.
 void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
   if (go_back_to(found)) return;
-  auto taking = turn_.environment.open_files.lock_taking();
+  auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found) || !files_.add(std::move(found), 0, begun_ns)) return;
   taking.unlock();
   was_missing_ = false;
