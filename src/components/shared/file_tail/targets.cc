@@ -42,6 +42,22 @@ bool has_pattern_for(const Target& target, const std::string& path) {
   return matches(target.get(path_label)) && !matches(target.get(exclude_label));
 }
 
+// Returns the labels of the target if a search would find its file.
+std::optional<LabelSet> labels_if_found(const FileSearch& search, const PositionKey& key) {
+  if (search.would_find && search.would_find(key.path)) return LabelSet();
+  if (!search.has_patterns) return std::nullopt;
+  for (const Target& target : search.targets)
+    if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
+      return public_labels(target);
+  return std::nullopt;
+}
+
+// Tells whether the search may have run between a rotation and the creation of this file.
+bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file) {
+  if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
+  return labels_if_found(search, key).has_value();
+}
+
 bool is_older_than(const std::string& path, Duration age) {
   const auto info = inspect(path);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -188,6 +204,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     std::ranges::for_each(tails_, renew);
     std::ranges::for_each(retired_, renew);
   }
+  is_complete_ = true;
   relabel(wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
@@ -265,6 +282,11 @@ void TailedTargets::retire_others(const Labels& wanted) {
     }
     // A writer may remove and create a file again. Anything in between would be lost.
     const auto there = inspect(path);
+    if (there && !is_wanted && is_missed_by(*previous_, entry->first, *there)) {
+      is_complete_ = false;
+      ++entry;
+      continue;
+    }
     const auto excludes = [&](const Glob& pattern) { return pattern.matches(path); };
     if (!there && there.error().kind() == ErrorKind::not_found && !is_wanted)
       entry->second->linger();
@@ -289,7 +311,6 @@ bool TailedTargets::is_leaving(const std::string& path) const {
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
   std::vector<std::shared_ptr<Tail>> fresh;
   const std::lock_guard lock(mutex_);
-  is_complete_ = true;
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
@@ -342,12 +363,7 @@ void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMo
     if (hanging.concern(key.path) || find_target(key) || inspect(key.path) ||
         options_.marks->find(key).empty())
       continue;
-    std::optional<LabelSet> labels;
-    if (search.would_find && search.would_find(key.path)) labels.emplace();
-    for (const Target& target : search.targets)
-      if (search.has_patterns && public_labels(target).describe() == key.labels &&
-          has_pattern_for(target, key.path))
-        labels = public_labels(target);
+    const auto labels = labels_if_found(search, key);
     const auto is_rotated = [&](const DirectoryEntry& entry) {
       return is_rotated_name(name_in(key.path), name_before_compression(entry.name));
     };
@@ -457,43 +473,6 @@ void TailedTargets::save_positions() {
   }
   marks.set_published(options_.positions->text_hash());
   for (const auto& tail : tails) tail->publish_end();
-}
-
-std::vector<TailState> TailedTargets::states() const {
-  std::vector<TailState> states;
-  const std::lock_guard lock(mutex_);
-  for (const auto& [key, tail] : tails_) {
-    if (!tail->has_begun()) continue;
-    states.push_back({.key = key,
-                      .is_running = tail->is_running(),
-                      .position = tail->position(),
-                      .durable = tail->durable(),
-                      .size = tail->size(),
-                      .lines = tail->counters().lines});
-  }
-  return states;
-}
-
-std::set<std::string> TailedTargets::problems() const {
-  const std::lock_guard lock(mutex_);
-  std::set<std::string> problems = search_problems_;
-  for (const auto& [key, tail] : tails_)
-    if (std::string problem = tail->problem(); !problem.empty())
-      problems.insert(std::move(problem));
-  return problems;
-}
-
-TailedTargets::Losses TailedTargets::losses() const {
-  const std::lock_guard lock(mutex_);
-  Losses losses = losses_;
-  const auto count = [&](const Tail& tail) {
-    losses.bytes += tail.counters().lost_bytes;
-    losses.uncopied += tail.counters().uncopied;
-    losses.zero_bytes += tail.counters().zero_bytes;
-  };
-  for (const auto& [key, tail] : retired_) count(*tail);
-  for (const auto& [key, tail] : tails_) count(*tail);
-  return losses;
 }
 
 }  // namespace alloy::file_tail
