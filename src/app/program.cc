@@ -41,7 +41,6 @@
 #include "components/pyroscope/shared/profiles_thread.h"
 #include "components/shared/exporter/scrape_thread.h"
 #include "components/shared/file_tail/rotation/file_table.h"
-#include "components/shared/incoming/held_watch.h"
 #include "components/shared/outgoing/grace_period.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/outgoing/storage/stored_data.h"
@@ -93,7 +92,6 @@ class Program {
     services_.add<outgoing::SendingThreads>(sending_threads_);
     services_.add<outgoing::GracePeriod>(grace_period_);
     services_.add<outgoing::StoredData>(stored_data_);
-    services_.add<incoming::HeldWatch>(held_watch_);
     services_.add<file_tail::FileTable>(file_table_);
     services_.add<LoadObserver>(stored_data_);
     services_.add<LoadStop>(load_stop_);
@@ -175,7 +173,6 @@ class Program {
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   UsedMemory used_memory_{memory_limit_.bytes};
-  incoming::HeldWatch held_watch_{stored_data_.crash_folder(), memory_limit_.bytes};
   MemoryBudget memory_{memory_limit_.bytes, real_clock(),
                        [this] { return used_memory_.measure(series_.bytes()); }};
   otelcol::OutputLimits output_limits_ = output_limits_within(memory_limit_.bytes);

@@ -5,7 +5,6 @@
 #include "base/backoff.h"
 #include "base/text.h"
 #include "component/load_observer.h"
-#include "runtime/imports/import_weight.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_failure.h"
@@ -128,22 +127,6 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   if (diagnostics.empty()) co_return std::expected<void, ModuleFailure>();
   co_return std::unexpected(
       ModuleFailure{.diagnostics = std::move(diagnostics), .may_pass = may_pass});
-}
-
-// The outermost module is only as large as its text.
-std::optional<ModuleFailure> Module::take_room(const Structure& next) {
-  if (options_.id == environment_.options.id) return std::nullopt;
-  const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
-  const Result<> taken =
-      is_needless ? fail("the evaluation was stopped")
-                  : room_.resize(weight_of(next.members.size(), options_.id), options_.id.size());
-  if (taken) return std::nullopt;
-  ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
-  refusal.diagnostics.add_error(
-      next.members.empty() ? syntax::Range() : next.members.front().binding->text.range(),
-      taken.error().message() +
-          (options_.kind == ModuleKind::imported ? "; does one import itself?" : ""));
-  return refusal;
 }
 
 void Module::log_warnings(const Structure& structure) const {

@@ -163,6 +163,28 @@ class HeldLines(StageStory):
               + 'stage.replace { expression = "(a*b|a)" }\n')
     LINE = "a" * 2_000_000
 
+    @staticmethod
+    def die_twice(alloy):
+        for deaths in (1, 2):
+            alloy.start_only()
+            eventually(lambda: [note.stat().st_size for note in (alloy.storage / "crashes").iterdir()] == [deaths], 30)
+            alloy.kill()
+        alloy.start()
+
+    def test_a_queued_request_is_blamed_for_what_its_held_line_does_later(self):
+        port = free_port()
+        front = (f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\noutput {{ logs = [otelcol.processor.batch.b.input] }}\n}}\n'
+                 'otelcol.processor.batch "b" {\noutput { logs = [otelcol.exporter.loki.l.input] }\n}\n'
+                 'otelcol.exporter.loki "l" { forward_to = [loki.process.p.receiver] }\n')
+        alloy = self.enter(Alloy(self.folder, front + self.config(self.JOIN % "1h"), wrap=["env", "GOMEMLIMIT=100MiB"]))
+        body = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": self.LINE}}]}]}]}
+        request = urllib.request.Request(f"http://127.0.0.1:{port}/v1/logs", json.dumps(body).encode(), {"Content-Type": "application/json"})
+        eventually(lambda: urllib.request.urlopen(request, timeout=60 * BUSY).status == 200)
+        alloy.kill()
+        alloy.config_path.write_text(front + self.config(self.JOIN % "10ms" + self.DEADLY))
+        self.die_twice(alloy)
+        eventually((alloy.storage / "refused/otelcol.processor.batch.b").exists)
+
     def test_lines_that_end_two_starts_are_set_aside_and_can_be_sent(self):
         sink = self.enter(LogSink())
         alloy = self.enter(Alloy(self.folder, self.config(self.JOIN % "1h", sink.url), wrap=["env", "GOMEMLIMIT=100MiB"]))
@@ -174,11 +196,7 @@ class HeldLines(StageStory):
         self.assertFalse((alloy.storage / "refused").exists())
         alloy.kill()
         alloy.config_path.write_text(self.config(self.JOIN % "10ms" + self.DEADLY, sink.url))
-        for deaths in (1, 2):
-            alloy.start_only()
-            eventually(lambda: [note.stat().st_size for note in (alloy.storage / "crashes").iterdir()] == [deaths], 30)
-            alloy.kill()
-        alloy.start()
+        self.die_twice(alloy)
         self.push({}, [["good"]])
         eventually(lambda: "good" in sink.lines)
         self.assertEqual(alloy.metric_sum("alloy_held_log_batches_dropped_total"), 1)

@@ -107,6 +107,26 @@ class CrashNote::Step {
 
   static inline thread_local std::atomic<Step*> current = nullptr;
 
+  using Notes = std::vector<std::shared_ptr<const CrashNote>>;
+  Notes notes() const {
+    Notes all = others_ == nullptr ? Notes() : *others_;
+    all.push_back(note_.weak_from_this().lock());
+    return all;
+  }
+  void share_blame(Notes others, std::move_only_function<void()>& work) {
+    const Notes* const outer = others_;
+    if (outer != nullptr) others.insert(others.end(), outer->begin(), outer->end());
+    const auto leave = [&](Step*) {
+      others_ = outer;
+      if (!is_noted_.exchange(false)) return;
+      note_.store(note_.crashes_);
+      for (const auto& other : others) other->store(other->crashes_);
+    };
+    const std::unique_ptr<Step, decltype(leave)> at_end(this, leave);
+    others_ = &others;
+    work();
+  }
+
   // A library may have replaced the handlers since the last call.
   static void install_handlers() {
     static std::mutex installing;
@@ -145,11 +165,15 @@ class CrashNote::Step {
     errno = saved;
   }
   void blame() {
-    if (!is_noted_.exchange(true)) note_.store(note_.crashes_ + 1);
+    if (is_noted_.exchange(true)) return;
+    note_.store(note_.crashes_ + 1);
+    if (const Notes* const others = others_)
+      for (const auto& other : *others) other->store(other->crashes_ + 1);
   }
 
   static inline std::array<struct sigaction, NSIG> former_actions = {};
   const CrashNote& note_;
+  std::atomic<const Notes*> others_ = nullptr;
   uint64_t first_resident_ = 0;
   Duration time_ = 0s;
   std::atomic<bool> is_noted_ = false;
@@ -190,6 +214,30 @@ void CrashNote::watch(std::move_only_function<void()> work) const {
 
 AnyExecutor CrashNote::watching(const std::shared_ptr<const CrashNote>& note, AnyExecutor strand) {
   return WatchingExecutor{note, std::move(strand)};
+}
+
+void DeferredWork::note_held() {
+  constexpr size_t notes_max = 1024;
+  const CrashNote::Step* const step = CrashNote::Step::current;
+  if (step == nullptr) return;
+  const MutexLock lock(mutex_);
+  for (const auto& note : step->notes()) {
+    if (notes_.size() < notes_max) notes_.insert(note);
+  }
+  has_notes_ = true;
+}
+
+void DeferredWork::watch(std::move_only_function<void()> work) {
+  CrashNote::Step::Notes live;
+  {
+    const MutexLock lock(mutex_);
+    std::erase_if(notes_, [](const auto& weak) { return weak.expired(); });
+    for (const auto& weak : notes_)
+      if (auto note = weak.lock()) live.push_back(std::move(note));
+    has_notes_ = !live.empty();
+  }
+  if (live.empty()) return work();
+  live.front()->watch([&] { CrashNote::Step::current.load()->share_blame(live, work); });
 }
 
 }  // namespace alloy

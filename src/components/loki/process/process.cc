@@ -91,8 +91,7 @@ Process::Process(Options options)
       custom_metrics_(this->options().metrics, clock(), logger(),
                       this->options().services.find<MemoryBudget>()),
       processor_(std::make_shared<Processor>(
-          store_, clock(), this->options().global_id() + ".receiver", LiveLogs(this->options()),
-          this->options().services.find<incoming::HeldWatch>())) {
+          store_, clock(), this->options().global_id() + ".receiver", LiveLogs(this->options()))) {
   processor_->set_wake([wake = wake_] { wake->notify(); });
 }
 

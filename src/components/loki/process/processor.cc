@@ -24,20 +24,14 @@ DeliveryPointer joined(const DeliveryPointer& batch, std::vector<DeliveryPointer
 
 }  // namespace
 
-Processor::Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live,
-                     incoming::HeldWatch* watch)
-    : LogsRelay(std::move(name)),
-      store_(store),
-      clock_(clock),
-      live_(std::move(live)),
-      watch_(watch) {}
+Processor::Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live)
+    : LogsRelay(std::move(name)), store_(store), clock_(clock), live_(std::move(live)) {}
 
 Processor::~Processor() = default;
 
 void Processor::configure(std::unique_ptr<Pipeline> pipeline,
                           std::vector<LogsReceiverPointer> forward_to) {
-  // Watched work takes turns, so the watch has to come before the lock.
-  incoming::HeldWatch::run(watch_, [&] {
+  deferred_.run([&] {
     const std::lock_guard lock(mutex_);
     if (pipeline != nullptr) {
       // What nobody takes now is offered again.
@@ -48,7 +42,6 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline,
       announced_flush_.reset();
     }
     fanout().set_receivers(std::move(forward_to));
-    return true;
   });
 }
 
@@ -91,6 +84,7 @@ Result<> Processor::process(const LogBatch& batch) {
     installed->pipeline->process(batch, *run);
     const auto next = installed->pipeline->deadline();
     if (next && !announced_flush_ && wake_) wake_();
+    if (next) deferred_.note_held();
     announced_flush_ = next;
   }
   auto result = send(*run, batch);

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "base/linux/crash_note.h"
 #include "components/loki/process/pipeline.h"
 #include "components/loki/shared/live_logs.h"
-#include "components/shared/incoming/held_watch.h"
 #include "signals/log_batch_builder.h"
 #include "signals/logs_receiver.h"
 
@@ -18,8 +18,7 @@ namespace alloy::loki::process {
 
 class Processor final : public LogsRelay {
  public:
-  Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live,
-            incoming::HeldWatch* watch);
+  Processor(SeriesStore& store, Clock& clock, std::string name, LiveLogs live);
   ~Processor() override;
 
   // A null pipeline leaves the present one. What the old one still holds back goes to the old
@@ -28,7 +27,9 @@ class Processor final : public LogsRelay {
   // Passes on lines whose time has come. Errors are those of the receivers, which get the lines
   // again the next time.
   Result<> flush() {
-    return incoming::HeldWatch::run(watch_, [&] { return release_due(); });
+    Result<> result;
+    deferred_.run([&] { result = release_due(); });
+    return result;
   }
   // Returns the time at which flush() has something to do, or none before more lines have come.
   std::optional<SteadyTime> next_flush();
@@ -56,7 +57,9 @@ class Processor final : public LogsRelay {
   };
 
   Result<> take(const LogBatch& batch) override {
-    return incoming::HeldWatch::run(watch_, [&] { return process(batch); });
+    Result<> result;
+    deferred_.run([&] { result = process(batch); });
+    return result;
   }
   Result<> process(const LogBatch& batch);
   Result<> release_due();
@@ -73,7 +76,7 @@ class Processor final : public LogsRelay {
   SeriesStore& store_;
   Clock& clock_;
   const LiveLogs live_;
-  incoming::HeldWatch* const watch_;  // It may be null.
+  DeferredWork deferred_;
   std::function<void()> wake_;
 
   mutable std::mutex mutex_;  // Guards everything below; held while the pipeline works.

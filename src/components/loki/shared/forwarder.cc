@@ -1,5 +1,7 @@
 #include "components/loki/shared/forwarder.h"
 
+#include "base/memory/memory_budget.h"
+
 namespace alloy::loki {
 namespace {
 
@@ -43,6 +45,7 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
   auto forwarder =
       std::make_shared<Forwarder>(options.clock, options.executor, options.logger, options.metrics,
                                   *store, options.data_path + "/held", disk_bytes_max, stored);
+  if (stored == nullptr) return forwarder;
   const std::string id = options.global_id();
   const auto set_aside = [stored, id, &metrics = options.metrics](std::string packed) -> Result<> {
     TRY(stored->refused().add(id, {.answer = "the program has ended twice while it worked on them",
@@ -52,7 +55,10 @@ std::shared_ptr<Forwarder> Forwarder::create(const Options& options) {
     dropped_held_batches(metrics, "harmful").add();
     return stored->refused().sync(id);
   };
-  forwarder->set_watching({options.services.find<incoming::HeldWatch>(), id, set_aside});
+  const auto* memory = options.services.find<MemoryBudget>();
+  uint64_t growth = 64 << 20;
+  if (memory != nullptr && memory->limit() > 0) growth = std::min(growth, memory->limit() / 4);
+  forwarder->set_watching({stored->crash_folder(), growth, set_aside});
   return forwarder;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/backoff.h"
+#include "base/linux/crash_note.h"
 
 namespace alloy::incoming {
 namespace {
@@ -16,7 +17,7 @@ constexpr Duration answer_time = 50ms;
 // An attempt to pass on a batch.
 struct Forwarder::Attempt {
   std::weak_ptr<Delivery> delivery;
-  std::shared_ptr<void> in_hand;  // See HeldWatch.
+  std::shared_ptr<const CrashNote> note;  // Only a batch from a file has one.
   Event settled;
   std::mutex mutex;  // Guards everything below.
   std::optional<Delivery::Outcome> outcome;
@@ -26,6 +27,13 @@ struct Forwarder::Attempt {
   std::optional<Delivery::Outcome> get_outcome() {
     const std::lock_guard lock(mutex);
     return outcome;
+  }
+  template <class Work>
+  auto watch(Work work) const {
+    decltype(work()) result;
+    const auto step = [&] { result = work(); };
+    note ? note->watch(step) : step();
+    return result;
   }
   Refusal get_refusal() {
     const std::lock_guard lock(mutex);
@@ -52,6 +60,7 @@ DeliveryPointer Forwarder::make_delivery(const std::shared_ptr<Forwarder>& self,
     // What is refused for good has been counted, and would be refused again.
     const bool is_over =
         settlement.outcome == Delivery::Outcome::delivered || settlement.refusal.is_permanent;
+    if (is_over && attempt->note) attempt->note->clear();
     if (number) {
       self->settle_held(*number,
                         is_over ? Delivery::Outcome::delivered : Delivery::Outcome::failed);
@@ -134,41 +143,31 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   }
 }
 
-std::set<uint64_t> Forwarder::open_held() {
-  std::set<uint64_t> numbers = held_.open();
-  HeldWatch* const watch = watching_.watch;
-  if (numbers.empty() || watch == nullptr || !watch->must_set_aside(watching_.component_id))
-    return numbers;
-  const auto in_hand = watch->take_in_hand();
-  logger_.error("held lines have ended the program twice; they are kept with the refused requests",
-                {{"batches", numbers.size()}});
-  // What that store has no room for stays here, and waits for the next start.
-  uint64_t bytes = 0;
-  for (const uint64_t number : numbers) {
-    if (bytes > outgoing::RefusedRequests::bytes_max / 2) break;
-    auto packed = held_.read(number);
-    if (!packed) continue;
-    bytes += packed->size();
-    if (const Result<> kept = watching_.set_aside(*std::move(packed)))
-      held_.remove(number);
-    else
-      logger_.warn("can't keep a refused request", {{"err", kept.error()}});
-  }
-  return {};
-}
-
-Result<OwnedBatchPointer> Forwarder::read_held(uint64_t number) {
+// Returns null for a batch that has ended the program twice.
+Result<OwnedBatchPointer> Forwarder::read_held(uint64_t number, Attempt& attempt) {
   TRY(std::string packed, held_.read(number));
-  return open(std::move(packed));
+  if (watching_.crash_folder.empty()) return open(std::move(packed));
+  attempt.note = std::make_shared<CrashNote>(watching_.crash_folder, queue::checksum(packed),
+                                             watching_.growth_bytes_max);
+  if (attempt.note->crashes() < 2) return attempt.watch([&] { return open(std::move(packed)); });
+  // What that store has no room for stays here.
+  const bool has_room = set_aside_bytes_ < outgoing::RefusedRequests::bytes_max / 2;
+  set_aside_bytes_ += packed.size();
+  const bool is_kept = has_room && watching_.set_aside(std::move(packed));
+  logger_.error("held lines have ended the program twice, and are not sent",
+                {{"kept_in", is_kept ? "refused" : "held"}});
+  if (!is_kept) return nullptr;
+  held_.remove(number);
+  attempt.note->clear();
+  return nullptr;
 }
 
 Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop) {
   const auto attempt = std::make_shared<Attempt>();
-  HeldWatch* const watch = self->watching_.watch;
-  if (watch != nullptr) attempt->in_hand = watch->take_in_hand();
-  const auto owned_batch = co_await run_blocking(self->executor_.blocking(), [self, watch, number] {
-    return HeldWatch::run(watch, [&] { return self->read_held(number); });
-  });
+  const auto owned_batch =
+      co_await run_blocking(self->executor_.blocking(),
+                            [self, attempt, number] { return self->read_held(number, *attempt); });
+  if (owned_batch && *owned_batch == nullptr) co_return;
   if (!owned_batch) {
     self->unreadable_.add();
     self->logger_.error("left out a batch of an earlier run", {{"err", owned_batch.error()}});
@@ -178,7 +177,7 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   attempt->number = number;
   const DeliveryPointer delivery = make_delivery(self, attempt);
   Backoff backoff(pause_min, pause_max);
-  while (!HeldWatch::run(watch, [&] { return (*owned_batch)->hand_on(delivery); })) {
+  while (!attempt->watch([&] { return (*owned_batch)->hand_on(delivery); })) {
     if (stop.stop_requested()) {
       delivery->fail();
       co_return;
@@ -194,7 +193,7 @@ std::set<uint64_t> Forwarder::take_lost() {
 
 Task<> Forwarder::run(std::shared_ptr<Forwarder> self, StopToken stop) {
   auto numbers =
-      co_await run_blocking(self->executor_.blocking(), [self] { return self->open_held(); });
+      co_await run_blocking(self->executor_.blocking(), [self] { return self->held_.open(); });
   while (true) {
     for (const uint64_t number : numbers) {
       if (stop.stop_requested()) break;

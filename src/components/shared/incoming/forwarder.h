@@ -16,7 +16,6 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "components/shared/incoming/held_files.h"
-#include "components/shared/incoming/held_watch.h"
 #include "signals/delivery.h"
 
 namespace alloy::incoming {
@@ -63,10 +62,10 @@ class Forwarder {
 
   Clock& clock() const { return clock_; }
 
-  // `set_aside` gets the batches of an earlier process if they have ended the program twice.
+  // `set_aside` gets a held batch that has ended the program twice; see CrashNote.
   struct Watching {
-    HeldWatch* watch = nullptr;
-    std::string component_id;
+    std::string crash_folder;  // If it is empty, nothing is watched.
+    uint64_t growth_bytes_max = 0;
     std::function<Result<>(std::string packed)> set_aside;
   };
   void set_watching(Watching watching) { watching_ = std::move(watching); }
@@ -81,8 +80,7 @@ class Forwarder {
   static Task<bool> hold(std::shared_ptr<Forwarder> self, std::shared_ptr<Attempt> attempt,
                          OwnedBatchPointer owned_batch);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
-  std::set<uint64_t> open_held();
-  Result<OwnedBatchPointer> read_held(uint64_t number);
+  Result<OwnedBatchPointer> read_held(uint64_t number, Attempt& attempt);
   void settle_held(uint64_t number, Delivery::Outcome outcome);
   std::set<uint64_t> take_lost();
   void begin();
@@ -94,6 +92,7 @@ class Forwarder {
   Counter& unreadable_;
   HeldFiles held_;
   Watching watching_;
+  uint64_t set_aside_bytes_ = 0;
   Event has_lost_;
 
   std::atomic<bool> has_begun_ = false;

@@ -1,0 +1,36 @@
+#include "runtime/module_room.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "runtime/module.h"
+
+namespace alloy::runtime {
+namespace {
+
+// Imports that import each other multiply, and each has a copy of its text and watches its source.
+size_t weight_of(size_t blocks, std::string_view module_id) {
+  const auto depth = static_cast<size_t>(std::ranges::count_if(
+      split(module_id, '/'), [](std::string_view part) { return part.starts_with("import."); }));
+  return depth < 2 ? blocks : (blocks + 10) * depth * depth;
+}
+
+}  // namespace
+
+// The outermost module is only as large as its text.
+std::optional<ModuleFailure> Module::take_room(const Structure& next) {
+  if (options_.id == environment_.options.id) return std::nullopt;
+  const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
+  const Result<> taken =
+      is_needless ? fail("the evaluation was stopped")
+                  : room_.resize(weight_of(next.members.size(), options_.id), options_.id.size());
+  if (taken) return std::nullopt;
+  ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
+  refusal.diagnostics.add_error(
+      next.members.empty() ? syntax::Range() : next.members.front().binding->text.range(),
+      taken.error().message() +
+          (options_.kind == ModuleKind::imported ? "; does one import itself?" : ""));
+  return refusal;
+}
+
+}  // namespace alloy::runtime
