@@ -24,6 +24,8 @@ LIMITS = [
     ("object of Kubernetes", "components/shared/kubernetes", "object_bytes_max"),
     ("its name or id", "components/otelcol/receiver/k8s_cluster", "name_bytes_max"),
     ("a plan for sharing", "cluster", "plan_pins_max"),
+    ("types of remote write 1.0", "components/prometheus/receive_http", "families_max"),
+    ("labels of all outputs", "components/prometheus/aggregate", "output_label_bytes_max"),
     ("gets from other nodes", "components/prometheus/aggregate", "surplus_inputs_max"),
     ("exceeds a `prometheus.budget`", "components/prometheus/budget", "parts_over_max"),
     ("counters without a start", "components/otelcol/exporter/googlecloud", "state_bytes_max described_max"),

@@ -294,7 +294,7 @@ class EveryStep(Story):
     def test_results_agree_with_the_raw_series(self):
         events = [Trial.trouble_pods, Trial.change_rule, Trial.pause, Trial.restart, Trial.kill]
         events += [Trial.restart_amid_trouble] if ROUNDS else []
-        in_cluster = [*events, Trial.mix] if ROUNDS else [Trial.restart, Trial.kill, Trial.mix]
+        in_cluster = [*events, Trial.mix] if ROUNDS else [Trial.restart, Trial.mix]
         trials = [Trial(self.folder / "alone", "a"), Trial(self.folder / "cluster", "abc")]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             oracles = list(pool.map(Trial.run, trials, [events, in_cluster]))

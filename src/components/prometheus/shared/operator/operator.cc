@@ -37,6 +37,10 @@ constinit const auto service_monitor_type =
 constinit const auto probe_type = monitor_type("probe", stable, "probes");
 constinit const auto scrape_config_type = monitor_type("scrapeconfig", alpha, "scrapeconfigs");
 
+ClusterLoad::Measure costs_of(const ScrapePools& pools) {
+  return [&pools](const ClusterView& view, auto& costs) { pools.add_costs(view, costs); };
+}
+
 }  // namespace
 
 constinit const MonitorKind pod_monitors = {"podMonitor", "pod monitor", &pod_monitor_type,
@@ -158,9 +162,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   });
   auto* cluster = setup->arguments.clustering.enabled ? options_.services.find<Cluster>() : nullptr;
   const std::atomic<bool> is_clustered = cluster != nullptr;
-  const auto measuring =
-      measure_load(options_, is_clustered,
-                   [this](const ClusterView& view, auto& costs) { pools_.add_costs(view, costs); });
+  const auto measuring = measure_load(options_, is_clustered, costs_of(pools_));
   Cluster::Subscription subscription;
   if (cluster != nullptr)
     subscription = cluster->subscribe([&session] {
