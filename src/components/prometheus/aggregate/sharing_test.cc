@@ -4,9 +4,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
-#include "cluster/losses.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 #include "services/cluster/cluster_calls.h"
+#include "services/cluster/cluster_service.h"
 
 namespace alloy {
 
