@@ -46,7 +46,7 @@ class CostlyWork(Story):
         eventually(lambda: "does one import itself?" in alloy.log())
 
     def test_a_computed_text_is_charged_before_it_is_parsed(self):
-        alloy = self.enter(Alloy(self.folder, ""))
+        alloy = self.enter(Alloy(self.folder, "", ["--stability.level=experimental"]))
         long = 'string.replace(string.format("%%999999d", 1), " ", "%s")'
         stage = 'loki.process "a" {\nforward_to = []\nstage.template {\nsource = "a"\ntemplate = "{{" + %s + "}}"\n}\n}'
         for text in (stage % (long % "1 1 "), 'prometheus.exporter.static "a" { text = %s }' % (long % "a 1\\na 1\\n")):
@@ -56,6 +56,7 @@ class CostlyWork(Story):
 
     def test_a_client_does_not_see_the_statement_that_fails(self):
         config = QUADRATIC.replace('replace_pattern(log.body, "a*b|a", "x")', 'set(log.body, ParseJSON(log.body)) where log.body != "salt"')
+        config = config.replace("  statements", 'error_mode = "propagate"\nstatements')
         port = free_port()
         alloy = self.enter(Alloy(self.folder, RECEIVER % (port, "logs", "otelcol.processor.transform.t") + config,
                                  ["--stability.level=experimental"]))

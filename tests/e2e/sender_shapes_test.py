@@ -287,7 +287,7 @@ class SenderShapes(Story):
 
     def test_only_different_secrets_cost_a_line_its_text(self):
         path = self.folder / "log"
-        path.write_bytes(b"%s kept\n%s lost\n" % ((TOKEN.replace(b"#", b"123456") + b" ") * 2000, many(TOKEN, 1001, b" ")))
+        path.write_bytes(b"%skept\n%s lost\n" % ((TOKEN.replace(b"#", b"123456") + b" ") * 2000, many(TOKEN, 1001, b" ")))
         config = (f'loki.source.file "a" {{\ntargets = [{{__path__ = "{path}"}}]\nforward_to = [loki.secretfilter.a.receiver]\n}}\n'
                   'loki.secretfilter "a" { forward_to = [loki.echo.a.receiver] }\nloki.echo "a" { }\n')
         with self.confined(config) as alloy:

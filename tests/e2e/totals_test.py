@@ -319,11 +319,15 @@ class Restarts(Story):
                            "--cluster.rejoin-interval=10s")
         eventually(lambda: all(node.metric_sum("cluster_node_peers") == 2 for node in (first, second)), 120, "a cluster")
         self.wait_for_totals(len(pods))
-        self.value = LIFE
-        self.wait_for_totals(len(pods))
-        self.wait_for_totals(len(pods))
+
+        def has_counted_a_life():
+            """A singleton that is just moving to the second node begins at zero there, and misses the jump."""
+            self.value += LIFE
+            for _ in range(3):
+                self.wait_for_totals(len(pods))
+            return {samples[-1][1] for samples in self.totals()} & {LIFE, self.value}
+        self.assertTrue(any(has_counted_a_life() for _ in range(3)))
         since = time.time() * 1000
-        self.assertIn(LIFE, [samples[-1][1] for samples in self.totals()])
         # The first node has no join address, so it is alone when it returns.
         for node in (first, second):
             node.kill()
