@@ -160,6 +160,8 @@ class Pages(Story):
         self.browser.open(self.alloy.url("/component/loki.process.shop"))
         self.browser.wait("/1\\. stage.drop.*drop stage/s.test(document.body.innerText)")
         self.write("this is no JSON")
+        eventually(lambda: "this is no JSON" in str(self.alloy.component("loki.process.shop")), what="the second line")
+        self.browser.open(self.alloy.url("/component/loki.process.shop"))
         self.browser.wait("/2\\. stage.json.*this is no JSON/s.test(document.body.innerText)")
         self.assertEqual(self.browser.complaints(), [])
 
