@@ -128,6 +128,8 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     cut_off_nodes_ = view.ring.names();
     aggregator_.begin_again("");
     owners_ = {};  // Others have had its results meanwhile, and have to hand them over.
+    // It takes the nodes a moment to find out that both of them run the singleton.
+    if (mode_ == Mode::singleton && !cut_off_since_) held_until_ = now + Owners::handover_time;
   }
   std::erase_if(cut_off_nodes_, [&](const std::string& name) {
     return !std::ranges::binary_search(view.ring.names(), name);

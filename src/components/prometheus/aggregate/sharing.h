@@ -43,10 +43,9 @@ class Sharing {
 
   // Tells whether another node may go on with the results while this one is away.
   bool is_replaceable() const;
-  // Tells whether this node may send what it has left when it stops.
-  bool is_last_writer() const {
-    return !is_held_ && (mode_ != Mode::clustered || !is_replaceable());
-  }
+  // Tells whether this node may send what it has left when it stops. A successor may have begun at
+  // zero, and a total after that zero would be a spike.
+  bool is_last_writer() const { return !is_held_ && !is_replaceable(); }
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
