@@ -369,9 +369,9 @@ class KubeletWriter(TortureWriter):
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    def __init__(self, alloy, sink, seed, is_reckless):
+    def __init__(self, alloy, sink, seed, is_reckless=True, sink_modes=None):
         # A sink that takes a request without answering in time makes copies that nobody can avoid.
-        self.sink_modes = ("503", "500", "429", "reset", *(("silent", "slow") if is_reckless else ()))
+        self.sink_modes = sink_modes or ("503", "500", "429", "reset", *(("silent", "slow") if is_reckless else ()))
         self.alloy = alloy
         self.sink = sink
         self.random = random.Random(seed)

@@ -87,14 +87,11 @@ class OtlpTorture(Story):
         self.addCleanup(sys.path.pop, 0)
         from otlp_torture import Clients, TortureBackend
 
-        class OtlpTormentor(Tormentor):
-            SINK_MODES = TortureBackend.MODES
-
         backend = self.enter(TortureBackend())
         http, grpc = free_port(), free_port()
         alloy = self.enter(Alloy(self.folder, CONFIG.format(
             http=http, grpc=grpc, http_backend=backend.http.address, grpc_backend=backend.grpc_port)))
-        with Clients(http, grpc, SEED, PAUSE) as clients, OtlpTormentor(alloy, backend, SEED) as tormentor:
+        with Clients(http, grpc, SEED, PAUSE) as clients, Tormentor(alloy, backend, SEED, sink_modes=backend.MODES) as tormentor:
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:
                 time.sleep(0.1)
