@@ -16,12 +16,9 @@ class ConfigMetrics {
 
   // A configuration with this hash was tried; only reading and parsing count as success.
   void tried(const std::string& sha256, bool is_success, WallTime now);
-  void set_successful(bool is_successful) {
-    successful_.set(is_successful ? 1 : 0);
-    refused_.set(is_successful ? 0 : 1);
-  }
-  // A text that was parsed has failed later.
-  void note_refusal() { refused_.set(1); }
+  void set_successful(bool is_successful) { successful_.set(is_successful ? 1 : 0); }
+  // A text that was parsed has failed later. Its gauge only exists until the next attempt.
+  void note_refusal();
   void collect(MetricSink& out) const { registry_.collect(out); }
 
  private:
@@ -30,7 +27,6 @@ class ConfigMetrics {
   Gauge& successful_;
   Gauge& success_time_;
   Counter& failures_;
-  Gauge& refused_;
 };
 
 }  // namespace alloy::runtime

@@ -235,7 +235,7 @@ TEST_CASE("a gauge shows a load that fails after its text was parsed") {
     MetricFamilies families;
     MetricFamiliesSink sink(families);
     program.controller().collect_metrics(sink);
-    return families.at("alloy_config_last_load_refused").samples.at(0).value == 1;
+    return families.contains("alloy_config_last_load_refused");
   };
   CHECK_FALSE(is_refused(""));
   CHECK(is_refused("no.such \"a\" { }"));

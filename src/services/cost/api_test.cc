@@ -36,7 +36,7 @@ struct CostFixture {
     for (const char& pod : pods) send({{"__name__", name}, {"pod", {&pod, 1}}});
   }
   std::string ask(std::string_view path, std::string_view query, std::string_view files = "") {
-    const auto response = answer(*meter, {path, query, files});
+    const auto response = answer(*meter, {path, query, files, StopToken()});
     return response ? response->body : "error: " + response.error().message();
   }
   void check(std::string_view query, std::string_view part) {

@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   ManualClock clock;
   cost::Meter meter(clock, 0);
   meter.restore(text);
-  (void)cost::answer(meter, {"cost", "", ""});
+  (void)cost::answer(meter, {"cost", "", "", StopToken()});
   for (const char* pod : {"a", "b"}) {
     cost::Tally tally(meter, {"backend", ""});
     tally.begin(cost::Signal::metrics, "prometheus", "");
@@ -23,8 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     level.add({"pod", pod});
     tally.count({});
   }
-  (void)cost::answer(meter, {"cost/savings", "", text});
-  (void)cost::answer(meter, {"cost/try", text, ""});
+  (void)cost::answer(meter, {"cost/savings", "", text, StopToken()});
+  (void)cost::answer(meter, {"cost/try", text, "", StopToken()});
   (void)cost::Usage().add_query({"alert", "", "", std::string(text)});
   (void)cost::add_up({{"node", std::string(text)}}, "");
   return 0;
