@@ -334,8 +334,10 @@ TEST_CASE("a backlog leaves over several requests at once, and each series stays
   f.die();
   f.open();
   f.endpoint.set_status(503);
+  f.endpoint.pause();
   f.start();
   CHECK(f.endpoint.wait_until([&] { return f.sender->requests_under_way() == 4; }));
+  f.endpoint.resume();
   f.endpoint.set_answer([answers = 0](const net::ServerRequest&) mutable {
     return net::ServerResponse{.status = ++answers % 3 == 0 ? 503 : 204};
   });

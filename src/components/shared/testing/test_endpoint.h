@@ -45,6 +45,10 @@ class TestEndpoint {
         [status](const net::ServerRequest&) { return net::ServerResponse{.status = status}; });
   }
 
+  // Requests stay under way until it resumes.
+  void pause() { is_paused_ = true; }
+  void resume() { is_paused_ = false; }
+
   // The unpacked bodies that were answered with success.
   std::vector<std::string> bodies() const {
     const std::lock_guard lock(mutex_);
@@ -87,6 +91,7 @@ class TestEndpoint {
     ++self->requests_;
     const auto body = co_await request.body->read_all(16 << 20);
     if (!body) co_return net::text_response(400, body.error().message());
+    while (self->is_paused_) co_await sleep_for(1ms, {});
     std::string unpacked;
     if (!snappy::Uncompress(body->data(), body->size(), &unpacked)) {
       co_return net::text_response(400, "not snappy");
@@ -109,6 +114,7 @@ class TestEndpoint {
   StopSource stop_;
   std::unique_ptr<net::HttpServer> server_;
   std::atomic<size_t> requests_ = 0;
+  std::atomic<bool> is_paused_ = false;
   mutable std::mutex mutex_;  // Guards everything below.
   Answer answer_;
   std::vector<std::string> bodies_;
