@@ -179,9 +179,9 @@ TEST_CASE_FIXTURE(Fixture, "small GraphQL requests can't ask for endless answers
                             "} fragment H on Health { " + many("message", "") + "}";
   const auto document = parse_document(query);
   REQUIRE(document.has_value());
-  const std::string answer =
-      execute(*document, document->operations[0], {}, program_schema(), program_query(program),
-              real_clock(), {.answer_bytes_max = 1 << 20});
+  ManualClock still;  // On a busy machine, the limit of time would come first.
+  const std::string answer = execute(*document, document->operations[0], {}, program_schema(),
+                                     program_query(program), still, {.answer_bytes_max = 1 << 20});
   CHECK(
       answer ==
       R"({"errors":[{"message":"the answer would have more than 1 MiB; ask for less at a time"}],)"
