@@ -68,20 +68,20 @@ TEST_CASE("a storage folder that is removed meanwhile is made and locked anew") 
   tasks.spawn(watch_storage(
       *StorageLock::take(storage), storage, executor, clock, {}, [&] { ++restored; },
       stop.get_token()));
-  const auto wait_until_restored = [&](int times) {
-    while (restored < times) {
-      clock.advance(5s);
-      std::this_thread::yield();
-    }
+  const auto remove_and_wait = [&] {
+    const int before = restored;
+    // A watcher that is awake could put a new lock into the folder that is being removed.
+    while (clock.sleepers() == 0) std::this_thread::yield();
+    std::filesystem::remove_all(storage);
+    clock.advance(5s);
+    while (restored == before) std::this_thread::yield();
   };
-  std::filesystem::remove_all(storage);
-  wait_until_restored(1);
+  remove_and_wait();
   const auto second = StorageLock::take(storage);
   REQUIRE(second);
   CHECK_FALSE(second->is_held());
   // A folder that is removed once more is made once more.
-  std::filesystem::remove_all(storage);
-  wait_until_restored(2);
+  remove_and_wait();
   CHECK(restored == 2);
   stop.request_stop();
   executor.run(tasks.join());
