@@ -34,6 +34,10 @@ std::pair<size_t, char32_t> decode(std::string_view text) {
 
 void append_quoted(std::string& out, std::string_view text) {
   out += '"';
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  const std::string_view plain(text.begin(), std::ranges::find_if_not(text, is_plain));
+  out += plain;
+  text.remove_prefix(plain.size());
   while (!text.empty()) {
     const auto [length, point] = decode(text);
     if (length == 0) {

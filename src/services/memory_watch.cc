@@ -118,14 +118,22 @@ void MemoryWatch::return_freed() {
 Task<> MemoryWatch::run(AnyExecutor blocking, StopToken stop) {
   const bool is_limited = budget_.limit() != 0;
   SteadyTime due = clock_.steady() + return_interval;
+  SteadyTime sweep_due = clock_.steady();
   // The first times are soon, as most code runs only at the start and for the first data.
   SteadyTime code_due = due;
   Duration code_pause = return_interval;
   while (co_await clock_.sleep(is_limited ? look_interval : return_interval, stop) ==
          Wake::elapsed) {
     if (is_limited && look()) co_await run_blocking(blocking, [this] { give_back(); });
-    // What earlier requests have freed must not keep the next ones out.
-    if (budget_.take_shortage()) co_await run_blocking(blocking, [this] { return_freed(); });
+    // What earlier requests have freed or left in caches must not keep the next ones out.
+    if (budget_.take_shortage()) {
+      const bool sweeps = clock_.steady() >= sweep_due;
+      if (sweeps) sweep_due = clock_.steady() + return_interval;
+      co_await run_blocking(blocking, [this, sweeps] {
+        if (sweeps) budget_.give_back();
+        return_freed();
+      });
+    }
     if (clock_.steady() < due) continue;
     due = clock_.steady() + return_interval;
     co_await run_blocking(blocking, [this] { return_freed(); });

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "signals/many_labels.h"
+
 namespace alloy {
 
 RelabelCache::RelabelCache(SeriesStore& store) : store_(store) {}
@@ -17,6 +19,7 @@ void RelabelCache::reset(RelabelRulesPointer rules, LabelSet extra, Unlabelled u
     if (entry.uid != 0) drop(entry);
   }
   entries_ = std::vector<Entry>();
+  long_slots_.clear();
   rules_ = std::move(rules);
   transform_ = nullptr;
   extra_ = std::move(extra);
@@ -78,6 +81,7 @@ const Series* RelabelCache::compute(Entry& entry, const Series& series) {
   if (rules_ && !apply_rules()) return nullptr;
   if (transform_) transform_(builder_);
   if (builder_.labels().empty() && unlabelled_ == Unlabelled::dropped) return nullptr;
+  if (label_bytes(builder_.labels()) > cached_label_bytes_max) long_slots_.push_back(series.slot());
   const Series* result = store_.intern(builder_.labels()).detach();
   entry.result = store_.number_of(*result);
   return result;
@@ -101,6 +105,10 @@ void RelabelCache::mark_unused() {
 }
 
 void RelabelCache::release_forgotten() {
+  for (const uint32_t slot : long_slots_) {
+    if (entries_[slot].uid != 0) drop(entries_[slot]);
+  }
+  long_slots_.clear();
   for (const SeriesNumber number : forgotten_) store_.release(store_.at(number));
   forgotten_.clear();
 }

@@ -13,6 +13,9 @@
 
 namespace alloy {
 
+// Series with more labels than this aren't cached, or a few requests could hold gigabytes.
+inline constexpr size_t cached_label_bytes_max = 16 << 10;
+
 // Not thread-safe; the owner has a lock around it (`mutex()` is there for that).
 class RelabelCache {
  public:
@@ -86,7 +89,8 @@ class RelabelCache {
   Unlabelled unlabelled_ = Unlabelled::dropped;
   std::vector<Entry> entries_;  // The index is the slot.
   std::vector<SeriesNumber> forgotten_;
-  uint32_t period_ = 0;  // Counts the calls of mark_unused().
+  std::vector<uint32_t> long_slots_;  // Their entries end with the batches that are under way.
+  uint32_t period_ = 0;               // Counts the calls of mark_unused().
   size_t size_ = 0;
   Counts counts_;
   bool counts_rules_ = false;

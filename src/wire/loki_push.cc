@@ -84,7 +84,12 @@ size_t read_stream_size(const char* head) {
 }  // namespace
 
 std::string loki_stream_labels(std::span<const Label> labels) {
+  constexpr size_t punctuation_bytes = 5;
+  size_t size = 0;
+  for (const Label& label : labels)
+    size += label.name.size() + label.value.size() + punctuation_bytes;
   std::string text = "{";
+  text.reserve(size);
   for (const Label& label : labels) {
     if (label.name.starts_with("__")) continue;
     if (text.size() > 1) text += ", ";

@@ -3,6 +3,7 @@
 #include <unordered_map>
 
 #include "component/component.h"
+#include "components/shared/cache_sweeps.h"
 #include "signals/logs_receiver.h"
 #include "signals/many_labels.h"
 #include "signals/targets.h"
@@ -107,6 +108,10 @@ class Receiver final : public LogsRelay {
     const std::lock_guard lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, std::move(arguments));
   }
+  void forget() {
+    const std::lock_guard lock(mutex_);
+    enrichment_ = std::make_shared<Enrichment>(store_, enrichment_->arguments());
+  }
 
  private:
   Result<> take(const LogBatch& batch) override {
@@ -153,6 +158,7 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
   }
 
   Task<> run(StopToken stop) override {
+    const auto sweeps = sweep_when_tight(options(), [this] { receiver_->forget(); });
     Event never;
     while (co_await never.wait(stop) != Wake::stopped) {
     }

@@ -1,6 +1,7 @@
 // loki.relabel rewrites the labels of log streams on their way from one component to another.
 #include "component/component.h"
 #include "components/loki/relabel/receiver.h"
+#include "components/shared/cache_sweeps.h"
 
 namespace alloy::loki::relabel {
 namespace {
@@ -58,6 +59,7 @@ Result<> Relabel::update(Arguments arguments) {
 }
 
 Task<> Relabel::run(StopToken stop) {
+  const auto sweeps = sweep_when_tight(options(), [this] { receiver_->forget_unused(); });
   while (co_await clock().sleep(sweep_interval, stop) == Wake::elapsed) receiver_->forget_unused();
   receiver_->close();
 }

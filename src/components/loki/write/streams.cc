@@ -45,30 +45,31 @@ Stream& Streams::make(const Series& series) {
   const std::string_view refusal = admit(tenant);
   if (!refusal.empty()) tenant.clear();
   std::string labels = wire::loki_stream_labels(builder_.labels());
-  std::string key = tenant;
-  key += '\0';
-  key += labels;
-  if (!refusal.empty()) key.append(1, '\0').append(refusal);
-  auto& stream = by_text_[key];
-  if (!stream) {
-    stream = std::make_unique<Stream>();
-    stream->hash = queue::checksum(key);
-    stream->number = made_++;
-    stream->refusal = refusal;
-    stream->tenant = nobody_;
-    if (refusal.empty()) {
-      auto& known = tenants_[tenant];
-      if (!known) known = std::make_shared<outgoing::Tenant>(std::move(tenant));
-      stream->tenant = known;
-    }
-    stream->labels = std::move(labels);
+  hashed_.assign(tenant).append(1, '\0').append(labels);
+  const uint64_t hash = queue::checksum(hashed_);
+  for (auto [each, end] = by_hash_.equal_range(hash); each != end; ++each) {
+    Stream& known = each->second;
+    if (known.labels == labels && known.tenant->name == tenant && known.refusal == refusal)
+      return known;
   }
-  return *stream;
+  new_bytes_ += labels.size();
+  Stream stream{.tenant = nobody_,
+                .refusal = refusal,
+                .labels = std::move(labels),
+                .hash = hash,
+                .number = made_++};
+  if (refusal.empty()) {
+    auto& known = tenants_[tenant];
+    if (!known) known = std::make_shared<outgoing::Tenant>(std::move(tenant));
+    stream.tenant = known;
+  }
+  return by_hash_.emplace(hash, std::move(stream))->second;
 }
 
 void Streams::sweep() {
   ++period_;
   recent_ = {};
+  new_bytes_ = 0;
   // Refused streams are checked again.
   const auto is_over = [&](uint32_t last_used, const Stream& stream) {
     return last_used + 2 <= period_ || !stream.refusal.empty();
@@ -76,8 +77,8 @@ void Streams::sweep() {
   std::erase_if(by_uid_, [&](const auto& entry) {
     return is_over(entry.second.last_used, *entry.second.stream);
   });
-  std::erase_if(by_text_,
-                [&](const auto& entry) { return is_over(entry.second->last_used, *entry.second); });
+  std::erase_if(by_hash_,
+                [&](const auto& entry) { return is_over(entry.second.last_used, entry.second); });
   std::erase_if(tenants_, [](const auto& entry) { return entry.second.use_count() == 1; });
   crowd_ = std::max(crowd_min, 2 * by_uid_.size());
 }

@@ -56,12 +56,13 @@ class Streams {
   // Forgets what was not asked for since the call before the last.
   void sweep();
   // Tells whether there are enough streams for a clean-up. A label may be different for each entry.
-  bool is_crowded() const { return by_uid_.size() >= crowd_; }
+  bool is_crowded() const { return by_uid_.size() >= crowd_ || new_bytes_ > new_bytes_max; }
   size_t size() const { return by_uid_.size(); }
 
  private:
   static constexpr size_t recent_count = 256;
   static constexpr size_t crowd_min = 10'000;
+  static constexpr size_t new_bytes_max = 32 << 20;
   struct Recent {
     uint64_t uid = 0;
     Stream* stream = nullptr;
@@ -80,14 +81,16 @@ class Streams {
   std::string tenant_id_;
   std::array<Recent, recent_count> recent_;
   std::unordered_map<uint64_t, Known> by_uid_;
-  std::unordered_map<std::string, std::unique_ptr<Stream>> by_text_;  // Tenant, NUL, labels.
+  std::unordered_multimap<uint64_t, Stream> by_hash_;
   std::unordered_map<std::string, outgoing::TenantPointer> tenants_;
   // The tenant of refused streams.
   const outgoing::TenantPointer nobody_ = std::make_shared<outgoing::Tenant>();
   std::vector<Label> labels_;
   LabelBuilder builder_;
+  std::string hashed_;
   uint32_t period_ = 0;
   size_t crowd_ = crowd_min;
+  size_t new_bytes_ = 0;  // The size of the labels that have come since the last sweep.
 };
 
 }  // namespace alloy::loki::write

@@ -4,6 +4,7 @@
 #include "component/component.h"
 #include "components/prometheus/enrich/target_table.h"
 #include "components/prometheus/shared/mapped_batch.h"
+#include "components/shared/cache_sweeps.h"
 #include "signals/metrics_receiver.h"
 
 namespace alloy::prometheus::enrich {
@@ -132,6 +133,7 @@ class Enrich final : public ComponentWith<Arguments, Exports> {
     return {};
   }
   Task<> run(StopToken stop) override {
+    const auto sweeps = sweep_when_tight(options(), [this] { receiver_->forget_unused(); });
     while (co_await clock().sleep(sweep_interval, stop) == Wake::elapsed) {
       receiver_->forget_unused();
     }

@@ -2,6 +2,7 @@
 #include "component/component.h"
 #include "components/prometheus/receive_http/arguments.h"
 #include "components/prometheus/receive_http/write_handler.h"
+#include "components/shared/cache_sweeps.h"
 #include "components/shared/own_http_server.h"
 
 namespace alloy::prometheus::receive_http {
@@ -32,6 +33,7 @@ class ReceiveHttp final : public AwaitingComponentWith<Arguments> {
 
   Task<> run(StopToken stop) override {
     server_.start();
+    const auto sweeps = sweep_when_tight(options(), [this] { handler_->sweep(); });
     while (co_await clock().sleep(sweep_interval, stop) == Wake::elapsed) handler_->sweep();
     co_await server_.stop();
     handler_->close();

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "component/component.h"
 #include "components/prometheus/relabel/receiver.h"
+#include "components/shared/cache_sweeps.h"
 
 namespace alloy::prometheus::relabel {
 namespace {
@@ -142,6 +143,7 @@ std::optional<Described> Relabel::debug_info() const {
 }
 
 Task<> Relabel::run(StopToken stop) {
+  const auto sweeps = sweep_when_tight(options(), [this] { receiver_->forget_unused(); });
   // An entry goes at the second sweep that finds it unused.
   while (co_await clock().sleep(std::max<Duration>(unused_max_ / 2, 1s), stop) == Wake::elapsed) {
     receiver_->forget_unused();

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/memory/memory_budget.h"
 #include "component/component.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/encoding/request_reader.h"
@@ -66,7 +65,6 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   std::map<std::pair<std::string, std::string>, ShownEndpoint> shown_;
   outgoing::EndpointSet<Endpoint> endpoint_set_;
   WalArguments wal_;
-  std::shared_ptr<void> relief_;  // Gives memory back when it is tight.
 };
 
 SeriesStore& series_store(const Options& options) {
@@ -86,13 +84,6 @@ RemoteWrite::RemoteWrite(Options options)
       endpoint_set_(*this, *writer_input_, this->options(), sending_.any(), finish_open_request) {
   writer_input_->set_observer([live = LiveMetrics(this->options(), series_)](
                                   const MetricBatch& batch) { live.show(batch); });
-  if (auto* memory = this->options().services.find<MemoryBudget>()) {
-    relief_ = memory->on_tight([weak = std::weak_ptr(writer_input_)] {
-      const auto writer_input = weak.lock();
-      if (!writer_input) return;
-      for (const auto& outbox : writer_input->outboxes().all()) outbox->give_back();
-    });
-  }
 }
 
 Task<> RemoteWrite::run(StopToken stop) {

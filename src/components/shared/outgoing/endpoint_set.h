@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "component/rehearsal.h"
+#include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/writer_input.h"
 
@@ -136,6 +137,10 @@ class EndpointSet {
     }
     queue_.start_senders();
     run_outboxes(tasks);
+    auto sweeps = sweep_when_tight(component_, [&] {
+      if constexpr (requires { &Outbox::give_back; })
+        for (const auto& outbox : outboxes_.all()) outbox->give_back();
+    });
     while (!stop.stop_requested()) {
       if (co_await changed_.wait(stop, tidy_interval) == Wake::elapsed) {
         queue_.tidy();
@@ -143,6 +148,7 @@ class EndpointSet {
       }
       run_outboxes(tasks);
     }
+    sweeps.reset();
     seal_all();
     settle(Settling::take_over_backlogs);
     co_await queue_.end_run(drain_time_);

@@ -11,6 +11,7 @@
 #include "components/otelcol/processor/tail_sampling/sharing.h"
 #include "components/otelcol/processor/tail_sampling/spans_by_trace.h"
 #include "components/otelcol/shared/processing/holding_processor.h"
+#include "components/shared/cache_sweeps.h"
 
 namespace alloy::otelcol::tail_sampling {
 namespace {
@@ -87,8 +88,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   }
 
   Task<Result<>> work(StopToken stop) override {
-    auto* memory = options().services.find<MemoryBudget>();
-    const auto relief = memory ? memory->on_tight([this] { relieve(); }) : nullptr;
+    const auto sweeps = sweep_when_tight(options(), [this] { relieve(); });
     StopSource over;
     TaskGroup sharing(options().strand, TaskGroup::Strands::shared);
     if (sharing_) sharing.spawn(sharing_->run(over.get_token()));
