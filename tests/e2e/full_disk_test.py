@@ -7,8 +7,13 @@ import subprocess
 import time
 import unittest
 
+from entrance_test import post
 from log_sink import LogSink
-from peers import Alloy, Story, eventually
+from peers import Alloy, Story, eventually, free_port
+from products_test import field
+from safe_changes_test import api, writer
+from sender_shapes_test import SERIES, snappy
+from simulated_disk import Disk
 
 CONFIG = """
 loki.source.file "files" {{
@@ -100,6 +105,31 @@ class FullDisk(Story):
         print(f"{len(lines)} lines, {repeated} repeated")
         self.assertEqual(self.alloy.metric_sum("loki_write_dropped_entries_total"), 0)
         self.assertEqual(self.alloy.stop(60), 0)
+
+
+class Pushes(Story):
+
+    def test_samples_that_are_only_in_memory_are_not_acknowledged(self):
+        disk, port = self.enter(Disk(self.folder, 8)), free_port()
+        if not disk.can_fill:
+            self.skipTest("no right to mount a small disk")
+        disk.fill()
+        config = api(port).replace("loki.source.api", "prometheus.receive_http").replace("loki.write", "prometheus.remote_write")
+        config += f'prometheus.remote_write "out" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}'
+        self.enter(Alloy(self.folder, config, storage=disk.path))
+        self.assertEqual(post(port, "/api/v1/metrics/write", snappy(field(1, SERIES + field(2, b"")))), 503)
+
+    def test_a_full_writer_does_not_stop_pushes_for_a_working_one(self):
+        sink, port = self.enter(LogSink()), free_port()
+        small = 'batch_size = "1KiB"\nqueue_config { capacity = "2KiB" }\nbatch_wait'
+        dead = writer([f"http://127.0.0.1:{free_port()}/"], "dead").replace("batch_wait", small)
+        self.enter(Alloy(self.folder, api(port).replace("]", ", loki.write.dead.receiver]") + writer([sink.url]) + dead,
+                         ["--stability.level=experimental"]))
+        lines = [random.Random(i).randbytes(500).hex() for i in range(30)]
+        for line in lines:
+            self.assertEqual(post(port, "/loki/api/v1/raw", line.encode()), 204)
+        eventually(lambda: not sink.missing(lines))
+        self.assertEqual(sink.repeated(), {})
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 #include "components/shared/incoming/admitted_http.h"
 #include "signals/batch_target.h"
 #include "signals/many_labels.h"
+#include "signals/relabel_cache.h"
 #include "wire/remote_write_types.h"
 
 namespace alloy::prometheus::receive_http {
@@ -68,6 +69,24 @@ std::string list_errors(std::string_view errors) {
       fmt::format("{} error{} occurred:\n", lines.size(), lines.size() == 1 ? "" : "s");
   for (const std::string_view line : lines) list += fmt::format("\t* {}\n", line);
   return list + "\n";
+}
+
+// On a full disk, samples are only safe once a backend has them. Prometheus waits for 30 s.
+constexpr Duration durability_timeout = 20s;
+
+struct Durability {
+  Event settled;
+  std::atomic<bool> is_reached = false;
+};
+
+DeliveryPointer delivery_for(std::shared_ptr<Durability> durable) {
+  auto delivery = Delivery::create([durable = std::move(durable)](Delivery::Outcome outcome) {
+    durable->is_reached = outcome == Delivery::Outcome::delivered;
+    durable->settled.notify();
+  });
+  // The client keeps what is refused, so no queue has to delete anything for it.
+  delivery->mark_stored();
+  return delivery;
 }
 
 }  // namespace
@@ -158,11 +177,17 @@ Task<net::ServerResponse> WriteHandler::answer(std::shared_ptr<WriteHandler> sel
     const bool is_too_large = body.error().kind() == ErrorKind::full;
     co_return net::text_response(is_too_large ? 413 : 400, body.error().message());
   }
-  co_return self->write(*protocol, *body, request);
+  const auto durable = std::make_shared<Durability>();
+  net::ServerResponse response = self->write(*protocol, *body, request, delivery_for(durable));
+  if (response.status != 204 || durable->is_reached) co_return response;
+  co_await durable->settled.wait(request.stop, durability_timeout);
+  if (durable->is_reached) co_return response;
+  co_return net::text_response(503, "the samples could neither be stored nor sent");
 }
 
 net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std::string& body,
-                                        const net::ServerRequest& request) {
+                                        const net::ServerRequest& request,
+                                        DeliveryPointer delivery) {
   size_t unpacked_size = 0;
   if (!snappy::GetUncompressedLength(body.data(), body.size(), &unpacked_size)) {
     return net::text_response(400, "s2: corrupt input");
@@ -201,11 +226,11 @@ net::ServerResponse WriteHandler::write(RemoteWriteProtocol protocol, const std:
   DeclaredTypes types = wire::declared_types(parsed, message, protocol);
   const auto earlier = is_v2 ? nullptr : types_.add(types);
   const BatchTargetScope scope(nullptr, earlier ? earlier.get() : &types);
-  return store(parsed, protocol);
+  return store(parsed, protocol, std::move(delivery));
 }
 
 net::ServerResponse WriteHandler::store(const wire::WriteRequest& request,
-                                        RemoteWriteProtocol protocol) {
+                                        RemoteWriteProtocol protocol, DeliveryPointer delivery) {
   const bool is_v2 = protocol == RemoteWriteProtocol::v2;
   Building out{.settings = settings(),
                .time_max_ms = to_unix_milliseconds(clock_.wall() + ahead_max)};
@@ -224,9 +249,7 @@ net::ServerResponse WriteHandler::store(const wire::WriteRequest& request,
   if (!is_v2 && out.is_out_of_bounds) return net::text_response(400, out.first_problem);
   // Also when nothing is left, as Grafana Alloy does: who looks at prometheus.echo sees that.
   MetricBatch batch = out.batch();
-  // The client keeps what is refused, so no queue has to delete anything for it.
-  batch.delivery = Delivery::create({});
-  batch.delivery->mark_stored();
+  batch.delivery = std::move(delivery);
   if (const auto passed = fanout_.receive(batch); !passed) {
     logger_.error("Error while storing the remote write request", {{"err", passed.error()}});
     return net::text_response(500, list_errors(passed.error().message()));
@@ -294,7 +317,7 @@ bool WriteHandler::take_labels(const wire::WriteRequest& request, const Request:
   }
   if (series.samples.size + series.histograms.size + series.exemplars.size == 0) return false;
   SeriesRef reference = store_.intern(out.labels);
-  keeper_.keep(*reference);
+  if (label_bytes(out.labels) <= cached_label_bytes_max) keeper_.keep(*reference);
   out.series = reference.get();
   out.held.push_back(std::move(reference));
   return true;

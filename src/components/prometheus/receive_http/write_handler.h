@@ -41,8 +41,9 @@ class WriteHandler {
 
   Settings settings() const;
   net::ServerResponse write(wire::RemoteWriteProtocol protocol, const std::string& body,
-                            const net::ServerRequest& request);
-  net::ServerResponse store(const wire::WriteRequest& request, wire::RemoteWriteProtocol protocol);
+                            const net::ServerRequest& request, DeliveryPointer delivery);
+  net::ServerResponse store(const wire::WriteRequest& request, wire::RemoteWriteProtocol protocol,
+                            DeliveryPointer delivery);
   bool take_series(const wire::WriteRequest& request, const wire::WriteRequest::Series& series,
                    Building& out);
   bool take_labels(const wire::WriteRequest& request, const wire::WriteRequest::Series& series,

@@ -117,6 +117,12 @@ Task<Forwarder::Outcome> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   Backoff backoff(pause_min, pause_max);
   while (true) {
     Outcome outcome{owned_batch->hand_on(delivery)};
+    // A client that is refused would hold back its later data, and repeat this to working backends.
+    if (!outcome.result && outcome.result.error().kind() == ErrorKind::full &&
+        delivery->admit() == Admit::within_size && delivery->has_moving_queue()) {
+      delivery->set_admit(Admit::beyond_size);
+      continue;
+    }
     if (outcome.result) {
       delivery.reset();
       const Duration left =

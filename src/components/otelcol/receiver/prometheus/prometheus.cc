@@ -78,12 +78,18 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
       }
     }
     if (written.points == 0) return {};
-    // Remote write is answered when this call returns, so nobody would learn of a later failure.
-    const bool is_awaited = batch.delivery && !batch.delivery->is_stored();
+    // A client of remote write mustn't wait for a backend, as a source with its own disk would.
+    DeliveryPointer delivery = batch.delivery;
+    if (delivery && delivery->is_stored()) {
+      delivery = Delivery::create([whole = batch.delivery](const Delivery::Settlement& settled) {
+        if (settled.outcome == Delivery::Outcome::failed && !settled.refusal.is_permanent)
+          whole->fail(settled.refusal);
+      });
+    }
     auto taken = outputs_.receive({.signal = otlp::Signal::metrics,
                                    .encoded = written.encoded,
                                    .items = written.points,
-                                   .delivery = is_awaited ? batch.delivery : nullptr,
+                                   .delivery = std::move(delivery),
                                    .client = nullptr});
     (taken ? accepted_ : refused_).add(static_cast<double>(written.points));
     return taken;
