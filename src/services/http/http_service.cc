@@ -64,31 +64,47 @@ ServerResponse health(const ComponentDirectory* directory, const ServerRequest& 
                             fmt::format("unhealthy components: {}", fmt::join(unhealthy, ", ")));
 }
 
-// Each chunk of the API's streams is a whole message.
-class RestatingWriter final : public net::BodyWriter {
+// Each chunk of the API's streams is a whole message. An error ends the stream.
+using ChunkFilter = std::function<Result<std::string>(std::string)>;
+
+class FilteringWriter final : public net::BodyWriter {
  public:
-  RestatingWriter(std::shared_ptr<net::BodyWriter> out, const HttpServiceOptions& options)
-      : out_(std::move(out)), options_(options) {}
+  FilteringWriter(std::shared_ptr<net::BodyWriter> out, ChunkFilter filter)
+      : out_(std::move(out)), filter_(std::move(filter)) {}
   Task<Result<>> write(std::string chunk) override {
-    return out_->write(options_.restate(std::move(chunk)));
+    CO_TRY(std::string filtered, filter_(std::move(chunk)));
+    co_return co_await out_->write(std::move(filtered));
   }
   void set_trailers(net::Headers trailers) override { out_->set_trailers(std::move(trailers)); }
 
  private:
   const std::shared_ptr<net::BodyWriter> out_;
-  const HttpServiceOptions& options_;
+  const ChunkFilter filter_;
 };
+
+void filter_stream(ServerResponse& response, ChunkFilter filter) {
+  if (!response.stream) return;
+  response.stream = [stream = std::move(response.stream),
+                     filter = std::move(filter)](std::shared_ptr<net::BodyWriter> out) {
+    return stream(std::make_shared<FilteringWriter>(std::move(out), filter));
+  };
+}
 
 Task<ServerResponse> restated(Task<ServerResponse> answering, const HttpServiceOptions* options) {
   ServerResponse response = co_await std::move(answering);
   if (response.headers.contains("Content-Encoding")) co_return response;
   response.body = options->restate(std::move(response.body));
-  if (response.stream) {
-    response.stream = [stream = std::move(response.stream),
-                       options](std::shared_ptr<net::BodyWriter> out) {
-      return stream(std::make_shared<RestatingWriter>(std::move(out), *options));
-    };
-  }
+  filter_stream(response, options->restate);
+  co_return response;
+}
+
+Task<ServerResponse> streamed_while(std::function<bool()> is_allowed,
+                                    Task<ServerResponse> answering) {
+  ServerResponse response = co_await std::move(answering);
+  filter_stream(response, [is_allowed](std::string chunk) -> Result<std::string> {
+    if (!is_allowed()) return fail("the rules for clients have changed");
+    return chunk;
+  });
   co_return response;
 }
 
@@ -364,7 +380,9 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto passed = check_browser(request, is_open_to_all ? Reach::loopback : Reach::network,
                                     state_->router.links_to(request));
   if (!passed) return ready(plain_text(403, passed.error().message() + "\n"));
-  return state_->serve_restated(std::move(request));
+  return streamed_while(
+      [this, auth, is_cluster] { return is_cluster || state_->current_auth() == auth; },
+      state_->serve_restated(std::move(request)));
 }
 
 // What components serve is data, and stays as it is.

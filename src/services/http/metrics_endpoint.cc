@@ -154,6 +154,7 @@ net::ServerResponse metrics_response(const SelfMetrics& metrics, const net::Head
     response.headers.set("Content-Encoding", takes_gzip ? "gzip" : "zstd");
     response.body = takes_gzip ? gzip(std::move(pieces)) : zstd(std::move(pieces));
   } else if (size_of(pieces) > body_size_max) {
+    response.headers.set("Content-Length", std::to_string(size_of(pieces)));
     response.stream = [held = std::make_shared<Pieces>(std::move(pieces))](
                           std::shared_ptr<net::BodyWriter> writer) {
       return send(held, std::move(writer));

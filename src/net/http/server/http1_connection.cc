@@ -108,17 +108,20 @@ void Http1Connection::consume(size_t size) {
   }
 }
 
-Task<> Http1Connection::run(std::string initial) {
+Task<> Http1Connection::run(std::string initial, StopToken revoked) {
+  revoked_ = std::move(revoked);
   in_ = std::move(initial);
   const AnyExecutor strand = co_await asio::this_coro::executor;
-  std::stop_callback on_drain(context_->drain.get_token(), [self = weak_from_this(), strand] {
+  const auto drain_soon = [self = weak_from_this(), strand] {
     asio::post(strand, [self] {
       const auto alive = self.lock();
       if (!alive) return;
       alive->is_draining_ = true;
       if (alive->is_idle_) alive->transport_->cancel();
     });
-  });
+  };
+  const std::stop_callback on_drain(context_->drain.get_token(), drain_soon);
+  const std::stop_callback on_revoked(revoked_, drain_soon);
   Next next = Next::request;
   while (next == Next::request) {
     auto head = co_await read_head();
@@ -147,6 +150,7 @@ Task<Result<>> Http1Connection::fill(size_t size, Duration timeout) {
   const size_t before = in_.size();
   in_.resize(before + size);
   auto got = co_await transport_->read(in_.data() + before, size, timeout);
+  if (revoked_.stop_requested()) got = fail("the rules for clients have changed");
   in_.resize(before + (got ? *got : 0));
   if (!got) co_return std::unexpected(std::move(got).error());
   if (*got == 0) co_return fail("unexpected EOF");
@@ -243,8 +247,9 @@ Task<Http1Connection::Next> Http1Connection::serve(Http1Head head) {
   body_received_ = 0;
   chunks_ = {};
   response_bytes_ = 0;
-  std::stop_callback on_abort(context_->abort.get_token(),
-                              [source = stop_]() mutable { source.request_stop(); });
+  const auto give_up = [source = stop_] { StopSource(source).request_stop(); };
+  const std::stop_callback on_abort(context_->abort.get_token(), give_up);
+  const std::stop_callback on_revoked(revoked_, give_up);
 
   ServerRequest request;
   request.method = head_.method;
@@ -267,11 +272,12 @@ Task<Http1Connection::Next> Http1Connection::serve(Http1Head head) {
   const std::string path = request.path;
 
   ServerResponse response = co_await call_handler(context_, std::move(request));
-  const int status = response.status;
   // A streamed answer may be made from the body as it comes; otherwise the body's time is over.
   const bool is_read = response.stream || discard_buffered_body();
   const bool keep_alive =
       head_.keep_alive && context_->options.keeps_connections && !is_draining_ && is_read;
+  response = charge_answer(context_, std::move(response));
+  const int status = response.status;
   Next next = co_await answer(std::move(response), keep_alive);
   if (next != Next::abort && !discard_buffered_body()) next = Next::linger;
   ++request_number_;  // Handlers that still hold the body can't read any more.

@@ -16,7 +16,8 @@ class Http1Connection : public std::enable_shared_from_this<Http1Connection> {
   Http1Connection(std::shared_ptr<ServerContext> context, std::shared_ptr<Transport> transport);
 
   // Serves until either side has had enough. `initial` has been read already.
-  Task<> run(std::string initial);
+  // Once `revoked` is stopped, the client only gets the plain answers that are under way.
+  Task<> run(std::string initial, StopToken revoked);
 
  private:
   class Body;
@@ -43,6 +44,7 @@ class Http1Connection : public std::enable_shared_from_this<Http1Connection> {
   void consume(size_t size);
 
   std::shared_ptr<ServerContext> context_;
+  StopToken revoked_;
   std::shared_ptr<Transport> transport_;
   std::string in_;  // Received data. The unused part begins at in_begin_.
   size_t in_begin_ = 0;

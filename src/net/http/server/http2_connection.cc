@@ -47,14 +47,16 @@ std::shared_ptr<Http2Connection> Http2Connection::shared() {
   return std::static_pointer_cast<Http2Connection>(shared_from_this());
 }
 
-Task<> Http2Connection::run(std::string initial) {
+Task<> Http2Connection::run(std::string initial, StopToken revoked) {
+  revoked_ = std::move(revoked);
   const auto self = shared();
-  const std::stop_callback on_drain(context_->drain.get_token(),
-                                    [weak = std::weak_ptr(self), strand = strand_] {
-                                      asio::post(strand, [weak] {
-                                        if (const auto alive = weak.lock()) alive->drain();
-                                      });
-                                    });
+  const auto drain_soon = [weak = std::weak_ptr(self), strand = strand_] {
+    asio::post(strand, [weak] {
+      if (const auto alive = weak.lock()) alive->drain();
+    });
+  };
+  const std::stop_callback on_drain(context_->drain.get_token(), drain_soon);
+  const std::stop_callback on_revoked(revoked_, drain_soon);
   become_idle();
   open(Side::server, std::exchange(initial, {}));
   while (is_open()) co_await closed_.wait(StopToken{});
@@ -216,7 +218,10 @@ Task<> Http2Connection::handle(std::shared_ptr<Http2Connection> self,
   const std::string path = request.path;
   std::stop_callback on_abort(self->context_->abort.get_token(),
                               [stream] { stream->stop.request_stop(); });
+  const std::stop_callback on_revoked(
+      self->revoked_, [stream] { stream->close("the rules for clients have changed"); });
   ServerResponse response = co_await call_handler(self->context_, std::move(request));
+  response = charge_answer(self->context_, std::move(response));
   const int status = response.status;
   const uint64_t size = co_await self->send_answer(stream, std::move(response), method == "HEAD");
   self->context_->record({.method = method,

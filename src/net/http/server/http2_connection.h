@@ -17,7 +17,8 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
                   AnyExecutor strand, TaskGroup& group);
 
   // Serves until either side has had enough. `initial` has been read already.
-  Task<> run(std::string initial);
+  // Once `revoked` is stopped, the client only gets the plain answers that are under way.
+  Task<> run(std::string initial, StopToken revoked);
 
   void post_consumed(int32_t stream_id, size_t size) override;
   void post_piece(int32_t stream_id, std::string piece) override;
@@ -64,6 +65,7 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
   void post_answer(int32_t stream_id, ServerResponse response, Body body);
 
   const std::shared_ptr<ServerContext> context_;
+  StopToken revoked_;
   TaskGroup& group_;
   const std::string client_common_name_;
   SteadyTime idle_until_ = SteadyTime::max();

@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/current.h"
 #include "net/http/server/http1_connection.h"
 #include "net/http/server/http2_connection.h"
 #include "net/http/server/server_context.h"
@@ -22,24 +23,33 @@ namespace {
 // The beginning of an HTTP/2 connection (RFC 9113, section 3.4). No HTTP/1 method looks like this.
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
+// Returns all that decides which clients are let in.
+auto client_rules_of(const TlsContext* context) {
+  const TlsServerOptions tls = context != nullptr ? context->options() : TlsServerOptions();
+  return std::tuple(context != nullptr, tls.client_auth, tls.client_ca_pem, tls.client_ca_file);
+}
+
 }  // namespace
 
 struct HttpServer::State : std::enable_shared_from_this<State> {
   State(AnyExecutor e, HttpServerOptions options, Handler handler)
       : executor(std::move(e)),
         context(std::make_shared<ServerContext>(std::move(options), std::move(handler))),
-        acceptor(executor) {}
+        acceptor(executor) {
+    admitted.set(std::make_shared<const StopSource>());
+  }
 
   AnyExecutor executor;
   std::shared_ptr<ServerContext> context;
   tcp::acceptor acceptor;
   tcp::endpoint endpoint;
   FreshTls tls;
+  Current<StopSource> admitted;  // It ends the connections that the present rules have let in.
 
   std::shared_ptr<TlsContext> current_tls();
   void take(tcp::socket socket, TaskGroup& group);
   static Task<> serve(std::shared_ptr<State> self, tcp::socket socket, TaskGroup* group);
-  Task<> serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group);
+  Task<> serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group, StopToken revoked);
 };
 
 std::shared_ptr<TlsContext> HttpServer::State::current_tls() {
@@ -48,7 +58,8 @@ std::shared_ptr<TlsContext> HttpServer::State::current_tls() {
   });
 }
 
-Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group) {
+Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, TaskGroup* group,
+                                         StopToken revoked) {
   const HttpServerOptions& options = context->options;
   if (auto done = co_await transport->handshake(options.head_timeout); !done) {
     context->reject(Rejection::tls_handshake, transport->remote_address(), done.error().message());
@@ -73,19 +84,21 @@ Task<> HttpServer::State::serve_protocol(std::shared_ptr<Transport> transport, T
     if (initial.substr(0, size) != http2_preface.substr(0, size)) break;
     is_http2 = size == http2_preface.size();
   }
+  if (revoked.stop_requested()) co_return;
   if (is_http2) {
     const AnyExecutor strand = co_await asio::this_coro::executor;
     const auto connection =
         std::make_shared<Http2Connection>(context, transport->stream(), strand, *group);
-    co_await connection->run(std::move(initial));
+    co_await connection->run(std::move(initial), revoked);
   } else {
     const auto connection = std::make_shared<Http1Connection>(context, transport);
-    co_await connection->run(std::move(initial));
+    co_await connection->run(std::move(initial), revoked);
   }
 }
 
 Task<> HttpServer::State::serve(std::shared_ptr<State> self, tcp::socket socket, TaskGroup* group) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
+  const StopToken revoked = self->admitted.get()->get_token();
   const auto transport = Transport::create(strand, std::move(socket), self->current_tls());
   std::stop_callback on_abort(self->context->abort.get_token(),
                               [weak = std::weak_ptr(transport), strand] {
@@ -94,7 +107,7 @@ Task<> HttpServer::State::serve(std::shared_ptr<State> self, tcp::socket socket,
                                 });
                               });
   try {
-    co_await self->serve_protocol(transport, group);
+    co_await self->serve_protocol(transport, group, revoked);
   } catch (const std::bad_alloc&) {
     self->context->reject(Rejection::handler_failed, transport->remote_address(), "out of memory");
   }
@@ -166,7 +179,13 @@ Result<> HttpServer::set_tls(std::optional<TlsServerOptions> tls) {
   if (tls) {
     TRY(context, TlsContext::create(*std::move(tls)));
   }
+  const bool keeps_clients =
+      client_rules_of(context.get()) == client_rules_of(state_->tls.current().get());
   state_->tls.set(std::move(context));
+  if (keeps_clients) return {};
+  StopSource former = *state_->admitted.get();
+  state_->admitted.set(std::make_shared<const StopSource>());
+  former.request_stop();
   return {};
 }
 

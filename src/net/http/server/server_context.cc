@@ -1,5 +1,7 @@
 #include "net/http/server/server_context.h"
 
+#include <algorithm>
+#include <charconv>
 #include <ctime>
 
 #include <fmt/format.h>
@@ -52,6 +54,24 @@ void compress(ServerResponse& response, const std::string& accepted) {
     response.body = zstd(response.body);
     response.headers.add("Content-Encoding", "zstd");
   }
+  response.body.shrink_to_fit();
+}
+
+constexpr size_t answer_piece_bytes = 256 << 10;
+
+struct ChargedAnswer {
+  std::shared_ptr<ServerContext> context;  // It outlives the share.
+  MemoryAllowance::Share share;
+  std::string body;
+  decltype(ServerResponse::stream) stream;
+};
+
+Task<Result<>> send_charged(std::shared_ptr<ChargedAnswer> answer,
+                            std::shared_ptr<BodyWriter> writer) {
+  if (answer->stream) co_return co_await answer->stream(writer);
+  for (size_t sent = 0; sent < answer->body.size(); sent += answer_piece_bytes)
+    CO_TRY(co_await writer->write(answer->body.substr(sent, answer_piece_bytes)));
+  co_return Result<>();
 }
 
 }  // namespace
@@ -116,6 +136,30 @@ Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, Server
     response = text_response(500, "Internal Server Error");
   }
   co_return response;
+}
+
+ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerResponse response) {
+  uint64_t size = response.body.size();
+  if (response.stream) {
+    const std::string_view stated = response.headers.get("Content-Length");
+    std::from_chars(stated.data(), stated.data() + stated.size(), size);
+  }
+  if (size <= answer_piece_bytes) return response;
+  const auto answer = std::make_shared<ChargedAnswer>();
+  answer->context = std::move(context);
+  // A pair of scrapers and a person are served at once, whatever the size of the page.
+  constexpr uint64_t share_max = ServerContext::unread_bytes_max / 3;
+  if (!answer->share.resize(answer->context->unread, std::min(size, share_max))) {
+    ServerResponse refusal = text_response(503, "too many large answers wait for their clients");
+    refusal.headers.set("Retry-After", "5");
+    return refusal;
+  }
+  answer->body = std::exchange(response.body, {});
+  answer->stream = std::exchange(response.stream, [answer](std::shared_ptr<BodyWriter> writer) {
+    return send_charged(answer, std::move(writer));
+  });
+  response.headers.set("Content-Length", std::to_string(size));
+  return response;
 }
 
 bool set_target(ServerRequest& request, std::string_view target) {

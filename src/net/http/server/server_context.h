@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/clock.h"
+#include "base/memory/memory_allowance.h"
 #include "net/http/server/http_server.h"
 
 namespace alloy::net {
@@ -18,6 +19,9 @@ struct ServerContext {
   HttpServerStats stats;
   StopSource drain;  // No more requests; finish those in progress.
   StopSource abort;  // Give up on everything.
+  // Large answers that wait for their clients share this much memory.
+  static constexpr uint64_t unread_bytes_max = 128 << 20;
+  MemoryAllowance unread{unread_bytes_max};
 
   void reject(Rejection reason, std::string_view remote_address, std::string_view detail);
   void record(const RequestRecord& record);
@@ -25,6 +29,10 @@ struct ServerContext {
 
 // Calls the handler, come what may: exceptions become 500. Compresses the body if that is wanted.
 Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, ServerRequest request);
+
+// Lets a large answer leave in pieces, and charges it to `unread` until then. Returns 503 in its
+// place if other clients have too much to read. Streams count with their Content-Length.
+ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerResponse response);
 
 // Splits the target into path and query; false when it is no valid one ("*", absolute forms and
 // authority forms are understood).
