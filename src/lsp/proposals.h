@@ -10,6 +10,10 @@
 
 namespace alloy::lsp {
 
+// Each use of a `declare` has all its exports, and each import all its components, so a short text
+// can have millions of them.
+inline constexpr size_t proposals_bytes_max = 16 << 20;
+
 // CompletionItemKind of the protocol.
 enum class ProposalKind : int {
   function = 3,

@@ -83,6 +83,7 @@ class StatementProposer {
   size_t around_;
   std::set<std::string, std::less<>> present_;
   std::vector<Proposal> list_;
+  size_t bytes_ = 0;
 };
 
 std::string StatementProposer::inside_snippet(const Schema* schema, std::string_view indent,
@@ -124,6 +125,7 @@ void StatementProposer::add_block(std::string name, std::string documentation, i
   std::string snippet = name;
   if (!label.empty()) snippet += fmt::format(" \"${{1:{}}}\"", label);
   snippet += inside.empty() ? " {\n\t$0\n}" : fmt::format(" {{\n{}}}$0", inside);
+  bytes_ += sizeof(Proposal) + name.size() + documentation.size() + snippet.size();
   list_.push_back({.label = std::move(name),
                    .kind = label.empty() ? ProposalKind::block : ProposalKind::component,
                    .documentation = std::move(documentation),
@@ -155,6 +157,7 @@ void StatementProposer::propose_custom(size_t module) {
       if (imported == nullptr) continue;
       for (const auto& [name, declare] : imported->module(0).custom) {
         if (declare.statement().name != "declare") continue;
+        if (bytes_ > proposals_bytes_max) return;
         const CustomComponent component{imported, declare};
         add_block(fmt::format("{}.{}", label, name), describe(component), first,
                   inside_of(component), "default");

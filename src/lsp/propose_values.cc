@@ -16,8 +16,6 @@ namespace {
 constexpr int fitting = 0;
 constexpr int possible = 1;
 constexpr int general = 2;
-// Each use of a `declare` has all its exports, so a short text can have millions of them.
-constexpr size_t proposals_bytes_max = 16 << 20;
 
 // The type that single values of an attribute or export have.
 const MemberType& element_of(const MemberType& type) {

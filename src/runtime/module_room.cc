@@ -9,7 +9,12 @@ namespace alloy::runtime {
 namespace {
 
 // Imports that import each other multiply, and each has a copy of its text and watches its source.
-size_t weight_of(size_t blocks, std::string_view module_id) {
+size_t weight_of(const Structure& structure, std::string_view module_id) {
+  // A node has its id, and so have the messages about it.
+  constexpr size_t id_bytes_per_block = 128;
+  size_t blocks = 0;
+  for (const Member& member : structure.members)
+    blocks += 1 + member.node->id().size() / id_bytes_per_block;
   const auto depth = static_cast<size_t>(std::ranges::count_if(
       split(module_id, '/'), [](std::string_view part) { return part.starts_with("import."); }));
   return depth < 2 ? blocks : (blocks + 10) * depth * depth;
@@ -21,9 +26,9 @@ size_t weight_of(size_t blocks, std::string_view module_id) {
 std::optional<ModuleFailure> Module::take_room(const Structure& next) {
   if (options_.id == environment_.options.id) return std::nullopt;
   const bool is_needless = structure() == nullptr && environment_.options.stop.stop_requested();
-  const Result<> taken =
-      is_needless ? fail("the evaluation was stopped")
-                  : room_.resize(weight_of(next.members.size(), options_.id), options_.id.size());
+  const Result<> taken = is_needless
+                             ? fail("the evaluation was stopped")
+                             : room_.resize(weight_of(next, options_.id), options_.id.size());
   if (taken) return std::nullopt;
   ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
   refusal.diagnostics.add_error(

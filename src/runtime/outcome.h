@@ -4,6 +4,7 @@
 #include <expected>
 #include <string>
 
+#include "base/formats/url_credentials.h"
 #include "syntax/diagnostics.h"
 #include "values/evaluate.h"
 
@@ -17,8 +18,11 @@ struct Failure {
   static Failure whole(std::string message) { return {.message = std::move(message)}; }
   // Creates the failure of an expression or block that could not be decoded, with its position.
   static Failure decoding(const EvaluationError& error) {
-    Failure failure{.message = "decoding configuration: " + error.to_string()};
+    Failure failure{.message =
+                        "decoding configuration: " + hide_url_credentials(error.to_string())};
     if (error.has_place()) failure.diagnostics.add(error.diagnostic());
+    for (syntax::Diagnostic& each : failure.diagnostics)
+      each.message = hide_url_credentials(std::move(each.message));
     return failure;
   }
 };

@@ -140,6 +140,7 @@ EVALUATING_ROUTES = {
     "/api/v1/relabel/try": lambda x: rules('rule {\ntarget_label = "b"\nreplacement = %s\n}' % x),
     "/api/v1/logs/try": lambda x: stages("stage.output {\nsource = %s\n}" % x),
 }
+ROUTE_FLAGS = ["--server.http.enable-graphql", "--server.http.enable-graphql-playground", "--server.http.enable-pprof"]
 OWNER_ROUTES = ["/-/reload/eval"]
 SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try", "/api/v1/cost/savings"]
 # These take neither an expression nor a pattern from the client.
@@ -149,7 +150,7 @@ OTHER_ROUTES = r"""
   | /api/v0/web/((remotecfg/)?(components/?|modules/)|peers|debug/|graph/?)
   | /api/v1/(overview|events|components/?|graph|cluster|refused|discovery(/steps)?|configuration(/reload)?|targets(/fetch)?)
   | /(graph/?|targets|discovery|logs|live|configuration|clustering|cost|refused|remotecfg|manual/?|(remotecfg/)?component/|debug/)?
-  | /assets/.*
+  | /assets/.* | /graphql/playground.*
 """
 LOADING_COMMANDS = {"run": ["--storage.path=storage", "--server.http.listen-addr=127.0.0.1:0", "--disable-reporting"],
                     "validate": ["--strict"], "lock": []}
@@ -165,7 +166,7 @@ class Routes(Story):
 
     def setUp(self):
         super().setUp()
-        self.alloy = self.enter(Alloy(self.folder, 'logging { level = "debug" }', ["--stability.level=experimental"]))
+        self.alloy = self.enter(Alloy(self.folder, 'logging { level = "debug" }', ["--stability.level=experimental", *ROUTE_FLAGS]))
         self.resting_bytes = peak_bytes(self.alloy.child.pid)
 
     def ask(self, path, body=None):
@@ -194,8 +195,25 @@ class Routes(Story):
     def test_every_route_has_a_case(self):
         paths = eventually(lambda: re.search(r'msg="serving routes".* paths="([^"]*)"', self.alloy.log()))[1].split()
         self.assertLessEqual({*EVALUATING_ROUTES, *SELECTOR_ROUTES, *OWNER_ROUTES}, set(paths))
-        self.assertEqual([path for path in paths if path not in (*EVALUATING_ROUTES, *SELECTOR_ROUTES, *OWNER_ROUTES)
+        self.assertEqual([path for path in paths if path not in (*EVALUATING_ROUTES, *SELECTOR_ROUTES, *OWNER_ROUTES, "/graphql")
                           and not re.fullmatch(OTHER_ROUTES, path, re.X)], [])
+
+    def test_every_flag_that_adds_routes_is_on(self):
+        usage = subprocess.run([ALLOY, "run", "--help"], capture_output=True, text=True, check=True).stdout
+        self.assertEqual(sorted(set(re.findall(r"--server\.http\.enable-[\w-]+", usage))), ROUTE_FLAGS)
+
+    def test_graphql_refuses_a_query_that_multiplies(self):
+        steps = "".join(f"fragment f{i} on __Type {{ a: ofType {{ ...f{i + 1} }} b: ofType {{ ...f{i + 1} }} }}" for i in range(200))
+        for query in ("{ __schema { types { ...f0 } } }" + steps + "fragment f200 on __Type { name }",
+                      "{" + "alloy { version } " * 10_000 + "}", "{a" * 50_000):
+            request = urllib.request.Request(self.alloy.url("/graphql"), json.dumps({"query": query}).encode(),
+                                             {"Content-Type": "application/json"})
+            try:
+                answer = json.load(urllib.request.urlopen(request, timeout=120 * BUSY))
+            except urllib.error.HTTPError as refused:
+                answer = json.load(refused)
+            self.assertRegex(answer["errors"][0]["message"], "more than|too |deeper|exceeded")
+        self.assert_unharmed()
 
     def test_every_function_has_a_case(self):
         functions = re.findall(r"^\| `([\w.]+)\(", (TOP / "docs/reference/functions.md").read_text(), re.M)
@@ -225,6 +243,26 @@ class Routes(Story):
                 with self.subTest(expression[:60], path=path):
                     self.assertRegex(self.evaluate(path, expression), LIMIT)
         self.assert_unharmed()
+
+    def test_mistakes_are_charged(self):
+        uses = "".join(f'd "x{i}" {{}}\n' for i in range(4000))
+        for arguments in ("".join(f'argument "a{i}" {{}}\n' for i in range(4000)), 'argument "%s" {}\n' % ("a" * 300_000)):
+            text = f'declare "d" {{\n{arguments}}}\n{uses}'
+            self.assertIn("missing required attribute", self.ask("/api/v1/configuration/check", text))
+            self.assertRegex(self.ask("/-/reload/plan", plan_of(text)), LIMIT)
+        self.assert_unharmed()
+
+    def test_jmespath_cannot_multiply_a_line(self):
+        for step in ("to_string([@])", "[@,@][]"):
+            self.assertIn('"error"', self.ask("/api/v1/logs/try", stages(
+                'stage.json { expressions = {x = "%s"} }' % "|".join([step] * 40), '{"a":"b"}')))
+        self.assert_unharmed()
+
+    def test_mistakes_show_no_secret(self):
+        text = 'loki.write "w" {\nendpoint {\nurl = "http://u:hunter2@127.0.0.1:x/"\nbearer_token = "hunter2"\n}\n}\n'
+        for answer in (self.ask("/-/reload/plan", plan_of(text)), self.alloy.reload(text)[1], self.alloy.log()):
+            self.assertIn("127.0.0.1:x", answer)
+            self.assertNotIn("hunter2", answer)
 
     def test_eval_refuses_too_much_with_the_limit(self):
         for flags in ([], [f"--endpoint={self.alloy.url('')}"]):
@@ -354,6 +392,14 @@ class Commands(Story):
                         self.assertRegex(json.dumps(editor.diagnostics(self.folder / f"{i}{name}" / name, text)), LIMIT)
             self.assertEqual(editor.diagnostics(self.folder / "c.alloy", "logging { }"), [])
             self.assertLess(peak_bytes(editor.server.pid) - resting_bytes, 300 * MIB)
+
+    def test_the_language_server_proposes_only_so_many_imported_components(self):
+        (self.folder / "m").write_text("".join(f'declare "d{i}" {{ }}\n' for i in range(1000)))
+        path = self.folder / "a.alloy"
+        with Editor() as editor:
+            editor.diagnostics(path, "".join(f'\nimport.file "m{i}" {{ filename = "{self.folder}/m" }}' for i in range(500)))
+            answer = editor.ask("textDocument/completion", textDocument={"uri": path.as_uri()}, position={"line": 0, "character": 0})
+            self.assertIn(len(answer["result"]["items"]), range(10_000, 150_000))
 
     def test_a_load_stops_when_the_program_ends(self):
         alloy = Alloy(self.folder, "locals {\n" + "".join(f"a{i} = {ENDLESS}\n" for i in range(500)) + "}")

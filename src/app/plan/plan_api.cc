@@ -1,5 +1,6 @@
 #include "app/plan/plan_api.h"
 
+#include "app/output/masked_source.h"
 #include "app/plan/owner_proof.h"
 #include "app/plan/plan.h"
 #include "runtime/nodes/node_health.h"
@@ -77,15 +78,23 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
     next.files.push_back(
         syntax::make_source(std::string(file["name"].text()), std::string(file["text"].text())));
   TRY(document.check());
+  // Each mistake has a copy of its file's name.
+  constexpr size_t name_bytes_max = 1024;
+  for (const syntax::SourcePointer& file : next.files)
+    if (file->name.size() > name_bytes_max) return fail("the name of a file is longer than 1 KiB");
   syntax::Diagnostics errors;
   runtime::ValidateOptions validation = context.validation;
   validation.hides_machine = true;
   for (const syntax::Diagnostic& found : runtime::validate(next, validation, budget))
     if (found.severity == syntax::Severity::error) errors.add(found);
   if (budget.is_spent()) return too_much_work(budget.refusal());
-  if (!errors.empty())
+  if (!errors.empty()) {
+    for (syntax::SourcePointer& file : next.files)
+      file = syntax::make_source(file->name,
+                                 mask_for_excerpts(std::string(file->text), context.find_schema));
     return fail("the configuration has mistakes:\n" +
                 syntax::render(errors, next.files, syntax::Colour::off));
+  }
   runtime::Controller& controller = *context.controller;
   const auto in_force = masked(context.references, controller.sources());
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());

@@ -8,11 +8,13 @@
 #include <fmt/ranges.h>
 
 #include "base/formats/closest_name.h"
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/graph/blocks.h"
 #include "runtime/graph/graph.h"
 #include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
+#include "runtime/validation/mistake_budget.h"
 #include "runtime/validation/validate_strict.h"
 #include "runtime/validation/validated_module.h"
 #include "schema/check.h"
@@ -113,7 +115,7 @@ class Validator {
     syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
                                   .message = std::move(message)};
     if (!note.empty()) diagnostic.notes.push_back(std::move(note));
-    found_.add(std::move(diagnostic));
+    if (mistakes_.has_room()) found_.add(std::move(diagnostic));
   }
   void warning(const ValidatedNode& node, syntax::Span span, std::string message) {
     found_.add_warning({node.block.file->name(), span.start, span.end}, std::move(message));
@@ -123,6 +125,7 @@ class Validator {
   EvaluationBudget& budget_;
   VariableNames variables_ = {"module_path"};
   Diagnostics found_;
+  MistakeBudget mistakes_{found_, budget_};
   size_t comparisons_ = 0;
 };
 
@@ -130,7 +133,7 @@ void Validator::check(ValidatedModule& module) {
   Graph graph(module.nodes.size());
   for (size_t i = 0; i < module.nodes.size(); ++i) {
     ValidatedNode& node = module.nodes[i];
-    if (!budget_.take_steps(steps_per_block)) return;
+    if (!budget_.take_steps(steps_per_block) || !mistakes_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
     if (node.is_component) {
       check_component_block(module, node);
@@ -163,9 +166,12 @@ void Validator::check_component_block(const ValidatedModule& module, ValidatedNo
   const auto allowed = check_component(found, block.name, gate);
   found_.merge(std::move(node.diagnostics));
   if (!allowed) {
-    const std::string note = allowed.error().kind() == ErrorKind::not_found
-                                 ? did_you_mean(block.name, names_of_components(module))
-                                 : "";
+    std::string note;
+    if (allowed.error().kind() == ErrorKind::not_found && comparisons_ < comparisons_max) {
+      const std::vector<std::string_view> names = names_of_components(module);
+      comparisons_ += names.size();
+      note = did_you_mean(block.name, names);
+    }
     return error(node, block.name_span(), allowed.error().message(), note);
   }
   check_schema(*found->arguments, node, node.body);
@@ -202,6 +208,8 @@ void Validator::check_argument(const CustomArgument& argument, const syntax::Exp
 // Checks the arguments of a declare, for which there is no schema.
 void Validator::check_custom(const std::vector<CustomArgument>& arguments,
                              const ValidatedNode& node) {
+  constexpr uint64_t comparisons_per_step = 32;
+  if (!budget_.take_steps(arguments.size() * (node.body.size() + 1) / comparisons_per_step)) return;
   std::set<std::string_view> seen;
   for (const auto* statement : node.body) {
     const bool is_block = statement->kind == syntax::StatementKind::block;
@@ -320,6 +328,8 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
   const auto blocks = parse(source, options, budget);
   if (!blocks) return blocks.error();
   Diagnostics found = Validator(options, budget).run(*blocks);
+  for (syntax::Diagnostic& each : found)
+    each.message = hide_url_credentials(std::move(each.message));
   const auto names_limit = [&](const auto& one) { return one.message.contains(budget.refusal()); };
   if (budget.is_spent() && std::ranges::none_of(found, names_limit))
     found.add_error({.file = source.files.front()->name}, budget.refusal());

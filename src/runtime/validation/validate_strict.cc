@@ -6,6 +6,7 @@
 
 #include "base/formats/closest_name.h"
 #include "runtime/lifecycle.h"
+#include "runtime/validation/mistake_budget.h"
 #include "schema/check_strictly.h"
 #include "schema/warnings.h"
 #include "values/references.h"
@@ -57,6 +58,7 @@ class StrictValidator {
   const VariableNames& variables_;
   EvaluationBudget& budget_;
   syntax::Diagnostics& found_;
+  MistakeBudget mistakes_{found_, budget_};
   std::set<const ValidatedNode*> used_;
 };
 
@@ -118,7 +120,7 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
 
 void StrictValidator::check(const ValidatedModule& module) {
   for (const ValidatedNode& node : module.nodes) {
-    if (budget_.is_spent()) return;
+    if (!mistakes_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
     check_node(module, node);
     budget_.release_down_to(bytes_before);
@@ -131,7 +133,7 @@ void StrictValidator::add_error(const ValidatedNode& node, syntax::Span span, st
   syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
                                 .message = std::move(message)};
   if (!note.empty()) diagnostic.notes.push_back(std::move(note));
-  found_.add(std::move(diagnostic));
+  if (mistakes_.has_room()) found_.add(std::move(diagnostic));
 }
 
 // Checks whether the target exports the name that follows its id.

@@ -1,0 +1,34 @@
+// Charges the mistakes that a check has found. Each use of a declaration can repeat all its names,
+// so they may be far larger than the text.
+#pragma once
+
+#include "syntax/diagnostics.h"
+#include "text/evaluation_budget.h"
+
+namespace alloy::runtime {
+
+class MistakeBudget {
+ public:
+  MistakeBudget(const syntax::Diagnostics& found, EvaluationBudget& budget)
+      : found_(found), budget_(budget) {}
+
+  // Counts those that are new. Returns false if the check has to end.
+  bool has_room() {
+    // Callers filter, sort and render the list.
+    constexpr uint64_t copies = 4;
+    for (; counted_ < found_.size(); ++counted_) {
+      const syntax::Diagnostic& each = found_[counted_];
+      bytes_ += sizeof each + each.range.file.size() + each.message.size();
+      for (const std::string& note : each.notes) bytes_ += note.size();
+    }
+    return budget_.require_bytes(bytes_ * copies);
+  }
+
+ private:
+  const syntax::Diagnostics& found_;
+  EvaluationBudget& budget_;
+  size_t counted_ = 0;
+  uint64_t bytes_ = 0;
+};
+
+}  // namespace alloy::runtime
