@@ -365,6 +365,16 @@ class Yaml(DoorStory):
             if door.request is None:
                 self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", door.port))
 
+    def test_a_referenced_section_that_ends_inside_its_guard_shuts_the_door(self):
+        doors = [door for door in self.doors if door.yaml_path and door.guard == "client_ca_file"]
+        cut = self.folder / "cut"
+        cut.write_text("".join(f"{name}: {value}\n" for name, value in doors[0].settings(0)["tls"].items()) + "client_ca_file: ")
+        flag, config = self.write(doors, None), self.folder / "c.yaml"
+        config.write_text(json.dumps(json.loads(
+            config.read_text(), object_hook=lambda section: f"${{file:{cut}}}" if "client_ca_file" in section else section)))
+        self.start(flag)
+        self.assert_open(doors, False)
+
     def test_an_empty_reference_for_a_whole_server_shuts_it(self):
         # Such a server has its default port, so it is only validated.
         for kind, path in (("otlp", "otlp.protocols.http"), ("jaeger", "jaeger.protocols.grpc"), ("zipkin", "zipkin")):

@@ -30,6 +30,11 @@ bool is_empty_reference(const YamlNode* node) {
   return node != nullptr && node->tag == empty_reference_tag;
 }
 
+bool has_lost_tls(const YamlNode& server) {
+  const YamlNode* const tls = find_at_any_depth(server, "tls");
+  return is_empty_reference(tls) || (tls != nullptr && tls->tag == referenced_null_tag);
+}
+
 bool mentions(const YamlNode& node, std::string_view id) {
   return node.text == id ||
          std::ranges::any_of(node.items, [&](const auto& item) { return mentions(item, id); }) ||
@@ -89,8 +94,7 @@ struct ServerReview {
     GuardNames own;
     server.add_guards(own);
     guards.insert(own.begin(), own.end());
-    if (is_empty_reference(&server.settings) ||
-        is_empty_reference(find_at_any_depth(server.settings, "tls")))
+    if (is_empty_reference(&server.settings) || has_lost_tls(server.settings))
       return "a reference for a whole section is empty";
     if (!sources.has_empty_source) return "";
     const std::string prefix = server.name + ": ";
@@ -121,7 +125,7 @@ struct ServerReview {
         block.settings.line);
     const auto guard = std::ranges::find_if(fields, &Field::is_guard);
     if (guard == fields.end()) return false;
-    if (is_empty_reference(find_at_any_depth(block.settings, "tls"))) block.draft.remove("tls");
+    if (has_lost_tls(block.settings)) block.draft.remove("tls");
     block.draft.set((*guard)->name, Expression{R"(encoding.from_json("null"))"});
     return true;
   }

@@ -251,7 +251,8 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
 // Only a literal is a choice, so what a reference has left empty must not become one.
 void SettingsReader::read_empty_guard(const YamlMember& member, const Field& field,
                                       Draft& into) const {
-  const bool is_choice = member.value.tag != empty_reference_tag;
+  const bool is_choice =
+      member.value.tag != empty_reference_tag && member.value.tag != referenced_null_tag;
   if (is_text(without_optional(*field.type))) {
     if (!is_choice) return into.set(field.name, Expression{R"(sys.env(""))"});
     if (member.value.is_scalar()) return into.set(field.name, Value::string(""));

@@ -110,7 +110,8 @@ class References {
       report(check_unmarked(member.key), member.line);
       replace_in(member.value, depth);
     }
-    if (!node.is_scalar()) return;
+    if (depth > 0 && node.is_null()) node.tag = referenced_null_tag;
+    if (!node.is_scalar() || has_too_many_) return;
     const size_t line = node.line;
     if (node.text.contains('$')) {
       report(replace_scalar(node, depth), line);
@@ -242,8 +243,8 @@ class References {
 
   // Adds one replacement as the last one.
   Result<std::string> look_up(std::string_view reference, size_t line, size_t depth) {
-    if (depth >= depth_max || ++count_ > count_max || bytes_ > bytes_max)
-      return fail("there are too many references within references");
+    has_too_many_ = depth >= depth_max || ++count_ > count_max || bytes_ > bytes_max;
+    if (has_too_many_) return fail("there are too many references within references");
     TRY(std::string location,
         replace_text(reference.substr(2, reference.size() - 3), line, depth + 1));
     const std::string_view scheme = scheme_of(location);
@@ -269,6 +270,7 @@ class References {
   std::vector<Replacement>& replacements_;
   size_t count_ = 0;
   size_t bytes_ = 0;
+  bool has_too_many_ = false;
 };
 
 // Returns the first line of a second document that isn't empty, or 0.

@@ -41,6 +41,8 @@ class SourceLines {
 
 // A value has this tag if it is empty because its references are.
 inline constexpr std::string_view empty_reference_tag = "!empty-reference";
+// An empty setting inside what a reference stands for has this one. Its file may be half written.
+inline constexpr std::string_view referenced_null_tag = "!referenced-null";
 
 // A reference, or a whole setting with references in it, and what it stands for.
 struct Replacement {
