@@ -3,10 +3,11 @@ import json
 import os
 import pathlib
 import socket
+import subprocess
 import unittest
 import urllib.request
 
-from peers import BUSY, Alloy, Story, eventually, free_port, http
+from peers import ALLOY, BUSY, Alloy, Story, eventually, free_port, http
 
 RECEIVER = 'otelcol.receiver.otlp "in" {\nhttp { endpoint = "127.0.0.1:%d" }\noutput { %s = [%s.input] }\n}\n'
 LONG_LOG = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "a" * 2_000_000}}]}]}]}
@@ -44,6 +45,31 @@ class CostlyWork(Story):
         (self.folder / "m").write_text(text)
         alloy = self.enter(Alloy(self.folder, text))
         eventually(lambda: "does one import itself?" in alloy.log())
+
+    def test_references_that_branch_are_one_mistake(self):
+        for i in range(30):
+            (self.folder / str(i)).write_text(json.dumps([f"${{file:{i + 1}}}"] * 2))
+        done = subprocess.run([ALLOY, "otel", "validate", "--config=yaml:a: ${file:0}"], cwd=self.folder, capture_output=True,
+                              text=True, timeout=60 * BUSY)
+        self.assertEqual(done.stderr.count("too many references"), 1)
+
+    def test_a_bridge_takes_what_a_batch_has_joined(self):
+        resource = {"attributes": [{"key": "command", "value": {"stringValue": "x" * 20_000}}]}
+        point = {"timeUnixNano": 1, "count": 16, "bucketCounts": [1] * 16, "explicitBounds": list(range(15))}
+        metrics = [{"name": f"m{i}", "histogram": {"aggregationTemporality": 2, "dataPoints": [point]}} for i in range(600)]
+        logs = {"resourceLogs": [{"resource": resource, "scopeLogs": [{"logRecords": [{}] * 8000}]}]}
+        for signal, bridge, more, request, counter, count in [
+                ("logs", "loki", "", logs, "otelcol_exporter_loki_entries_processed", 8000),
+                ("metrics", "prometheus", "resource_to_telemetry_conversion = true\ninclude_target_info = false",
+                 {"resourceMetrics": [{"resource": resource, "scopeMetrics": [{"metrics": metrics}]}]},
+                 "prometheus_forwarded_samples_total", 600 * 17)]:
+            config = (f'otelcol.processor.batch "b" {{\nsend_batch_max_size = 0\noutput {{ {signal} = [otelcol.exporter.{bridge}.e.input] }}\n}}\n'
+                      f'otelcol.exporter.{bridge} "e" {{\nforward_to = [{bridge}.relabel.end.receiver]\n{more}\n}}\n'
+                      f'{bridge}.relabel "end" {{ forward_to = [] }}\n')
+            with self.subTest(signal), self.start_and_push(config, signal, "otelcol.processor.batch.b", request) as alloy:
+                eventually(lambda: alloy.metric_sum(counter) >= count, 60)
+                self.assertEqual(alloy.metric_sum("otelcol_processor_rejected_items_total"), 0)
+                self.assertEqual(alloy.stop(), 0)
 
     def test_a_computed_text_is_charged_before_it_is_parsed(self):
         alloy = self.enter(Alloy(self.folder, "", ["--stability.level=experimental"]))

@@ -27,14 +27,17 @@ inline ShapedArguments exporter_arguments() {
     for (const std::string_view name : names) text += fmt::format("{} {{\n{}\n}}\n", name, body);
     return text;
   };
+  const std::string s3 = in_blocks({"s3_uploader"},
+                                   "s3_bucket = \"b\"\n s3_prefix = \"p\"\n endpoint = "
+                                   "\"http://ADDRESS\"\n s3_force_path_style = true");
   const std::string google = "endpoint = \"ADDRESS\"\n use_insecure = true\n";
   return {
-      {"awss3", in_blocks({"s3_uploader"},
-                          "s3_bucket = \"b\"\n s3_prefix = \"p\"\n endpoint = \"http://ADDRESS\"\n "
-                          "s3_force_path_style = true")},
+      {"awss3", s3},
+      {"awss3", s3 + in_blocks({"marshaler"}, "type = \"sumo_ic\"")},
       {"clickhouse", "endpoint = \"http://ADDRESS\""},
       {"datadog", "hostname = \"here\"\n api {\n api_key = \"k\"\n}\n" +
                       in_blocks({"metrics", "logs", "traces"}, "endpoint = \"http://ADDRESS\"")},
+      {"debug", "verbosity = \"detailed\""},
       {"debug", "verbosity = \"normal\""},
       {"elasticsearch", http},
       {"elasticsearch", http + "mapping {\n mode = \"none\"\n}"},
@@ -47,6 +50,9 @@ inline ShapedArguments exporter_arguments() {
       {"jaeger", grpc},
       {"kafka",
        kafka + "partition_logs_by_trace_id = true\n traces {\n encoding = \"jaeger_proto\"\n}"},
+      {"kafka", kafka + in_blocks({"traces"}, "encoding = \"jaeger_json\"")},
+      {"kafka", kafka + in_blocks({"traces"}, "encoding = \"zipkin_json\"")},
+      {"kafka", kafka + in_blocks({"traces"}, "encoding = \"zipkin_proto\"")},
       {"loadbalancing",
        "resolver {\n static {\n hostnames = [\"ADDRESS\"]\n}\n}\n protocol {\n otlp {\n client {\n "
        "tls {\n insecure = true\n}\n}\n}\n}"},

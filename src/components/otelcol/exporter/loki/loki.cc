@@ -1,10 +1,9 @@
 // otelcol.exporter.loki turns log records of OpenTelemetry into entries for loki components.
-#include <array>
-
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "signals/log_batch_builder.h"
@@ -63,7 +62,9 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     }
     // Each line has the resource, so this is known before the first one is made.
     otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
-    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch));
+    const size_t requests =
+        batch.delivery && batch.delivery->is_stored() ? requests_per_stored_batch : 1;
+    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch) / requests);
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
     }
@@ -73,6 +74,9 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     LogBatchBuilder builder;
     size_t bytes = 0;  // The size of the lines in the builder.
     const int64_t now = clock_.wall().time_since_epoch().count();
+    const auto send = [&](DeliveryPointer delivery) {
+      return fanout_.receive(builder.batch(std::move(delivery), now));
+    };
     received_.add(static_cast<double>(batch.items));
     OutputBudget for_keys(limits_.bytes_for_whole(batch.encoded.size()));
     const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> logs(batch.encoded, scratch);
@@ -84,35 +88,18 @@ class Input final : public ExportedReceiver<otlp::Batch> {
           scratch_of_record.reset();
           bytes += add(record.read(), resource, scope, scratch_of_record, for_keys, builder);
           if (bytes < std::min(batch_bytes_max, limits_.piece_bytes)) continue;
-          TRY(pass_part(builder, batch.delivery, parts++, now));
+          TRY(parts_.pass(batch.delivery, parts++, send));
           builder.clear();
           bytes = 0;
         }
       }
     }
-    return fanout_.receive(builder.batch(batch.delivery, now));
+    return send(batch.delivery);
   }
 
   // The attributes of a resource stand in the line of each of its records, so that a small request
   // may become very much text, which goes on in several batches.
   static constexpr size_t batch_bytes_max = 16 << 20;
-
-  // Each part has a delivery of its own, and the whole remembers which parts were taken. So a batch
-  // that comes again because a later part was refused doesn't repeat the earlier ones.
-  Result<> pass_part(LogBatchBuilder& builder, const DeliveryPointer& whole, size_t index,
-                     int64_t now) {
-    if (whole == nullptr) return fanout_.receive(builder.batch(nullptr, now));
-    const void* const mark = index < part_marks_.size() ? &part_marks_[index] : nullptr;
-    if (mark != nullptr && whole->is_taken_by(mark, nullptr)) return {};
-    auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
-      if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
-    });
-    if (whole->is_stored()) part->mark_stored();
-    part->set_admit(whole->admit());
-    TRY(fanout_.receive(builder.batch(std::move(part), now)));
-    if (mark != nullptr) whole->mark_taken_by(mark, nullptr);
-    return {};
-  }
 
   // Returns the size of the line.
   size_t add(const otlp::LogRecord& record, const otlp::Attributes& resource,
@@ -146,7 +133,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Counter& converted_;
   Counter& failed_;
   LogsFanout fanout_;
-  const std::array<char, 256> part_marks_ = {};  // Their addresses stand for the parts of a batch.
+  BatchParts parts_;
 };
 
 }  // namespace
