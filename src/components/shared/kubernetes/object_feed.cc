@@ -157,6 +157,8 @@ Task<Result<std::string>> ObjectFeed::list_from(std::string* next_page,
     }
     CO_TRY(ObjectList page, co_await informer_.read_page(std::move(query), stop));
     if (!listing) co_return std::move(page.version);
+    if (!next_page->empty() && page.next == *next_page)
+      co_return fail("the server repeats a page of the list");
     std::vector<ObjectNews> news;
     for (ClusterObjectPointer& each : page.objects)
       if (auto object = as_whole(std::move(each)); listing->selects(*object, page.version))

@@ -306,6 +306,7 @@ Task<Result<>> Informer::step(StopToken stop) {
 }
 
 Task<Result<>> Informer::list(StopToken stop) {
+  constexpr size_t listed_objects_max = 5'000'000;
   ObjectChanges all{.is_complete = true, .changes = {}};
   std::string next;
   do {
@@ -317,6 +318,10 @@ Task<Result<>> Informer::list(StopToken stop) {
       std::string key = object->key();
       all.changes.push_back({std::move(key), std::move(object)});
     }
+    // A proxy that drops the query serves the first page for ever.
+    if (!next.empty() && page.next == next) co_return fail("the server repeats a page of the list");
+    if (all.changes.size() > listed_objects_max)
+      co_return fail(fmt::format("the list has more than {} objects", listed_objects_max));
     all.version = std::move(page.version);
     next = std::move(page.next);
   } while (!next.empty());
