@@ -120,6 +120,14 @@ class UnownedData(Story):
         self.assertEqual(self.tool("delete", "loki.write.old"), (0, "Deleted loki.write.old with 50 waiting items.\n"))
         self.assertFalse((self.alloy.storage / "loki.write.old").exists())
 
+    def test_what_a_killed_send_has_left_belongs_to_no_component(self):
+        self.leave_lines_behind()
+        left = "sending/killed/loki.write.new"
+        (self.alloy.storage / left).parent.mkdir(parents=True)
+        (self.alloy.storage / "loki.write.old").rename(self.alloy.storage / left)
+        (self.alloy.storage / left / "unowned").unlink(missing_ok=True)
+        self.assertEqual(self.tool("delete", left), (0, f"Deleted {left} with 50 waiting items.\n"))
+
     def test_the_former_folder_of_a_foreach_item_is_taken_over(self):
         self.start(FOREACH.replace('"item"', '"item"\n  enable_metrics = true').format(inside=self.config("old")))
         self.assertEqual(self.alloy.stop(), 0)

@@ -27,9 +27,12 @@ struct StorageOptions {
   std::string through;
 };
 
-bool is_marked_unowned(const fs::path& folder) {
+// The folder of a `send` that still runs isn't listed at all.
+bool is_unowned(const fs::path& storage, const std::string& folder) {
   std::error_code ignored;
-  return fs::exists(folder / unowned_mark, ignored);
+  return *fs::path(folder).begin() == sending_folder ||
+         folder.contains(outgoing::removed_output_mark) ||
+         fs::exists(storage / folder / unowned_mark, ignored);
 }
 
 Result<> check_storage_exists(const std::string& path) {
@@ -45,9 +48,9 @@ Result<int> list_folders(const StorageOptions& options, const Invocation& call) 
   for (const std::string& folder : find_component_folders(storage)) {
     TRY(const FolderContents contents, inspect_folder(storage / folder));
     table.add({folder, fmt::format("{}", contents.waiting_items), fmt::format("{}", contents.bytes),
-               has_refused_requests(folder)          ? "refused"
-               : is_marked_unowned(storage / folder) ? "gone"
-                                                     : "in use"});
+               has_refused_requests(folder)  ? "refused"
+               : is_unowned(storage, folder) ? "gone"
+                                             : "in use"});
   }
   call.console.out(table.to_string());
   return 0;
@@ -83,9 +86,7 @@ Result<int> show_refused(const StorageOptions& options, const Invocation& call) 
 Result<StorageLock> claim_folder(const std::string& storage, const std::string& folder) {
   TRY(check_folder_exists(storage, folder));
   TRY(StorageLock lock, StorageLock::take(storage));
-  if (!lock.is_held() && !has_refused_requests(folder) &&
-      !folder.contains(outgoing::removed_output_mark) &&
-      !is_marked_unowned(fs::path(storage) / folder))
+  if (!lock.is_held() && !has_refused_requests(folder) && !is_unowned(storage, folder))
     return fail(fmt::format("{} belongs to a component that is running", folder));
   return lock;
 }

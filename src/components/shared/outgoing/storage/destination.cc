@@ -77,8 +77,33 @@ std::string as_last_released(const std::string& key) {
 
 using Rule = bool (*)(const KnownDestination& former, const KnownDestination& next);
 
+// Gateways have the name of the tenant among the words of an API: /api/metrics/team-a/receive.
+// What stands before the first such word is the route of a proxy.
+std::set<std::string_view> names_in_path(std::string_view address) {
+  static const std::vector<std::string_view> api_words = split(
+      "api cortex insert logs loki metrics mimir opentelemetry org orgs otel otlp projects prom "
+      "prometheus push receive tenant tenants traces v1 v2 workspaces write",
+      ' ');
+  constexpr size_t parts_before_path = 3;
+  const std::vector<std::string_view> parts = split(address, '/');
+  std::set<std::string_view> names;
+  for (size_t i = parts_before_path + 1; i < parts.size(); ++i) {
+    // The last part is the verb, unless it follows one.
+    const bool may_be_name = i + 1 < parts.size()
+                                 ? contains(api_words, parts[i - 1])
+                                 : has_any(parts[i - 1], {"push", "receive", "write", "tenant"});
+    if (may_be_name && !contains(api_words, parts[i])) names.insert(parts[i]);
+  }
+  return names;
+}
+
 bool has_same_owner(const KnownDestination& former, const KnownDestination& next) {
-  return former.is_released || (former.tenant == next.tenant && former.account == next.account);
+  if (former.is_released) return true;
+  if (former.tenant != next.tenant || former.account != next.account) return false;
+  // A name that only comes or only goes is a prefix or a typing error.
+  const auto before = names_in_path(former.address);
+  const auto after = names_in_path(next.address);
+  return std::ranges::includes(before, after) || std::ranges::includes(after, before);
 }
 bool has_same_address(const KnownDestination& former, const KnownDestination& next) {
   return !former.address.empty() && former.address == next.address;

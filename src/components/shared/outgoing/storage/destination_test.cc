@@ -53,6 +53,19 @@ TEST_CASE("neither a name nor an address gives a backlog to another tenant or ac
                  {{destination_at("http://x?tenant=b")}}) == "-");
 }
 
+TEST_CASE("a name among the words of a path is a tenant, unless it is a typing error") {
+  const auto moved = [](const std::string& from, const std::string& to) {
+    return heirs_of({{destination_at("http://x" + from)}}, {{destination_at("http://x" + to)}});
+  };
+  CHECK(moved("/api/metrics/team-a/receive", "/api/metrics/team-b/receive") == "-");
+  CHECK(moved("/workspaces/ws-1/api/v1/remote_write", "/workspaces/ws-2/api/v1/remote_write") ==
+        "-");
+  CHECK(moved("/api/metrics/team-a/recieve", "/api/metrics/team-a/receive") == "0");
+  CHECK(moved("/loki/apii/v1/push", "/loki/api/v1/push") == "0");
+  CHECK(moved("/api/v1/push/team-a", "/api/v1/push/team-b") == "-");
+  CHECK(moved("/api/prom/push", "/api/v1/push") == "0");
+}
+
 TEST_CASE("a backlog stays with an output whose address or secret is corrected") {
   CHECK(heirs_of({{for_a}}, {{destination_at("http://new/push", "a")}}) == "0");
   CHECK(heirs_of({{destination_at("http://ann:old@x")}}, {{destination_at("http://ann:new@x")}}) ==

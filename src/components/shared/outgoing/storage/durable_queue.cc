@@ -40,6 +40,22 @@ std::map<std::string, std::vector<std::string>> former_keys_of(
   return keys;
 }
 
+// A new token is no renewal if it has come along with the destination of a component that is gone.
+bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
+                         const std::string& former, const std::string& heir) {
+  const DestinationIdentity next = destination_of_reader(heir);
+  if (!next.account.empty() || next.secret == destination_of_reader(former).secret) return false;
+  bool is_found = false;
+  for (std::string& relative : context.stored->relatives_of(place.component)) {
+    if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
+    const std::string folder = QueuePlace{std::move(relative), place.inner}.own();
+    context.stored->if_unclaimed(folder, [&] {
+      is_found |= is_served_by(heir, QueueStore::peek_reader_keys(*context.files, folder));
+    });
+  }
+  return is_found;
+}
+
 RefusedRequest refused_request_of(const queue::Record& record, const Answer& answer,
                                   const Transport& transport) {
   return {.url = transport.shown_url,
@@ -201,7 +217,10 @@ void DurableQueue::keep_without_owner(const std::string& key) {
 
 void DurableQueue::decide_backlogs() {
   std::map<std::string, std::vector<std::string>> former_keys;
-  for (const auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
+  for (auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
+    std::erase_if(heirs, [&](const std::string& heir) {
+      return has_records && is_token_of_another(context_, place_, key, heir);
+    });
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
     if (context_.stored->has_new_owner(place_, key)) {
       move_out(key);
