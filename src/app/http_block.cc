@@ -261,10 +261,18 @@ class HttpBlock final : public runtime::ConfiguredService {
   std::string_view block_name() const override { return "http"; }
   const Schema* arguments() const override { return &schema_of<HttpArguments>; }
 
+  Result<> check(const void* given) const override {
+    const auto& tls = static_cast<const HttpArguments*>(given)->tls;
+    if (!tls) return {};
+    if (tls->windows_certificate_filter)
+      return fail("the Windows Certificate filter is only available on Windows platforms");
+    TRY(net::TlsContext::create(tls->options()));
+    return {};
+  }
+
   Task<Result<>> configure(std::shared_ptr<const void> given) override {
+    CO_TRY(check(given.get()));
     HttpArguments arguments = *static_cast<const HttpArguments*>(given.get());
-    if (arguments.tls && arguments.tls->windows_certificate_filter)
-      co_return fail("the Windows Certificate filter is only available on Windows platforms");
     CO_TRY(http_.set_tls(arguments.tls ? std::optional(arguments.tls->options()) : std::nullopt));
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");

@@ -20,7 +20,7 @@ Result<> Rehearsal::check_folder_of_original(const Options& component, std::stri
   if (self == nullptr) return {};
   const std::string folder =
       fmt::format("{}/{}/{}", self->storage_path_, component.global_id(), name);
-  if (::access(folder.c_str(), F_OK) != 0) return {};
+  if (::access(folder.c_str(), F_OK) != 0 && errno == ENOENT) return {};
   std::string trial = folder + "/XXXXXX";
   if (::mkdtemp(trial.data()) != nullptr) {
     ::rmdir(trial.c_str());

@@ -33,6 +33,8 @@ class ConfiguredService {
   virtual Stability stability() const { return Stability::generally_available; }
   // Returns the schema of the block. Null means that the service can't be configured.
   virtual const Schema* arguments() const = 0;
+  // Fails if configure() would, as far as that is known without changing anything.
+  virtual Result<> check(const void*) const { return {}; }
   // Applies new arguments, which differ from the last ones. Without a block it gets the defaults
   // (first load: always called once).
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;

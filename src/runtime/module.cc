@@ -10,6 +10,7 @@
 #include "runtime/nodes/node_failure.h"
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/reload/preparation.h"
+#include "runtime/reload/update_order.h"
 #include "runtime/singleton_election.h"
 #include "services/tracer.h"
 #include "text/hex.h"
@@ -156,15 +157,19 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
   const Logger logger = logger_.with({{"trace_id", trace_id}});
   metrics_.evaluating.set(1);
   logger.info("starting complete graph evaluation");
-  syntax::Diagnostics diagnostics;
-  for (const uint32_t index : structure->order) {
+  std::map<uint32_t, syntax::Diagnostics> failures;  // They are reported in the usual order.
+  const auto places =
+      this->structure() ? values_before_pipelines(*structure) : std::vector<uint32_t>();
+  for (uint32_t step = 0; step < structure->order.size(); ++step) {
+    const uint32_t place = places.empty() ? step : places[step];
+    const uint32_t index = structure->order[place];
     const Member& member = structure->members[index];
     const SteadyTime node_began = environment_.options.clock.steady();
     Span span = start_span("EvaluateNode", &whole.context());
     const Outcome outcome = co_await evaluate(structure, index, occasion, Extent::all_nodes);
     end_span(std::move(span), *member.node, outcome);
     if (!outcome) {
-      report(member, outcome.error(), diagnostics);
+      report(member, outcome.error(), failures[place]);
       *may_pass = *may_pass || outcome.error().may_pass;
       logger.error("failed to evaluate config",
                    {{"node", member.node->id()}, {"err", outcome.error().message}});
@@ -176,13 +181,15 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Occas
     // A graph that runs needs all its nodes until it has stopped.
     if ((environment_.preparation != nullptr || environment_.is_first_load_of_program) &&
         environment_.options.stop.stop_requested()) {
-      diagnostics.add_error(member.binding->text.range(), "the evaluation was stopped");
+      failures[place].add_error(member.binding->text.range(), "the evaluation was stopped");
       break;
     }
   }
   logger.info("finished complete graph evaluation",
               {{"duration", environment_.options.clock.steady() - began}});
   metrics_.evaluating.set(0);
+  syntax::Diagnostics diagnostics;
+  for (auto& [place, found] : failures) diagnostics.merge(std::move(found));
   whole.set_status(diagnostics.empty() ? SpanStatus::ok : SpanStatus::error);
   co_return diagnostics;
 }
@@ -215,6 +222,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
                                   ? evaluate_with_lifecycle(member.node, std::move(context), extent)
                                   : member.node->evaluate(std::move(context)));
   if (outcome) environment_.load_budget.keep(share);
+  if (!outcome) co_await close_if_half_moved(structure, index);
   const std::string lacking = outcome ? std::string() : scope->lacking_path();
   const Node* const awaited = lacking.empty() ? nullptr : scope->node_at(split(lacking, '.'));
   const bool lacks_switched_off = awaited != nullptr && awaited->is_switched_off();

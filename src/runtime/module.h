@@ -119,6 +119,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Running.
   Task<> run_instead(StructurePointer previous, StructurePointer next);
+  Task<> close_if_half_moved(StructurePointer structure, uint32_t index);
   void discard_if_ended(Node& node);
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);

@@ -1,5 +1,6 @@
 // Starts and stops the nodes of a module.
 #include "runtime/module.h"
+#include "runtime/nodes/component_node.h"
 #include "runtime/singleton_election.h"
 
 namespace alloy::runtime {
@@ -51,6 +52,13 @@ Task<> Module::stop_for_rebuilding(NodePointer node) {
   if (index == nullptr) co_return;
   co_await stop_nodes(present, {*index});
   discard_if_ended(*node);
+}
+
+Task<> Module::close_if_half_moved(StructurePointer structure, uint32_t index) {
+  auto* const component = dynamic_cast<ComponentNode*>(structure->members[index].node.get());
+  if (component == nullptr || !component->is_half_moved()) co_return;
+  co_await stop_nodes(structure, {index});
+  discard_if_ended(*component);
 }
 
 // A task that didn't stop in time still uses what its node has built.

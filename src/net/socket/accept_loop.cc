@@ -24,7 +24,7 @@ Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
     tcp::socket socket(acceptor->get_executor());
     error_code error;
     co_await acceptor->async_accept(socket, asio::redirect_error(asio::use_awaitable, error));
-    if (stop.stop_requested()) break;
+    if (error && stop.stop_requested()) break;
     if (error) {  // Too many open files, mostly: it may pass.
       co_await sleep_for(100ms, stop);
       continue;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "net/address.h"
+#include "net/socket/kept_ports.h"
 #include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 
@@ -95,13 +96,30 @@ Result<> bind_to(Socket& socket, const typename Protocol::endpoint& endpoint,
     socket.listen(asio::socket_base::max_listen_connections, error);
     TRY(step("listen"));
   }
-  return {};
+  // Only for a descriptor that it was given does Asio expect a duplicate, as KeptPorts makes it.
+  socket.assign(endpoint.protocol(), socket.release(error), error);
+  return step("socket");
+}
+
+template <class Protocol>
+BoundPort bound_port_of(const typename Protocol::endpoint& endpoint) {
+  return {.port = fmt::format("{} {}", name_of<Protocol>(), endpoint.port()),
+          .host = endpoint.address().is_unspecified() ? "" : endpoint.address().to_string()};
 }
 
 // The first of the endpoints that works: without IPv6 in the kernel, IPv4 will do.
 template <class Protocol, class Socket>
 Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   TRY(const auto endpoints, endpoints_of<Protocol>(executor, address));
+  const bool is_meant = PortRehearsal::of(executor) == nullptr;
+  if (const int kept = is_meant ? KeptPorts::take(bound_port_of<Protocol>(endpoints.front())) : -1;
+      kept >= 0) {
+    Socket socket(executor);
+    error_code error;
+    socket.assign(endpoints.front().protocol(), kept, error);
+    if (!error) return socket;
+    ::close(kept);
+  }
   Result<> bound;
   for (const auto& endpoint : endpoints) {
     Socket socket(executor);
@@ -121,9 +139,9 @@ Result<Socket> open_or_rehearse(const AnyExecutor& executor, const std::string& 
   PortRehearsal::RefusedBind refused{.port = {}, .host = {}, .error = opened.error()};
   const auto endpoints = endpoints_of<Protocol>(executor, address);
   if (endpoints && is_address_in_use(opened.error())) {
-    const auto& wanted = endpoints->front();
-    refused.port = fmt::format("{} {}", name_of<Protocol>(), wanted.port());
-    if (!wanted.address().is_unspecified()) refused.host = wanted.address().to_string();
+    const BoundPort wanted = bound_port_of<Protocol>(endpoints->front());
+    refused.port = wanted.port;
+    refused.host = wanted.host;
   }
   rehearsal->note(std::move(refused));
   return open<Protocol, Socket>(executor, PortRehearsal::stand_in_address);

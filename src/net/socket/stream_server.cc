@@ -8,6 +8,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <fmt/format.h>
 
+#include "base/system/may_create.h"
 #include "net/http/server/http_server.h"
 #include "net/socket/accept_loop.h"
 #include "net/socket/listen.h"
@@ -53,6 +54,8 @@ Result<tcp::acceptor> listen_unix(const AnyExecutor& executor, const std::string
   if (PortRehearsal* const rehearsal = PortRehearsal::of(executor)) {
     if (::access(path.c_str(), F_OK) == 0 && !is_abandoned(address))
       rehearsal->note({"unix " + path, "", refuse(EADDRINUSE).error()});
+    else if (const std::error_code problem = why_no_file(path))
+      rehearsal->note({"", "", refuse(problem.value()).error()});
     return listen_tcp(executor, PortRehearsal::stand_in_address);
   }
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);

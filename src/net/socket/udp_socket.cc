@@ -61,7 +61,7 @@ Task<Result<UdpSocket::Datagram>> UdpSocket::receive(char* data, size_t size, St
   error_code error;
   const size_t got = co_await state->socket.async_receive_from(
       asio::buffer(data, size), state->sender, asio::redirect_error(asio::use_awaitable, error));
-  if (stop.stop_requested()) co_return fail("stopped", ErrorKind::stopped);
+  if (error && stop.stop_requested()) co_return fail("stopped", ErrorKind::stopped);
   if (error && got == 0) co_return fail("read udp: " + errno_text(error.value()));
   co_return Datagram{
       .size = got, .sender = sender_text(state->sender), .sender_port = state->sender.port()};

@@ -2,6 +2,7 @@
 
 #include "base/formats/url_credentials.h"
 #include "component/role.h"
+#include "net/socket/system_error.h"
 #include "runtime/reload/preparation.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
@@ -182,6 +183,12 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   const Result<> updated = co_await apply_to(instance.get(), arguments);
   std::lock_guard lock(mutex_);
   update_failed_ = !updated;
+  is_half_moved_ =
+      !updated && net::is_address_in_use(updated.error()) && type_.exports == nullptr &&
+      listens(type_) &&
+      std::ranges::any_of(
+          differing_arguments(type_, arguments_.get(), arguments.get()),
+          [this](std::string_view name) { return !is_listening_argument(type_, name); });
   if (!updated) co_return outcome_of("updating", updated);
   arguments_ = std::move(arguments);
   co_return Outcome();
@@ -272,7 +279,8 @@ void ComponentNode::discard(WallTime now) {
     exports_value.swap(exports_value_);
     update_failed_ = false;
   }
-  health_.switched_off(now);
+  // The failure of its evaluation says why it was closed.
+  is_half_moved_.exchange(false) ? health_.started(now) : health_.switched_off(now);
 }
 
 void ComponentNode::set_exports(std::shared_ptr<const void> exports) {

@@ -24,6 +24,9 @@ class ComponentNode final : public Node, private SingletonHost {
   std::optional<ComponentValues> values() const;
   // Builds a component with the present arguments among the copies, and destroys it.
   Task<> build_copy(Environment* copies) const;
+  // Tells whether it has to be closed and built anew: its next port is taken, and the former one
+  // must not serve with the key, the labels or the outputs that were meant for that.
+  bool is_half_moved() const { return is_half_moved_; }
 
   Task<Outcome> evaluate(BlockContext context) override;
   std::optional<Value> value() const override;
@@ -76,6 +79,7 @@ class ComponentNode final : public Node, private SingletonHost {
   NodeHealth health_;
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> is_singleton_ = false;
+  std::atomic<bool> is_half_moved_ = false;
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<Instance> instance_;

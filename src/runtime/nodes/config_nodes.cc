@@ -103,6 +103,11 @@ Evaluated<std::shared_ptr<void>> decode_or_default(const Schema& schema,
   return decode(schema, context.block->body, context.evaluation());
 }
 
+Outcome failure_of_service(const Error& error) {
+  return std::unexpected(
+      Failure{.message = "updating service: " + error.message(), .may_pass = true});
+}
+
 }  // namespace
 
 const Schema& logging_block_schema() { return schema_of<LoggingBlock>; }
@@ -133,6 +138,11 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
   auto decoded = decode_or_default(*schema, context);
   if (!decoded) co_return std::unexpected(Failure::decoding(decoded.error()));
   if (preparation_ != nullptr) {
+    const auto* const running = preparation_->find_running<ServiceNode>(id());
+    const auto former = running != nullptr ? running->arguments() : nullptr;
+    const bool stays = former != nullptr && equal(*schema, former.get(), decoded->get());
+    if (const auto checked = stays ? Result<>() : service_.check(decoded->get()); !checked)
+      co_return failure_of_service(checked.error());
     preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));
     co_return Outcome();
   }
@@ -155,11 +165,8 @@ Task<Outcome> ServiceNode::configure(std::shared_ptr<const void> arguments) {
     // A failed attempt may have left a partial state, which only another one can repair.
     arguments_.reset();
   }
-  if (const auto configured = co_await service_.configure(arguments); !configured) {
-    Failure failure = Failure::whole("updating service: " + configured.error().message());
-    failure.may_pass = true;
-    co_return std::unexpected(std::move(failure));
-  }
+  if (const auto configured = co_await service_.configure(arguments); !configured)
+    co_return failure_of_service(configured.error());
   const MutexLock lock(mutex_);
   arguments_ = std::move(arguments);
   co_return Outcome();

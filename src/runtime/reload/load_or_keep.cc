@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "component/role.h"
+#include "net/socket/kept_ports.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
@@ -77,6 +78,11 @@ Task<Loaded> settle_ports(Environment* copies) {
       if (overlaps(holder) && holder.component != wish.component)
         preparation.yielding.insert(holder.component);
   }
+  for (const Preparation::PortWish& holder : held) {
+    const auto wants = [&](const auto& wish) { return wish.bind.overlaps(holder.bind); };
+    if (preparation.yielding.contains(holder.component) && std::ranges::any_of(wishes, wants))
+      preparation.handed_over.push_back(holder.bind);
+  }
   co_return Loaded();
 }
 
@@ -109,10 +115,11 @@ Task<Loaded> load_copies(Environment* copies, ModuleContent next) {
   co_return prepared;
 }
 
-// A service can't be copied. But no telemetry passes through it, so it can be put back.
+// A service can't be copied. But no telemetry passes through it, so it can be put back. The
+// last one depends on its server, so it goes first: no guard may be off while it waits.
 Task<Loaded> configure_services(const ControllerOptions* options, const Preparation* preparation) {
   std::vector<std::pair<ServiceNode*, std::shared_ptr<const void>>> former;
-  for (const ConfiguredService* service : options->configured_services) {
+  for (const ConfiguredService* service : options->configured_services | std::views::reverse) {
     const std::string name(service->block_name());
     const auto arguments = preparation->service_arguments.find(name);
     auto* const node = preparation->find_running<ServiceNode>(join_path(options->id, name));
@@ -183,6 +190,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Nex
 Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {
   const ControllerOptions& options = environment_.options;
   std::set<std::string> failed_before;
+  net::KeptPorts kept_ports;
   {
     Prepared prepared = co_await prepare(root, next);
     if (!prepared) co_return std::unexpected(Refusal{std::move(prepared).error()});
@@ -191,6 +199,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
     if (!configured) co_return std::unexpected(Refusal{std::move(configured).error()});
 
     failed_before = with_their_modules(failed_ids_of(preparation.running));
+    for (const auto& bind : preparation.handed_over) kept_ports.keep({bind.port, bind.host});
     for (const std::string& id : preparation.yielding) {
       const RunningNode& holder = preparation.running.at(id);
       co_await holder.module->stop_for_rebuilding(holder.member.node);
@@ -201,6 +210,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
     options.module_lock->enforce(next.new_lock->entries(), options.lock_file);
   Loaded loaded = co_await root->load(std::move(next.content));
   environment_.prepared_modules.set(nullptr);
+  co_await kept_ports.wait_until_taken(options.stop);
   if (loaded) co_return std::expected<void, Refusal>();
   const std::set<std::string> failed_now = failed_ids_of(nodes_of(root));
   if (!failed_now.empty() && std::ranges::includes(failed_before, failed_now))

@@ -38,6 +38,13 @@ bool has_failure_inside(const std::string& id, const RunningNodes& nodes) {
 
 }  // namespace
 
+std::vector<std::string_view> differing_arguments(const ComponentType& type, const void* before,
+                                                  const void* after) {
+  std::vector<std::string_view> names;
+  add_differing(type.arguments->fields, before, after, names);
+  return names;
+}
+
 RunningNodes nodes_of(const std::shared_ptr<Module>& root) {
   RunningNodes nodes;
   const StructurePointer structure = root != nullptr ? root->structure() : nullptr;
@@ -70,7 +77,7 @@ bool Preparation::excuse(const std::string& global_id, const Member& copy) {
 bool Preparation::compare(const std::string& global_id, const ComponentType& type,
                           const void* before, const void* after) {
   ReloadEffect& effect = effects[global_id] = {.type = &type};
-  add_differing(type.arguments->fields, before, after, effect.arguments);
+  effect.arguments = differing_arguments(type, before, after);
   effect.action = effect.arguments.empty() ? Action::keep : Action::change;
   return effect.action == Action::change;
 }

@@ -27,6 +27,9 @@ using RunningNodes = std::map<std::string, RunningNode>;  // The key is the glob
 // and haven't failed.
 RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 
+std::vector<std::string_view> differing_arguments(const ComponentType& type, const void* before,
+                                                  const void* after);
+
 // Says what becomes of a module's content that has been refused before.
 enum class RefusedModules : unsigned char { tried_again, left_out };
 
@@ -49,6 +52,7 @@ struct Preparation {
   ModuleContents modules = {};
   std::vector<PortWish> port_wishes = {};
   std::set<std::string> yielding = {};  // These running components have ports that others need.
+  std::vector<net::PortRehearsal::RefusedBind> handed_over = {};  // These are those ports.
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
 

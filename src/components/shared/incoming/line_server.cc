@@ -179,9 +179,10 @@ class DatagramFeeder final : public SinkFeeder {
   Result<> listen() {
     TRY(socket_, net::UdpSocket::open(executor_.any(), options_.listen_address,
                                       options_.socket_buffer_bytes));
+    address_ = socket_->address();
     return {};
   }
-  std::string address() const override { return socket_->address(); }
+  std::string address() const override { return address_; }
 
  private:
   Task<> receive(StopToken stop) override {
@@ -214,8 +215,10 @@ class DatagramFeeder final : public SinkFeeder {
       }
       ticket.release();
     }
+    socket_.reset();  // The port is free now, however long this object lives.
   }
 
+  std::string address_;
   std::unique_ptr<net::UdpSocket> socket_;
 };
 

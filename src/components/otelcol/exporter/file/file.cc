@@ -1,4 +1,5 @@
 // otelcol.exporter.file writes telemetry to files.
+#include "base/system/may_create.h"
 #include "component/rehearsal.h"
 #include "components/otelcol/exporter/file/telemetry_files.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
@@ -56,6 +57,16 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   TelemetryFiles files_;
 };
 
+// A copy opens no file, since it would empty that of the component that runs.
+Result<> check_path(const Arguments& arguments) {
+  if (arguments.has_groups()) return {};
+  std::error_code problem = why_no_file(arguments.path);
+  if (problem == std::errc::no_such_file_or_directory && arguments.create_directory)
+    problem = why_no_folder(std::filesystem::path(arguments.path).parent_path());
+  if (!problem) return {};
+  return fail(fmt::format("open {}: {}", arguments.path, problem.message()));
+}
+
 class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
  public:
   explicit FileExporter(Options options)
@@ -64,10 +75,11 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
   Result<> update(Arguments arguments) override {
     // As in Grafana Alloy, a file that can't be opened isn't a configuration error. run() reports
     // it and ends.
-    // A copy would empty the file of the component that runs.
-    const auto opened =
-        Rehearsal::includes(options()) ? Result<>() : input_->files().configure(arguments);
-    if (!opened && is_running_) return opened;
+    if (Rehearsal::includes(options())) {
+      TRY(check_path(arguments));
+    } else if (auto opened = input_->files().configure(arguments); !opened && is_running_) {
+      return opened;
+    }
     arguments_ = std::move(arguments);
     set_exports({.input = input_});
     return {};

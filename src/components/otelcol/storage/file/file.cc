@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/system/may_create.h"
 #include "component/rehearsal.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
@@ -133,16 +134,6 @@ struct Exports {
   }
 };
 
-// Tells what creating the folder would fail with, without creating it.
-std::error_code why_no_folder(std::filesystem::path folder) {
-  std::error_code error;
-  if (std::filesystem::is_directory(folder, error)) return {};
-  folder = std::filesystem::absolute(folder, error);
-  while (!std::filesystem::exists(folder, error) && folder.has_relative_path())
-    folder = folder.parent_path();
-  return {::access((folder / ".").c_str(), W_OK) == 0 ? 0 : errno, std::generic_category()};
-}
-
 class File final : public ComponentWith<Arguments, Exports> {
  public:
   using ComponentWith::ComponentWith;
@@ -153,6 +144,7 @@ class File final : public ComponentWith<Arguments, Exports> {
         arguments.directory.empty() ? options().data_path : arguments.directory;
     std::error_code error;
     if (Rehearsal::includes(options())) {
+      if (arguments.directory.empty()) TRY(Rehearsal::check_folder_of_original(options(), "."));
       error = why_no_folder(folder);
     } else if (std::filesystem::create_directories(folder, error)) {
       const auto mode = std::strtoul(arguments.directory_permissions.c_str(), nullptr, 8);

@@ -1,4 +1,5 @@
 // prometheus.exporter.statsd takes StatsD lines and exposes what they add up to as metrics.
+#include "base/system/may_create.h"
 #include "component/rehearsal.h"
 #include "components/prometheus/exporter/statsd/listeners.h"
 #include "components/shared/exporter/exporter.h"
@@ -136,7 +137,9 @@ Result<> Statsd::update(Arguments arguments) {
       PageRoom(options().services.find<MemoryBudget>(), statsd_room_bytes));
   // The ports are opened by run(), which is too late for a reload that wants to know of failures.
   if (Rehearsal::includes(options())) {
-    arguments.listen_unixgram.clear();
+    const std::string path = std::exchange(arguments.listen_unixgram, {});
+    if (const auto problem = path.empty() ? std::error_code() : why_no_file(path))
+      return fail("listen unixgram " + path + ": bind: " + problem.message());
     TRY(tried_,
         listen(arguments,
                {.counters = session->counters, .queue = session->queue, .admission = admission_}));

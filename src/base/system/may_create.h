@@ -1,0 +1,33 @@
+// Tells whether a file or folder could be made, without making it.
+#pragma once
+
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <unistd.h>
+
+namespace alloy {
+
+inline std::error_code why_not_writable(const std::filesystem::path& path) {
+  return {::access(path.c_str(), W_OK) == 0 ? 0 : errno, std::generic_category()};
+}
+
+// The folders above it may be missing too.
+inline std::error_code why_no_folder(std::filesystem::path folder) {
+  std::error_code error;
+  if (std::filesystem::is_directory(folder, error)) return {};
+  folder = std::filesystem::absolute(folder, error);
+  while (!std::filesystem::exists(folder, error) && folder.has_relative_path())
+    folder = folder.parent_path();
+  return why_not_writable(folder / ".");
+}
+
+// Its folder must exist.
+inline std::error_code why_no_file(const std::filesystem::path& file) {
+  std::error_code error;
+  if (std::filesystem::is_directory(file, error))
+    return std::make_error_code(std::errc::is_a_directory);
+  return why_not_writable(std::filesystem::exists(file, error) ? file : file.parent_path() / ".");
+}
+
+}  // namespace alloy

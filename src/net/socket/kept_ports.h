@@ -1,0 +1,34 @@
+// Lets a port change hands as an open socket. While it has no server, the system keeps its
+// datagrams and new connections, and no other process can take it.
+#pragma once
+
+#include <string>
+
+#include "base/task.h"
+
+namespace alloy::net {
+
+struct BoundPort {
+  std::string port;  // "tcp 4317"
+  std::string host;  // It is empty for all addresses.
+  bool operator==(const BoundPort&) const = default;
+};
+
+// Ports belong to the process, so a server on any executor finds those that any object keeps.
+class KeptPorts {
+ public:
+  KeptPorts() = default;
+  ~KeptPorts();
+  KeptPorts(const KeptPorts&) = delete;
+  KeptPorts& operator=(const KeptPorts&) = delete;
+
+  // Keeps the socket of the process that listens there open after its server has closed it.
+  void keep(const BoundPort& where);
+  // Some components only listen once they run. This waits for them, but only for a few seconds.
+  Task<> wait_until_taken(StopToken stop) const;
+
+  // Returns the kept descriptor for this address, or -1. It closes those that are in its way.
+  static int take(const BoundPort& wanted);
+};
+
+}  // namespace alloy::net

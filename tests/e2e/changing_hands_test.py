@@ -1,0 +1,169 @@
+"""Tests what clients meet while a reload changes their port, its guard or the account behind it."""
+import concurrent.futures
+import contextlib
+import signal
+import socket
+import threading
+import unittest
+
+from entrance_test import TIMEOUT, post
+from http_targets import Quiet, Server
+from log_sink import LogSink
+from peers import Alloy, Certificate, Story, eventually, free_port, http
+from safe_changes_test import KEEP, QUICK, api, is_open, writer
+from sender_shapes_test import SYSLOG, is_listening
+
+PASSWORD = 'http {\nauth {\nbasic {\nusername = "a"\npassword = "b"\n}\n}\n}\n'
+
+
+def push(port, line):
+    return post(port, "/loki/api/v1/raw", line.encode())
+
+
+def syslog(port, label="in"):
+    return (f'loki.source.syslog "{label}" {{\nlistener {{\naddress = "127.0.0.1:{port}"\nprotocol = "udp"\n}}\n'
+            "forward_to = [loki.write.out.receiver]\n}\n")
+
+
+class Stall(Server):
+    """Answers the first requests at once, and the next one when it is released."""
+
+    def __init__(self, at_once, status):
+        self.reached, self.released = reached, released = threading.Event(), threading.Event()
+        free = threading.Semaphore(at_once)
+
+        class Handler(Quiet):
+            def do_GET(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                if not free.acquire(blocking=False):
+                    reached.set()
+                    released.wait(TIMEOUT)
+                self.send_response(status)
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+            do_POST = do_GET
+        super().__init__(Handler)
+
+
+class ChangingHands(Story):
+    def setUp(self):
+        super().setUp()
+        self.sink, self.port = self.enter(LogSink()), free_port()
+        self.out = writer([self.sink.url])
+
+    def start(self, config, flags=KEEP):
+        self.alloy = self.enter(Alloy(self.folder, config, [*flags, "--stability.level=experimental"]))
+
+    def connect(self, port, request):
+        connection = self.enter(socket.create_connection(("127.0.0.1", port), TIMEOUT))
+        connection.sendall(request.encode())
+        return connection
+
+    @contextlib.contextmanager
+    def committing(self, config):
+        """Holds a reload in the middle of its commit. The slow block stands where the text has SLOW."""
+        stall = self.enter(Stall(1, 200))
+        slow = f'remote.http "slow" {{\nurl = "http://127.0.0.1:{stall.port}"\npoll_timeout = "10m"\npoll_frequency = "1h"\n}}\n'
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            reloaded = pool.submit(self.alloy.reload, config.replace("SLOW", slow))
+            try:
+                self.assertTrue(stall.reached.wait(TIMEOUT))
+                yield
+            finally:
+                stall.released.set()
+            self.assertEqual(reloaded.result()[0], 200)
+
+    def test_a_renamed_listener_gets_what_has_come_in_between(self):
+        self.start(self.out + api(self.port) + syslog(self.port))
+        eventually(lambda: is_listening("udp", self.port))
+        with self.committing("SLOW" + self.out + api(self.port, "next") + syslog(self.port, "next")):
+            client = self.connect(self.port, "POST /loki/api/v1/raw HTTP/1.0\r\nContent-Length: 6\r\n\r\npushed")
+            self.enter(socket.socket(type=socket.SOCK_DGRAM)).sendto((SYSLOG % b"-").strip(), ("127.0.0.1", self.port))
+        self.assertIn(b" 204 ", client.recv(100))
+        eventually(lambda: not self.sink.missing(["pushed", "t"]))
+
+    def test_a_port_is_free_once_its_listener_has_moved(self):
+        self.start(self.out + syslog(self.port))
+        eventually(lambda: is_listening("udp", self.port))
+        self.assertEqual(self.alloy.reload(self.out + syslog(free_port()))[0], 200)
+        eventually(lambda: not is_listening("udp", self.port))
+
+    def test_no_pipeline_changes_while_a_server_is_asked(self):
+        other = self.enter(LogSink())
+        self.start(self.out + writer([other.url], "other") + api(self.port))
+        with self.committing(writer([other.url]) + writer([self.sink.url], "other") + "SLOW" + api(self.port, to="other")):
+            self.assertEqual(push(self.port, "own"), 204)
+            eventually(lambda: not self.sink.missing(["own"]))
+        self.assertFalse(other.lines)
+
+    def test_a_listener_that_cannot_move_does_not_serve_without_its_key(self):
+        config = 'loki.source.awsfirehose "a" {\nhttp {\nlisten_address = "127.0.0.1"\nlisten_port = %d\n}\nforward_to = []\n%s\n}'
+        taken = free_port()
+        holder = self.enter(socket.create_server(("127.0.0.1", taken)))
+        self.start(config % (self.port, 'access_key = "k"'), [])
+        self.assertEqual(self.alloy.reload(config % (taken, 'access_key = "k"'))[0], 400)
+        self.assertEqual(post(self.port, "/awsfirehose/api/v1/push", b"{}"), 401)
+        self.assertEqual(self.alloy.reload(config % (taken, ""))[0], 400)
+        self.assertFalse(is_open(self.port))
+        self.assertIn("address already in use", self.alloy.component("loki.source.awsfirehose.a")["health"]["message"])
+        holder.close()
+        eventually(lambda: post(taken, "/awsfirehose/api/v1/push", b"{}") == 200)
+
+    def test_listeners_that_swap_their_labels_go_on_feeding_their_backends(self):
+        other, port = self.enter(LogSink()), free_port()
+        writers = self.out + writer([other.url], "other")
+        self.start(writers + api(self.port, "a") + api(port, "b", "other"), [])
+        self.alloy.reload(writers + api(self.port, "b") + api(port, "a", "other"))
+        eventually(lambda: push(port, "second") == 204)
+        eventually(lambda: push(self.port, "first") == 204)
+        eventually(lambda: not self.sink.missing(["first"]) and not other.missing(["second"]))
+
+    def test_the_password_stays_while_a_reload_is_undecided(self):
+        stall = self.enter(Stall(0, 500))
+        self.start("")
+        self.assertEqual(self.alloy.reload(PASSWORD)[0], 200)
+        self.alloy.config_path.write_text(f'remotecfg {{ url = "http://127.0.0.1:{stall.port}" }}')
+        self.alloy.child.send_signal(signal.SIGHUP)
+        self.assertTrue(stall.reached.wait(TIMEOUT))
+        self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
+        stall.released.set()
+
+    def test_what_cannot_be_opened_refuses_the_reload(self):
+        self.start(self.out + api(self.port))
+        (self.alloy.storage / "loki.write.blocked").touch()
+        missing = self.folder / "no/such"
+        for config in (f'otelcol.exporter.file "f" {{ path = "{missing}" }}', f'otelcol.exporter.file "f" {{ path = "{self.folder}" }}',
+                       f'otelcol.receiver.fluentforward "f" {{\nendpoint = "unix://{missing}"\noutput {{ logs = [otelcol.exporter.nop.n.input] }}\n}}\n'
+                       'otelcol.exporter.nop "n" { }',
+                       f'prometheus.exporter.statsd "s" {{\nlisten_udp = ""\nlisten_tcp = ""\nlisten_unixgram = "{missing}"\n}}',
+                       writer([self.sink.url], "blocked")):
+            status, reason = self.alloy.reload(config)
+            self.assertRegex(f"{status} {reason}", "^400 .*directory")
+            self.assertTrue(is_open(self.port), config)
+
+    def test_a_new_guard_ends_open_connections_and_streams(self):
+        own = Certificate(self.folder)
+        for guard, path in [(PASSWORD, "/api/v1/events"),
+                            (f'http {{\ntls {{\ncert_file = "{own.cert}"\nkey_file = "{own.key}"\n}}\n}}', "/-/ready")]:
+            with self.subTest(path), Alloy(self.folder, "") as alloy:
+                client = self.connect(alloy.port, f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                self.assertIn(b" 200 ", client.recv(20))
+                self.assertEqual(alloy.reload(guard)[0], 200)
+                eventually(lambda: client.recv(1 << 20) == b"", what="the end of the connection")
+
+    def test_a_label_that_passes_to_another_account_takes_no_backlog_along(self):
+        def account(label, token):
+            return writer([self.sink.url], label).replace(QUICK, f'{QUICK}\nbearer_token = "{token}"')
+        self.sink.status, other = 503, free_port()
+        self.start(account("a", "A") + account("b", "B") + api(self.port, "a", "a") + api(other, "b", "b"))
+        self.assertEqual((push(self.port, "of A"), push(other, "of B")), (204, 204))
+        eventually(lambda: self.alloy.metric_sum("loki_write_queue_pending_entries") == 2)
+        self.assertEqual(self.alloy.reload(account("a", "B") + api(other, "b", "a"))[0], 200)
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_abandoned_entries_total") == 1)
+        self.sink.status = 204
+        eventually(lambda: not self.sink.missing(["of B"]))
+        self.assertNotIn("of A", self.sink.lines)
+
+
+if __name__ == "__main__":
+    unittest.main()
