@@ -53,23 +53,20 @@ class CostlyWork(Story):
                               text=True, timeout=60 * BUSY)
         self.assertEqual(done.stderr.count("too many references"), 1)
 
-    def test_a_bridge_takes_what_a_batch_has_joined(self):
+    def test_what_a_batch_has_joined_is_halved_for_the_component_that_finds_it_too_large(self):
         resource = {"attributes": [{"key": "command", "value": {"stringValue": "x" * 20_000}}]}
-        point = {"timeUnixNano": 1, "count": 16, "bucketCounts": [1] * 16, "explicitBounds": list(range(15))}
-        metrics = [{"name": f"m{i}", "histogram": {"aggregationTemporality": 2, "dataPoints": [point]}} for i in range(600)]
         logs = {"resourceLogs": [{"resource": resource, "scopeLogs": [{"logRecords": [{}] * 8000}]}]}
-        for signal, bridge, more, request, counter, count in [
-                ("logs", "loki", "", logs, "otelcol_exporter_loki_entries_processed", 8000),
-                ("metrics", "prometheus", "resource_to_telemetry_conversion = true\ninclude_target_info = false",
-                 {"resourceMetrics": [{"resource": resource, "scopeMetrics": [{"metrics": metrics}]}]},
-                 "prometheus_forwarded_samples_total", 600 * 17)]:
-            config = (f'otelcol.processor.batch "b" {{\nsend_batch_max_size = 0\noutput {{ {signal} = [otelcol.exporter.{bridge}.e.input] }}\n}}\n'
-                      f'otelcol.exporter.{bridge} "e" {{\nforward_to = [{bridge}.relabel.end.receiver]\n{more}\n}}\n'
-                      f'{bridge}.relabel "end" {{ forward_to = [] }}\n')
-            with self.subTest(signal), self.start_and_push(config, signal, "otelcol.processor.batch.b", request) as alloy:
-                eventually(lambda: alloy.metric_sum(counter) >= count, 60)
-                self.assertEqual(alloy.metric_sum("otelcol_processor_rejected_items_total"), 0)
-                self.assertEqual(alloy.stop(), 0)
+        # The bridges stand right behind the queue, behind a processor, and side by side.
+        config = "".join(f'otelcol.exporter.loki "{label}" {{ forward_to = [] }}\n' for label in "abcd")
+        for label, bridges in (("one", "b"), ("two", "cd")):
+            outputs = ", ".join(f"otelcol.exporter.loki.{bridge}.input" for bridge in bridges)
+            config += f'otelcol.processor.attributes "{label}" {{\noutput {{ logs = [{outputs}] }}\n}}\n'
+        config += ('otelcol.processor.batch "b" {\nsend_batch_max_size = 0\noutput { logs = [otelcol.exporter.loki.a.input, '
+                   "otelcol.processor.attributes.one.input, otelcol.processor.attributes.two.input] }\n}\n")
+        alloy = self.start_and_push(config, "logs", "otelcol.processor.batch.b", logs)
+        eventually(lambda: [count for name, count in alloy.metrics().items()
+                            if name.startswith("otelcol_exporter_loki_entries_processed")] == [8000] * 4, 60)
+        self.assertEqual(alloy.metric_sum("alloy_data_lost_total"), 0)
 
     def test_a_computed_text_is_charged_before_it_is_parsed(self):
         alloy = self.enter(Alloy(self.folder, "", ["--stability.level=experimental"]))

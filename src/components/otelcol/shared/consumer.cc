@@ -7,11 +7,17 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/branch_number.h"
+#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "wire/otlp_json.h"
 
 namespace alloy::otelcol {
 namespace {
+
+Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
+  return halve_if_too_large(next->receive(batch), *next, batch);
+}
+Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
 
 // One of several next components. If it fails a delivery after it has taken the batch, the source
 // learns that only this one needs the batch again.
@@ -20,11 +26,11 @@ class BranchConsumer final : public Consumer {
   explicit BranchConsumer(Delivery::Branch branch) : branch_(branch) {}
 
   Result<> receive(const otlp::Batch& batch) override {
-    if (!batch.delivery || !batch.delivery->follows_branches()) return next()->receive(batch);
+    if (!batch.delivery || !batch.delivery->follows_branches()) return offer_to(next(), batch);
     if (batch.delivery->skips(branch_)) return {};
     otlp::Batch own = batch;
     own.delivery = Delivery::for_branch(batch.delivery, branch_);
-    return next()->receive(own);
+    return offer_to(next(), own);
   }
   uint64_t fanout() const { return branch_.fanout; }
   ConsumerPointer next() const {
@@ -101,7 +107,6 @@ std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept) {
   return handover;
 }
 
-// `next` is a pointer to something with receive().
 template <class Next>
 Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken stop,
                                        std::shared_ptr<void>* kept, std::function<void()> taken,
@@ -110,7 +115,7 @@ Task<std::optional<Refusal>> hand_over(Next next, otlp::Batch batch, StopToken s
   batch.delivery = handover->delivery;
   if (batch.is_stored) batch.delivery->mark_stored();
   if (admit != Admit::within_size) batch.delivery->set_admit(admit);
-  if (auto received = next->receive(batch); !received) {
+  if (auto received = offer_to(next, batch); !received) {
     const Error& error = received.error();
     const bool is_permanent = error.kind() == ErrorKind::invalid;
     Refusal refusal{.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
@@ -164,6 +169,11 @@ Result<> Outputs::receive(const otlp::Batch& batch) {
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
   Result<> taken = fanouts_[signal].receive(batch);
+  if (!taken && taken.error().kind() == ErrorKind::invalid) {
+    // With several outputs, each branch has seen to that.
+    const std::vector<ConsumerPointer> next = next_of(batch.signal);
+    if (next.size() == 1) return halve_if_too_large(std::move(taken), *next.front(), batch);
+  }
   if (taken || taken.error().kind() != ErrorKind::full || !batch.delivery ||
       batch.delivery->admit() != Admit::within_size)
     return taken;

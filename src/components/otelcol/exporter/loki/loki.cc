@@ -62,9 +62,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     }
     // Each line has the resource, so this is known before the first one is made.
     otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
-    const size_t requests =
-        batch.delivery && batch.delivery->is_stored() ? requests_per_stored_batch : 1;
-    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch) / requests);
+    if (budget.add_items(batch.items)) budget.add_bytes(otlp::repeated_bytes(batch));
     if (auto fits = budget.check(); !fits) {
       return count_rejection(metrics_, batch.signal, batch.items, std::move(fits).error());
     }
@@ -88,7 +86,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
           scratch_of_record.reset();
           bytes += add(record.read(), resource, scope, scratch_of_record, for_keys, builder);
           if (bytes < std::min(batch_bytes_max, limits_.piece_bytes)) continue;
-          TRY(parts_.pass(batch.delivery, parts++, send));
+          TRY(pass_part(batch.delivery, {&fanout_, parts++}, send));
           builder.clear();
           bytes = 0;
         }
@@ -133,7 +131,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Counter& converted_;
   Counter& failed_;
   LogsFanout fanout_;
-  BatchParts parts_;
 };
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include "components/otelcol/exporter/prometheus/converter.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
-#include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/processing/converter_component.h"
 #include "components/otelcol/shared/processing/item_counts.h"
 #include "components/shared/cache_sweeps.h"
@@ -68,39 +67,15 @@ class Input final : public ExportedReceiver<otlp::Batch> {
       not_metrics_.add(static_cast<double>(batch.items));
       return {};
     }
-    return take_part(batch, 1);
-  }
-
-  // The halves of the part n have the numbers 2n and 2n + 1.
-  Result<> take_part(const otlp::Batch& batch, size_t number) {
-    Result<> converted = otlp::check_cost(batch);
-    if (converted) TRY(convert(batch, converted));
-    if (converted) return {};
-    const bool is_stored = batch.delivery && batch.delivery->is_stored();
-    if (!is_stored || batch.items < 2 || number >= requests_per_stored_batch)
-      return count_rejection(metrics_, batch.signal, batch.items, std::move(converted).error());
-    size_t next = 2 * number;
-    Result<> both;
-    for (const otlp::Part& half : otlp::split(batch.signal, batch.encoded, (batch.items + 1) / 2)) {
-      const auto send = [&](DeliveryPointer delivery) {
-        return take_part({batch.signal, half.encoded, half.items, std::move(delivery)}, next);
-      };
-      Result<> passed = parts_.pass(batch.delivery, next, send);
-      if (!passed && passed.error().kind() != ErrorKind::invalid) return passed;
-      if (!passed) both = std::move(passed);
-      ++next;
-    }
-    return both;
-  }
-
-  // Returns the answer of the receivers. They get nothing if `converted` is an error afterwards.
-  Result<> convert(const otlp::Batch& batch, Result<>& converted) {
     const std::shared_ptr<const Arguments> arguments = arguments_.get();
     Scratch scratch;
     const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
     Converter converter(store_, *arguments, limits_.budget_to_convert(batch.encoded.size()));
-    converted = converter.add(metrics.read());
-    if (!converted) return {};
+    Result<> converted = otlp::check_cost(batch);
+    if (converted) converted = converter.add(metrics.read());
+    if (!converted) {
+      return count_rejection(metrics_, batch.signal, batch.items, std::move(converted).error());
+    }
     TRY(pass_news(converter, batch.delivery, arguments->gc_frequency));
     if (converter.dropped() > 0 && !has_warned_.test_and_set())
       logger_.warn(
@@ -138,7 +113,6 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
   MetricsFanout fanout_;
-  BatchParts parts_;
   Counter& dropped_;
   Counter& late_;
   Counter& not_metrics_;

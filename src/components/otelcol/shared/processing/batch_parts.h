@@ -3,36 +3,24 @@
 // repeat the earlier ones.
 #pragma once
 
-#include <array>
+#include <functional>
 
-#include "base/error.h"
-#include "signals/delivery.h"
+#include "signals/otlp/batch.h"
+#include "signals/receiver.h"
 
 namespace alloy::otelcol {
 
-// A processor may have joined many requests, and their senders can't be asked for smaller ones any
-// more. So a stored batch may become as much as this many requests.
-inline constexpr size_t requests_per_stored_batch = 16;
-
-class BatchParts {
- public:
-  // Calls `send` with the delivery of the part that has this number, unless it has been taken.
-  Result<> pass(const DeliveryPointer& whole, size_t number, const auto& send) const {
-    if (whole == nullptr) return send(nullptr);
-    const void* const mark = number < marks_.size() ? &marks_[number] : nullptr;
-    if (mark != nullptr && whole->is_taken_by(mark, nullptr)) return {};
-    auto part = Delivery::create([whole](const Delivery::Settlement& settlement) {
-      if (settlement.outcome == Delivery::Outcome::failed) whole->fail(settlement.refusal);
-    });
-    if (whole->is_stored()) part->mark_stored();
-    part->set_admit(whole->admit());
-    TRY(send(std::move(part)));
-    if (mark != nullptr) whole->mark_taken_by(mark, nullptr);
-    return {};
-  }
-
- private:
-  const std::array<char, 256> marks_ = {};  // Their addresses stand for the parts.
+struct PartName {
+  const void* receiver = nullptr;
+  size_t number = 0;
 };
+
+// Calls `send` with the delivery of the part, unless that has been taken.
+Result<> pass_part(const DeliveryPointer& whole, PartName name,
+                   const std::function<Result<>(DeliveryPointer)>& send);
+
+// Offers a batch again in halves if `next` has found it too large; otherwise returns `taken`. A
+// client can send less instead, but a queue, a file or a scrape can't.
+Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const otlp::Batch& batch);
 
 }  // namespace alloy::otelcol
