@@ -273,6 +273,11 @@ class HttpBlock final : public runtime::ConfiguredService {
   Task<Result<>> configure(std::shared_ptr<const void> given) override {
     CO_TRY(check(given.get()));
     HttpArguments arguments = *static_cast<const HttpArguments*>(given.get());
+    // `echo "$UNSET" > file` leaves a newline, which is no more of a password.
+    if (arguments.auth && arguments.auth->basic) {
+      std::optional<Secret>& password = arguments.auth->basic->password;
+      if (password && trim(password->value, "\r\n").empty()) password->value.clear();
+    }
     CO_TRY(http_.set_tls(arguments.tls ? std::optional(arguments.tls->options()) : std::nullopt));
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");

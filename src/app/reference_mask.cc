@@ -33,6 +33,11 @@ std::vector<std::string> forms_of(const std::string& value) {
   std::vector<std::string> forms = {value, net::escape_query(value),
                                     net::escape_path_segment(value),
                                     net::Url{.path = value}.escaped_path()};
+  // The error for a pattern quotes it from the bracket on that isn't closed.
+  const size_t bracket = value.find('[', value.rfind(']') + 1);
+  if (bracket != std::string::npos &&
+      value.size() - bracket >= convert::otelcol::Replacement::distinct_bytes_min)
+    forms.push_back(value.substr(bracket));
   const auto url = value.contains("://") ? net::parse_url(value) : fail("");
   if (!url) return forms;
   forms.insert(forms.end(),

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "net/url_escape.h"
 
@@ -39,6 +40,15 @@ Result<std::pair<std::string, std::string_view>> split_scheme(std::string_view t
 bool is_optional_port(std::string_view text) {
   if (text.empty()) return true;
   return text[0] == ':' && std::ranges::all_of(text.substr(1), ascii::is_digit);
+}
+
+bool has_delimiter_in_password(std::string_view url) {
+  const size_t slashes = url.find("//");
+  if (slashes == std::string_view::npos) return false;
+  url.remove_prefix(slashes + 2);
+  const std::string_view authority = url.substr(0, url.find_first_of("/?#"));
+  return url.contains('@') && !authority.contains('@') && authority.contains(':') &&
+         !is_optional_port(authority.substr(authority.rfind(':')));
 }
 
 Result<std::string> parse_host(std::string_view host) {
@@ -228,6 +238,11 @@ Result<Url> parse_url(std::string_view text) {
   const size_t hash = text.find('#');
   const std::string_view before = text.substr(0, hash);
   auto url = parse_without_fragment(before);
+  // The usual message would quote the beginning of the password as a wrong port.
+  if (!url && has_delimiter_in_password(text)) {
+    return invalid(fmt::format("parse {}: a password needs %2F for /, %3F for ? and %23 for #",
+                               quote(hide_url_credentials(std::string(text)))));
+  }
   if (!url) return std::unexpected(std::move(url).error().with_context("parse " + quote(before)));
   if (hash != std::string_view::npos) {
     auto fragment = unescape_url_part(text.substr(hash + 1), UrlPart::fragment);

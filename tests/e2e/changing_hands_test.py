@@ -128,6 +128,16 @@ class ChangingHands(Story):
         self.assertEqual(http(self.alloy.url("/metrics"))[0], 401)
         stall.released.set()
 
+    def test_a_newline_is_no_password(self):
+        receiver = ('otelcol.auth.basic "a" {\nusername = "a"\npassword = "\\n"\n}\notelcol.exporter.nop "n" { }\n'
+                    f'otelcol.receiver.otlp "a" {{\nhttp {{\nendpoint = "127.0.0.1:{self.port}"\nauth = otelcol.auth.basic.a.handler\n}}\n'
+                    "output { logs = [otelcol.exporter.nop.n.input] }\n}\n")
+        self.start(receiver)
+        self.assertEqual(self.alloy.reload(receiver + PASSWORD.replace('"b"', '"\\n"'))[0], 200)
+        for port in (self.alloy.port, self.port):
+            self.assertEqual(http(f"http://127.0.0.1:{port}/v1/logs", ("a", "\n"), method="POST",
+                                  headers={"Content-Type": "application/x-protobuf"})[0], 401)
+
     def test_what_cannot_be_opened_refuses_the_reload(self):
         self.start(self.out + api(self.port))
         (self.alloy.storage / "loki.write.blocked").touch()

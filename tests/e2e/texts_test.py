@@ -259,10 +259,11 @@ class Routes(Story):
         self.assert_unharmed()
 
     def test_mistakes_show_no_secret(self):
-        text = 'loki.write "w" {\nendpoint {\nurl = "http://u:hunter2@127.0.0.1:x/"\nbearer_token = "hunter2"\n}\n}\n'
-        for answer in (self.ask("/-/reload/plan", plan_of(text)), self.alloy.reload(text)[1], self.alloy.log()):
-            self.assertIn("127.0.0.1:x", answer)
-            self.assertNotIn("hunter2", answer)
+        for password in ("hunter2", "hunter2/hunter2", "hunter2#hunter2", "hunter2?hunter2"):
+            text = 'loki.write "w" {\nendpoint {\nurl = "http://u:%s@127.0.0.1:x/"\nbearer_token = "hunter2"\n}\n}\n' % password
+            for answer in (self.ask("/-/reload/plan", plan_of(text)), self.alloy.reload(text)[1], self.alloy.log()):
+                self.assertIn("127.0.0.1:x", answer)
+                self.assertNotIn("hunter2", answer)
 
     def test_eval_refuses_too_much_with_the_limit(self):
         for flags in ([], [f"--endpoint={self.alloy.url('')}"]):

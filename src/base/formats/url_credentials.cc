@@ -64,6 +64,22 @@ void append_query(std::string& out, std::string_view& rest, HiddenParameters hid
   }
 }
 
+// A password with a slash, as base64 has them, makes its beginning look like a port.
+size_t end_of_authority(std::string_view text) {
+  const size_t end = text.find_first_of("/?#\"'`<> \t\r\n\\");
+  const std::string_view authority = text.substr(0, end);
+  const size_t colon = authority.rfind(':');
+  if (colon == std::string_view::npos || authority.find_first_of("@,") != std::string_view::npos ||
+      authority.starts_with('['))
+    return end;
+  const std::string_view port = authority.substr(colon + 1);
+  if (!port.empty() && port.find_first_not_of("0123456789") == std::string_view::npos) return end;
+  constexpr size_t password_bytes_max = 512;
+  text = text.substr(0, colon + password_bytes_max);
+  const size_t separator = text.substr(0, text.find_first_of("\"'`<> \t\r\n\\")).rfind('@');
+  return separator == std::string_view::npos ? end : separator + 1;
+}
+
 std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
   constexpr std::string_view mark = "://";
   std::string out;
@@ -76,7 +92,7 @@ std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
   while (!rest.empty()) {
     if (rest.starts_with(mark)) {
       out += take(mark.size());
-      append_authority(out, take(rest.find_first_of("/?#\"'`<> \t\r\n\\")));
+      append_authority(out, take(end_of_authority(rest)));
       is_in_url = true;
     } else if (is_in_url && rest.front() == '?') {
       out += take(1);

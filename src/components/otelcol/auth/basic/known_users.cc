@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "services/http/basic_auth.h"
 #include "text/digest.h"
@@ -44,7 +45,11 @@ void KnownUsers::read_if_changed() const {
 }
 
 KnownUsers::Entry KnownUsers::entry_of(const std::string& username) const {
-  if (!username.empty() && username == sources_.login.username) return {sources_.login.password};
+  if (!username.empty() && username == sources_.login.username) {
+    // `echo "$UNSET" > file` leaves a newline, which is no more of a password.
+    const std::string& password = sources_.login.password;
+    return {trim(password, "\r\n").empty() ? std::string() : password};
+  }
   read_if_changed();
   const auto found = hashes_.find(username);
   return found != hashes_.end() ? Entry{found->second} : Entry{decoy_, true};

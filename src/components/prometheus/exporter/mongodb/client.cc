@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/system/dynamic_library.h"
 #include "base/text.h"
 #include "components/prometheus/exporter/mongodb/driver_uri.h"
@@ -264,6 +265,9 @@ Result<std::vector<Document>> Client::list(const std::string& database,
 }
 
 std::string hosts_of(std::string_view uri) {
+  // The beginning of a password with a slash would pass for a port.
+  const std::string shown = hide_url_credentials(std::string(uri));
+  uri = shown;
   const size_t scheme = uri.find("://");
   if (scheme != uri.npos) uri.remove_prefix(scheme + 3);
   uri = uri.substr(0, uri.find('/'));
