@@ -288,18 +288,20 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   health_.note(answer, transport);
   MutexLock lock(mutex_);
   if (is_delivered) schedule_.note_delivery(request, options_.clock.steady());
-  const std::string key = is_delivered ? std::string() : key_;
+  // A delivery with an error says that the endpoint has refused one of several pieces.
+  const bool is_kept = !is_delivered || !answer.error.empty();
+  const std::string key = is_kept ? key_ : std::string();
   lock.unlock();
   if (is_delivered) count_cost(request.record, transport);
   if (is_delivered && request.note && request.later_parts.empty()) request.note->clear();
-  if (is_delivered) return transport.listener().on_sent(request.record);
-  answer.progress = request.progress;
   try {
-    if (request.source && request.is_loaded && options_.set_aside)
+    if (is_kept && request.source && request.is_loaded && options_.set_aside)
       options_.set_aside(request.record, answer, transport, key);
   } catch (const std::bad_alloc&) {
     options_.logger.warn("there is no memory to keep a refused request");
   }
+  if (is_delivered) return transport.listener().on_sent(request.record);
+  answer.progress = request.progress;
   transport.listener().on_refused(request.record, answer);
 }
 

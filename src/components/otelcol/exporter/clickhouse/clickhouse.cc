@@ -33,6 +33,8 @@ class ClickHouseSender final : public PieceWriter {
     for (size_t i = 0; i < rows.size(); ++i) {
       if (rows[i].items == 0 || part++ < *request.parts_sent) continue;
       const auto refusal = co_await insert(static_cast<Table>(i), std::move(rows[i].encoded), stop);
+      // It can only be halved while nothing of it has arrived.
+      if (refusal && refusal->is_too_large && part == 1 && rows[i].items > 1) co_return refusal;
       if (!request.is_done_with_part(rows[i].items, refusal)) co_return refusal;
     }
     co_return std::nullopt;
@@ -53,11 +55,12 @@ class ClickHouseSender final : public PieceWriter {
     const auto failure = co_await server_->run(lines, stop);
     if (!failure) co_return std::nullopt;
     if (contains(codes_of_missing_tables, failure->code)) exists = false;
-    const bool is_permanent = contains(codes_of_bad_rows, failure->code);
+    const bool is_permanent = failure->is_too_large || contains(codes_of_bad_rows, failure->code);
     co_return Refusal{.code = is_permanent ? StatusCode::invalid_argument : StatusCode::unavailable,
                       .message = failure->message,
                       .retry_after = std::nullopt,
-                      .is_permanent = is_permanent};
+                      .is_permanent = is_permanent,
+                      .is_too_large = failure->is_too_large};
   }
 
   const std::unique_ptr<Server> server_;

@@ -60,7 +60,8 @@ class HttpServer final : public Server {
     const auto code = parse_integer(response->headers.get("X-ClickHouse-Exception-Code"));
     co_return StatementFailure{static_cast<int32_t>(code.value_or(0)),
                                fmt::format("the server answered {}: {}", response->status_line,
-                                           abridged(trim(response->body)))};
+                                           abridged(trim(response->body))),
+                               response->status == 413};
   }
 
  private:

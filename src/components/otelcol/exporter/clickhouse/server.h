@@ -28,6 +28,7 @@ Result<Address> address_of(const Arguments& arguments);
 struct StatementFailure {
   int32_t code = 0;  // It is ClickHouse's, or 0 if the server hasn't answered.
   std::string message;
+  bool is_too_large = false;  // A proxy has said so.
 };
 
 class Server {

@@ -46,12 +46,20 @@ std::string first_host(const ExportRequest& request) {
   return {};
 }
 
+// Counters rise once only, so what a request has become is kept until it is through, also across a
+// reload.
+struct OpenConversions {
+  Mutex mutex;
+  std::deque<std::pair<size_t, std::shared_ptr<const Payloads>>> by_hash GUARDED_BY(mutex);
+};
+
 class DatadogSender final : public PieceWriter {
  public:
   struct Parts {
     std::unique_ptr<net::HttpClient> client;
     std::shared_ptr<HostName> host;
     std::shared_ptr<Deltas> deltas;
+    std::shared_ptr<OpenConversions> open;
     std::shared_ptr<Event> changed;  // Notified when the information about this host changes.
     std::string version;
     uint64_t running_since = 0;
@@ -85,6 +93,12 @@ class DatadogSender final : public PieceWriter {
     while (*request.parts_sent < made->payloads.size()) {
       const Payload& payload = made->payloads[*request.parts_sent];
       const auto refusal = co_await post(&url, &payload, stop);
+      if (refusal && refusal->is_too_large && *request.parts_sent == 0 && payload.items > 1) {
+        // Its halves are converted anew.
+        parts_.deltas->undo(made->changes);
+        forget(request);
+        co_return refusal;
+      }
       if (!request.is_done_with_part(payload.items, refusal)) co_return refusal;
     }
     request.left_out->add(made->refused, "Datadog has no form for them");
@@ -174,7 +188,6 @@ class DatadogSender final : public PieceWriter {
     parts_.changed->notify();
   }
 
-  // Counters rise once only: what became of them is remembered until the request is through.
   std::shared_ptr<const Payloads> convert(const ExportRequest& request, const std::string& host,
                                           OutputBudget& budget) {
     if (request.signal == otlp::Signal::logs) {
@@ -185,25 +198,27 @@ class DatadogSender final : public PieceWriter {
       return std::make_shared<Payloads>(
           trace_payloads(request.encoded, arguments_.traces, context, budget));
     }
-    const std::lock_guard lock(mutex_);
+    OpenConversions& open = *parts_.open;
+    const MutexLock lock(open.mutex);
     const size_t key = std::hash<std::string_view>()(request.encoded);
-    for (const auto& [known, payloads] : remembered_) {
+    for (const auto& [known, payloads] : open.by_hash) {
       if (known == key) return payloads;
     }
     const MetricContext context{.host = host, .running_since = parts_.running_since};
     auto made = std::make_shared<Payloads>(
         metric_payloads(request.encoded, arguments_.metrics, context, *parts_.deltas, budget));
     if (budget.is_exceeded()) return nullptr;
-    remembered_.emplace_back(key, made);
-    if (remembered_.size() > remembered_max) remembered_.pop_front();
+    open.by_hash.emplace_back(key, made);
+    if (open.by_hash.size() > remembered_max) open.by_hash.pop_front();
     return made;
   }
 
   void forget(const ExportRequest& request) {
     if (request.signal != otlp::Signal::metrics) return;
-    const std::lock_guard lock(mutex_);
+    OpenConversions& open = *parts_.open;
+    const MutexLock lock(open.mutex);
     const size_t key = std::hash<std::string_view>()(request.encoded);
-    std::erase_if(remembered_, [&](const auto& each) { return each.first == key; });
+    std::erase_if(open.by_hash, [&](const auto& each) { return each.first == key; });
   }
 
   const Parts parts_;
@@ -215,7 +230,6 @@ class DatadogSender final : public PieceWriter {
   std::mutex mutex_;  // Guards everything below.
   std::string host_;
   std::string first_host_;
-  std::deque<std::pair<size_t, std::shared_ptr<const Payloads>>> remembered_;
 };
 
 Result<> check_arguments(const Arguments& arguments) {
@@ -255,6 +269,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
             .host = std::make_shared<HostName>(arguments.hostname,
                                                arguments.hostname_detection_timeout, options()),
             .deltas = deltas_,
+            .open = open_,
             .changed = changed_,
             .version = identity.version,
             .running_since = running_since_},
@@ -292,6 +307,7 @@ class DatadogExporter final : public ExporterComponent<Arguments> {
   }
 
   const std::shared_ptr<Deltas> deltas_ = std::make_shared<Deltas>(options());
+  const std::shared_ptr<OpenConversions> open_ = std::make_shared<OpenConversions>();
   uint64_t running_since_ = 0;
   std::shared_ptr<DatadogSender> sender_;
   ApiArguments api_;

@@ -107,7 +107,7 @@ class MetricWriter {
   std::optional<double> rise(const PointFrame& frame, bool is_delta, double total) {
     if (is_delta) return total;
     const Deltas::Answer answer =
-        deltas_.take(frame.key(), frame.start, frame.time, total, changes_);
+        deltas_.take(frame.key(), frame.start, frame.time, total, made_.changes);
     if (answer.kind != Deltas::Answer::Kind::rise) return std::nullopt;
     return answer.value;
   }
@@ -117,7 +117,6 @@ class MetricWriter {
   const MetricContext& context_;
   Deltas& deltas_;
   OutputBudget& budget_;
-  Deltas::Changes changes_;
   Payloads made_;
   PayloadPacker series_{series_form, budget_};
   PayloadPacker sketches_{sketches_form, budget_};
@@ -154,7 +153,8 @@ void MetricWriter::put_sketch(const PointFrame& frame, const Sketch& sketch) {
 }
 
 void MetricWriter::put_counter(const PointFrame& frame, double total) {
-  const Deltas::Answer answer = deltas_.take(frame.key(), frame.start, frame.time, total, changes_);
+  const Deltas::Answer answer =
+      deltas_.take(frame.key(), frame.start, frame.time, total, made_.changes);
   if (answer.kind == Deltas::Answer::Kind::late) return;
   if (answer.kind == Deltas::Answer::Kind::first) {
     const InitialValue initial = arguments_.sums.initial_cumulative_monotonic_value;
@@ -266,7 +266,7 @@ void MetricWriter::add(const otlp::Metric&, const otlp::SummaryDataPoint& point,
 
 Payloads MetricWriter::take() {
   if (budget_.is_exceeded()) {
-    deltas_.undo(changes_);
+    deltas_.undo(made_.changes);
     return {};
   }
   for (PayloadPacker* packer : {&series_, &sketches_}) {

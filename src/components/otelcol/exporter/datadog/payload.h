@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "components/otelcol/exporter/datadog/deltas.h"
 #include "components/otelcol/shared/exporting/output_budget.h"
 
 namespace alloy::otelcol::exporter_datadog {
@@ -18,7 +19,8 @@ struct Payload {
 
 struct Payloads {
   std::vector<Payload> payloads;
-  size_t refused = 0;  // Items that Datadog has no form for.
+  size_t refused = 0;            // Items that Datadog has no form for.
+  Deltas::Changes changes = {};  // Making them has moved these counters on.
 };
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -87,7 +87,9 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
     const size_t lost = std::min(items, progress.left_out.items);
     options_.observer.sent(options_.signal, items - lost);
     if (lost > 0) count_lost(lost, progress.left_out.why);
-    co_return outgoing::Answer{.verdict = Verdict::delivered, .error = {}};
+    const bool is_partly_refused = lost > 0 && progress.left_out.has_refused_parts;
+    co_return outgoing::Answer{.verdict = Verdict::delivered,
+                               .error = is_partly_refused ? progress.left_out.why.message : ""};
   }
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   judge_for(waiter, *refusal);

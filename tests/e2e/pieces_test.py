@@ -1,0 +1,79 @@
+"""Tests exporters with a format of their own against a backend that refuses some of a request's pieces."""
+import gzip
+import json
+import re
+import unittest
+
+from costly_work_test import RECEIVER
+from entrance_test import post
+from http_targets import Quiet, Server
+from peers import Alloy, Story, eventually, free_port, http
+
+ITEMS = 400
+ALL = [b"item_%03d" % i for i in range(ITEMS)]
+LOGS = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": item.decode()}} for item in ALL]}]}]}
+DATADOG = 'hostname = "h"\napi { api_key = "k" }\nhost_metadata { enabled = false }\nmetrics { endpoint = "URL" }'
+
+
+def counters(step):
+    point = {"timeUnixNano": step * 10**9, "asInt": 7 * step}
+    metrics = [{"name": item.decode(), "sum": {"isMonotonic": True, "aggregationTemporality": 2, "dataPoints": [point]}} for item in ALL]
+    return {"resourceMetrics": [{"scopeMetrics": [{"metrics": metrics}]}]}
+
+
+class Pieces(Story):
+    def start(self, signal, exporter, arguments, status_for):
+        self.taken, self.statuses, self.status_for = [], [], status_for
+        test = self
+
+        class Handler(Quiet):
+            def do_POST(self):
+                body = self.rfile.read(int(self.headers["Content-Length"]))
+                items = re.findall(rb"item_\d+", gzip.decompress(body) if body.startswith(b"\x1f\x8b") else body)
+                status = test.status_for(items)
+                test.taken.extend(items * (status == 200))
+                test.statuses.append(status)
+                self.send_response(status)
+                self.end_headers()
+        arguments = arguments.replace("URL", "http://" + self.enter(Server(Handler)).address)
+        self.port, self.path = free_port(), "/v1/" + signal
+        self.config = (RECEIVER % (self.port, signal, f"otelcol.exporter.{exporter}.e")
+                       + f'otelcol.exporter.{exporter} "e" {{\n{arguments}\nretry_on_failure {{ initial_interval = "100ms" }}\n}}\n')
+        self.alloy = self.enter(Alloy(self.folder, self.config, ["--stability.level=experimental", "--feature.community-components.enabled"]))
+
+    def push(self, *requests):
+        for request in requests:
+            self.assertEqual(post(self.port, self.path, json.dumps(request).encode(), {"Content-Type": "application/json"}), 200)
+
+    def assert_all_arrive(self):
+        eventually(lambda: len(self.taken) >= ITEMS)
+        self.assertEqual(sorted(self.taken), ALL)
+
+    def test_a_request_is_kept_if_one_piece_is_refused(self):
+        self.start("logs", "splunkhec", 'client { endpoint = "URL" }\nsplunk {\ntoken = "t"\nmax_content_length_logs = 4000\n}',
+                   lambda items: 400 if ALL[200] in items else 200)
+        self.push(LOGS)
+        eventually(lambda: json.loads(http(self.alloy.url("/api/v1/refused"))[1])["total"] > 0)
+        self.assertEqual((self.taken[0], self.taken[-1], self.statuses.count(400)), (ALL[0], ALL[-1], 1))
+
+    def test_clickhouse_halves_for_a_proxy(self):
+        self.start("logs", "clickhouse", 'endpoint = "URL"\ncompress = "none"\ncreate_schema = false', lambda items: 413 if len(items) > 150 else 200)
+        self.push(LOGS)
+        self.assert_all_arrive()
+
+    def test_the_halves_of_counters_have_their_increases(self):
+        self.start("metrics", "datadog", DATADOG, lambda items: 413 if len(items) > 150 else 200)
+        self.push(counters(1), counters(2))
+        self.assert_all_arrive()
+
+    def test_increases_that_wait_outlast_a_reload(self):
+        self.start("metrics", "datadog", DATADOG, lambda items: 503)
+        self.push(counters(1), counters(2))
+        eventually(lambda: self.statuses)
+        self.assertEqual(self.alloy.reload(self.config.replace("100ms", "200ms"))[0], 200)
+        self.status_for = lambda items: 200
+        self.assert_all_arrive()
+
+
+if __name__ == "__main__":
+    unittest.main()
