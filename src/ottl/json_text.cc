@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "signals/otlp/attributes_filler.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::ottl {
 namespace {
@@ -40,6 +41,8 @@ class Reader {
 
   Result<AnyValue> read(int depth) {
     if (depth > otlp::any_value_depth_max / 2) return error("nested too deeply");
+    if (++values_ > otlp::RequestBudget::items_base)
+      return error("it has more than 500,000 values");
     skip_blanks();
     if (take("{")) return object(depth);
     if (take("[")) return array(depth);
@@ -161,6 +164,7 @@ class Reader {
     return static_cast<char32_t>(code);
   }
 
+  size_t values_ = 0;  // Each takes far more memory than its text.
   std::string_view rest_;
   size_t size_;
   Scratch& scratch_;

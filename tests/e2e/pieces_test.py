@@ -8,6 +8,7 @@ from costly_work_test import RECEIVER
 from entrance_test import post
 from http_targets import Quiet, Server
 from peers import Alloy, Story, eventually, free_port, http
+from products_test import MIB, peak_bytes
 
 ITEMS = 400
 ALL = [b"item_%03d" % i for i in range(ITEMS)]
@@ -22,7 +23,7 @@ def counters(step):
 
 
 class Pieces(Story):
-    def start(self, signal, exporter, arguments, status_for):
+    def start(self, signal, exporter, arguments, status_for, limit="off"):
         self.taken, self.statuses, self.status_for = [], [], status_for
         test = self
 
@@ -39,7 +40,8 @@ class Pieces(Story):
         self.port, self.path = free_port(), "/v1/" + signal
         self.config = (RECEIVER % (self.port, signal, f"otelcol.exporter.{exporter}.e")
                        + f'otelcol.exporter.{exporter} "e" {{\n{arguments}\nretry_on_failure {{ initial_interval = "100ms" }}\n}}\n')
-        self.alloy = self.enter(Alloy(self.folder, self.config, ["--stability.level=experimental", "--feature.community-components.enabled"]))
+        self.alloy = self.enter(Alloy(self.folder, self.config, ["--stability.level=experimental", "--feature.community-components.enabled"],
+                                      wrap=["env", "GOMEMLIMIT=" + limit]))
 
     def push(self, *requests):
         for request in requests:
@@ -55,6 +57,16 @@ class Pieces(Story):
         self.push(LOGS)
         eventually(lambda: json.loads(http(self.alloy.url("/api/v1/refused"))[1])["total"] > 0)
         self.assertEqual((self.taken[0], self.taken[-1], self.statuses.count(400)), (ALL[0], ALL[-1], 1))
+
+    def test_the_pieces_of_a_backlog_stay_within_the_memory_limit(self):
+        self.start("logs", "splunkhec", 'client {\nendpoint = "URL"\ntimeout = "10m"\n}\nsplunk { token = "t" }', lambda items: 503, "230MiB")
+        resource = {"attributes": [{"key": "k", "value": {"stringValue": "x" * 32_000}}]}
+        request = json.dumps({"resourceLogs": [{"resource": resource, **LOGS["resourceLogs"][0]}]}).encode()
+        for _ in range(12):
+            eventually(lambda: post(self.port, self.path, request, {"Content-Type": "application/json"}) == 200)
+        self.status_for = lambda items: 200
+        eventually(lambda: len(self.taken) == 12 * ITEMS, 60)
+        self.assertLess(peak_bytes(self.alloy.child.pid), 230 * MIB)
 
     def test_clickhouse_halves_for_a_proxy(self):
         self.start("logs", "clickhouse", 'endpoint = "URL"\ncompress = "none"\ncreate_schema = false', lambda items: 413 if len(items) > 150 else 200)

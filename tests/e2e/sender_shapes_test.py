@@ -193,6 +193,7 @@ PAGES = [
 ]
 LINES = [
     ("a number where a map is written", lambda: b'{"a":1,"m":{},%s}' % many(b'"#":1', 600)),
+    ("many small lists", lambda: b'{"m":{},"l":%s}' % times(b"[[0]]", 1_300_000)),
     ("many members to flatten", lambda: b'{"m":{%s}}' % many(b'"#x":1', 200_000)),
 ]
 PROFILES = [

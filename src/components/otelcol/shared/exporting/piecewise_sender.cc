@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/clock.h"
 #include "base/protobuf.h"
 #include "signals/otlp/batch_cost.h"
 
@@ -15,6 +16,10 @@ std::vector<std::string_view> resource_fields_of(std::string_view encoded) {
   return resources;
 }
 
+Sending cancelled() {
+  co_return Refusal{.message = "context canceled", .retry_after = std::nullopt};
+}
+
 void begin_next_piece(const ExportRequest& request) {
   *request.parts_sent = 0;
   request.left_out->done_parts.clear();
@@ -25,6 +30,7 @@ void begin_next_piece(const ExportRequest& request) {
 struct PiecewiseSender::Written {
   Sending sending = {};  // It is invalid if the piece doesn't fit.
   size_t bytes = 0;
+  std::shared_ptr<void> share = nullptr;  // The piece counts as under way while this lives.
 };
 
 // Keeps the rest of a request that didn't fit from one attempt to the next.
@@ -80,18 +86,27 @@ struct PiecewiseSender::Cutting {
 };
 
 // A piece that isn't written at all has the bytes that it would take at least.
-PiecewiseSender::Written PiecewiseSender::write(const ExportRequest& piece, const StopToken& stop) {
+Task<PiecewiseSender::Written> PiecewiseSender::write(const ExportRequest* request,
+                                                      StopToken stop) {
+  const ExportRequest& piece = *request;
+  // Pieces are smaller under a limit of memory, which one for each consumer would still exceed.
+  const bool is_limited = limits_.piece_bytes < OutputLimits::piece_bytes_max;
+  const size_t under_way_max = is_limited ? limits_.piece_bytes / 2 : 2 * limits_.piece_bytes;
+  while (bytes_under_way_ > under_way_max && !stop.stop_requested()) co_await sleep_for(10ms, stop);
+  if (stop.stop_requested()) co_return Written{cancelled()};
   const size_t bytes_max =
       piece.items <= 1 ? limits_.bytes_for_whole(piece.encoded.size()) : limits_.piece_bytes;
   const size_t least =
       writer_->repeats_resources(piece.signal)
           ? otlp::repeated_bytes({.signal = piece.signal, .encoded = piece.encoded})
           : 0;
-  if (least > bytes_max) return {.bytes = least};
+  if (least > bytes_max) co_return Written{.bytes = least};
   OutputBudget budget(bytes_max);
   Sending sending = writer_->write(piece, budget, stop);
-  if (budget.is_exceeded()) return {.bytes = least};
-  return {std::move(sending), std::max(least, budget.taken())};
+  if (budget.is_exceeded()) co_return Written{.bytes = least};
+  bytes_under_way_ += budget.taken();
+  const auto give_back = [this, bytes = budget.taken()](void*) { bytes_under_way_ -= bytes; };
+  co_return Written{std::move(sending), std::max(least, budget.taken()), {nullptr, give_back}};
 }
 
 Sending PiecewiseSender::send(ExportRequest request, StopToken stop) {
@@ -100,7 +115,7 @@ Sending PiecewiseSender::send(ExportRequest request, StopToken stop) {
   std::shared_ptr<void>& kept = request.kept != nullptr ? *request.kept : for_one_attempt;
   request.kept = nullptr;
   if (kept == nullptr) {
-    Written whole = write(request, stop);
+    Written whole = co_await write(&request, stop);
     if (whole.sending.valid()) co_return co_await std::move(whole.sending);
     const auto cutting = std::make_shared<Cutting>();
     cutting->cut(request, /*is_part_of_resource=*/false, whole.bytes, limits_);
@@ -114,8 +129,6 @@ Sending PiecewiseSender::send_pieces(ExportRequest request, Cutting* cutting, St
   LeftOut& left_out = *request.left_out;
   request.memory = nullptr;
   while (!cutting->open.empty()) {
-    if (stop.stop_requested())
-      co_return Refusal{.message = "context canceled", .retry_after = std::nullopt};
     Cutting::Piece piece = std::move(cutting->open.back());
     cutting->open.pop_back();
     if (!cutting->has_room_for(piece, limits_)) {
@@ -124,7 +137,7 @@ Sending PiecewiseSender::send_pieces(ExportRequest request, Cutting* cutting, St
     }
     request.encoded = piece.encoded;
     request.items = piece.items;
-    Written written = write(request, stop);
+    Written written = co_await write(&request, stop);
     bool is_too_large = !written.sending.valid();
     std::optional<Refusal> refusal;
     if (!is_too_large) refusal = co_await std::move(written.sending);

@@ -2,6 +2,7 @@
 // is memory. Such a request is halved until each piece fits into an OutputBudget.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
 #include "components/otelcol/shared/exporting/output_budget.h"
@@ -40,11 +41,12 @@ class PiecewiseSender final : public RequestSender {
   struct Written;
   struct Cutting;
 
-  Written write(const ExportRequest& piece, const StopToken& stop);
+  Task<Written> write(const ExportRequest* request, StopToken stop);
   Sending send_pieces(ExportRequest request, Cutting* cutting, StopToken stop);
 
   const std::shared_ptr<PieceWriter> writer_;
   const OutputLimits limits_;
+  std::atomic<size_t> bytes_under_way_ = 0;
 };
 
 }  // namespace alloy::otelcol
