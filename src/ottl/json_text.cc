@@ -41,8 +41,7 @@ class Reader {
 
   Result<AnyValue> read(int depth) {
     if (depth > otlp::any_value_depth_max / 2) return error("nested too deeply");
-    if (++values_ > otlp::RequestBudget::items_base)
-      return error("it has more than 500,000 values");
+    if (!values_.add_items(1)) return error("it has too many values");
     skip_blanks();
     if (take("{")) return object(depth);
     if (take("[")) return array(depth);
@@ -164,8 +163,8 @@ class Reader {
     return static_cast<char32_t>(code);
   }
 
-  size_t values_ = 0;  // Each takes far more memory than its text.
   std::string_view rest_;
+  otlp::RequestBudget values_{rest_.size()};  // Each takes far more memory than its text.
   size_t size_;
   Scratch& scratch_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "signals/otlp/request_budget.h"
 #include "text/go_strings.h"
 
 namespace alloy::ottl {
@@ -20,6 +21,8 @@ class Reader {
       TRY(const std::string field, rest_.starts_with('"') ? quoted() : plain());
       fields_.back() += field;
       if (take(delimiter_)) {
+        if (fields_.size() >= otlp::RequestBudget::items_base)
+          return fail("the row has too many fields");
         fields_.emplace_back();
         continue;
       }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::ottl {
 
@@ -18,6 +19,7 @@ Result<std::vector<std::pair<std::string, std::string>>> parse_key_values(
     if (mark == std::string::npos) {
       return fail(fmt::format("cannot split {} into 2 items, got 1 item(s)", quote(pair)));
     }
+    if (pairs.size() >= otlp::RequestBudget::items_base) return fail("there are too many pairs");
     const std::string_view whole = pair;
     pairs.emplace_back(trim(whole.substr(0, mark)),
                        trim(whole.substr(mark + marks.between.size())));

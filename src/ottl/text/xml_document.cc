@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "signals/otlp/request_budget.h"
 #include "text/xml_entities.h"
 
 namespace alloy::ottl {
@@ -72,6 +73,9 @@ size_t directive_length(std::string_view text) {
 Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into) {
   // pugixml would take it for the end of the text.
   if (text.contains('\0')) return fail("invalid XML: it contains a zero byte");
+  const auto marks = std::ranges::count(text, '<') + std::ranges::count(text, '=');
+  if (!otlp::RequestBudget(text.size()).add_items(static_cast<size_t>(marks)))
+    return fail("invalid XML: it has too many nodes");
   constexpr unsigned options = pugi::parse_fragment | pugi::parse_ws_pcdata | pugi::parse_eol |
                                pugi::parse_cdata | pugi::parse_comments | pugi::parse_pi |
                                pugi::parse_declaration | pugi::parse_doctype;

@@ -93,7 +93,9 @@ class DatadogSender final : public PieceWriter {
     while (*request.parts_sent < made->payloads.size()) {
       const Payload& payload = made->payloads[*request.parts_sent];
       const auto refusal = co_await post(&url, &payload, stop);
-      if (refusal && refusal->is_too_large && *request.parts_sent == 0 && payload.items > 1) {
+      const bool may_be_halved =
+          refusal && (refusal->is_too_large || refusal->code == StatusCode::resource_exhausted);
+      if (may_be_halved && *request.parts_sent == 0 && payload.items > 1) {
         // Its halves are converted anew.
         parts_.deltas->undo(made->changes);
         forget(request);

@@ -78,11 +78,12 @@ class Converter final : public ExportedReceiver<MetricBatch>, public CountTolera
       }
     }
     if (written.points == 0) return {};
-    // A client of remote write mustn't wait for a backend, as a source with its own disk would.
+    // A queue has to store this at once, which it wouldn't for a source with its own disk.
     DeliveryPointer delivery = batch.delivery;
     if (delivery && delivery->is_stored()) {
       delivery = Delivery::create([whole = batch.delivery](const Delivery::Settlement& settled) {
-        if (settled.outcome == Delivery::Outcome::failed && !settled.refusal.is_permanent)
+        if (settled.outcome == Delivery::Outcome::failed &&
+            settled.refusal.code != StatusCode::invalid_argument)
           whole->fail(settled.refusal);
       });
     }

@@ -92,8 +92,20 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(const ExportRequest* reque
   // Pieces are smaller under a limit of memory, which one for each consumer would still exceed.
   const bool is_limited = limits_.piece_bytes < OutputLimits::piece_bytes_max;
   const size_t under_way_max = is_limited ? limits_.piece_bytes / 2 : 2 * limits_.piece_bytes;
-  while (bytes_under_way_ > under_way_max && !stop.stop_requested()) co_await sleep_for(10ms, stop);
-  if (stop.stop_requested()) co_return Written{cancelled()};
+  // There, a piece that is being written keeps the others waiting too.
+  const size_t claimed = is_limited ? limits_.piece_bytes : 0;
+  for (size_t seen = bytes_under_way_;; seen = bytes_under_way_) {
+    if (stop.stop_requested()) co_return Written{cancelled()};
+    if (seen > under_way_max) {
+      co_await sleep_for(5ms, stop);
+    } else if (bytes_under_way_.compare_exchange_weak(seen, seen + claimed)) {
+      break;
+    }
+  }
+  const auto share_of = [this](size_t bytes) {
+    return std::shared_ptr<void>(nullptr, [this, bytes](void*) { bytes_under_way_ -= bytes; });
+  };
+  const auto writing = share_of(claimed);
   const size_t bytes_max =
       piece.items <= 1 ? limits_.bytes_for_whole(piece.encoded.size()) : limits_.piece_bytes;
   const size_t least =
@@ -105,8 +117,7 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(const ExportRequest* reque
   Sending sending = writer_->write(piece, budget, stop);
   if (budget.is_exceeded()) co_return Written{.bytes = least};
   bytes_under_way_ += budget.taken();
-  const auto give_back = [this, bytes = budget.taken()](void*) { bytes_under_way_ -= bytes; };
-  co_return Written{std::move(sending), std::max(least, budget.taken()), {nullptr, give_back}};
+  co_return Written{std::move(sending), std::max(least, budget.taken()), share_of(budget.taken())};
 }
 
 Sending PiecewiseSender::send(ExportRequest request, StopToken stop) {
