@@ -239,6 +239,15 @@ struct HttpArguments {
   }
 };
 
+// `echo "$UNSET" > file` leaves a newline, which counts as empty.
+void clear_newlines(AuthArguments& auth) {
+  const auto clear = [](std::string& text) {
+    if (trim(text, "\r\n").empty()) text.clear();
+  };
+  if (auth.basic && auth.basic->password) clear(auth.basic->password->value);
+  if (auth.filter && auth.filter->paths) std::ranges::for_each(*auth.filter->paths, clear);
+}
+
 std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   if (!arguments.auth || !arguments.auth->basic) return std::nullopt;
   const BasicArguments& basic = *arguments.auth->basic;
@@ -273,11 +282,9 @@ class HttpBlock final : public runtime::ConfiguredService {
   Task<Result<>> configure(std::shared_ptr<const void> given) override {
     CO_TRY(check(given.get()));
     HttpArguments arguments = *static_cast<const HttpArguments*>(given.get());
-    // `echo "$UNSET" > file` leaves a newline, which is no more of a password.
-    if (arguments.auth && arguments.auth->basic) {
-      std::optional<Secret>& password = arguments.auth->basic->password;
-      if (password && trim(password->value, "\r\n").empty()) password->value.clear();
-    }
+    if (arguments.auth) clear_newlines(*arguments.auth);
+    if (arguments.auth && !arguments.auth->basic)
+      logger_.warn("auth has no block basic, so it keeps nobody out");
     CO_TRY(http_.set_tls(arguments.tls ? std::optional(arguments.tls->options()) : std::nullopt));
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");

@@ -22,13 +22,17 @@ std::vector<std::string> static_targets(const YamlNode* groups, SourceReader& re
                                         std::string_view address_otherwise) {
   std::vector<std::string> targets;
   std::map<std::string, std::string> labels;
+  constexpr size_t bytes_max = 64 << 20;
+  size_t bytes = 0;
   const auto add = [&](std::string_view address) {
+    if (bytes > bytes_max) return;
     labels["__address__"] = address;
     std::string text = "{\n";
     for (const auto& [name, value] : labels) {
       fmt::format_to(std::back_inserter(text), "{} = {},\n",
                      syntax::is_identifier(name) ? name : quote(name), quote(value));
     }
+    bytes += text.size();
     targets.push_back(text + "}");
   };
   for (const YamlNode& group : reader.items(groups, "*targetgroup.Group")) {
@@ -42,7 +46,9 @@ std::vector<std::string> static_targets(const YamlNode* groups, SourceReader& re
     for (const YamlNode& address : addresses) add(address.text);
     if (addresses.empty() && !address_otherwise.empty()) add(address_otherwise);
   }
-  return targets;
+  if (bytes <= bytes_max) return targets;
+  reader.mistake(groups->line, "the targets take more than 64 MiB with their labels");
+  return {};
 }
 
 Expression TargetList::expression() const {

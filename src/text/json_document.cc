@@ -12,6 +12,7 @@
 #include "base/ascii.h"
 #include "base/formats/unicode.h"
 #include "base/text.h"
+#include "text/evaluation_budget.h"
 #include "text/whole_characters.h"
 
 namespace alloy {
@@ -228,7 +229,26 @@ JsonDocument::JsonDocument(JsonDocument&&) noexcept = default;
 JsonDocument& JsonDocument::operator=(JsonDocument&&) noexcept = default;
 JsonDocument::~JsonDocument() = default;
 
+namespace {
+
+size_t count_json_values(std::string_view text) {
+  size_t count = 1;
+  bool is_in_string = false;
+  for (size_t at = 0; at < text.size(); at += text[at] == '\\' ? 2 : 1) {
+    if (text[at] == '"') is_in_string = !is_in_string;
+    if (!is_in_string && (text[at] == ',' || text[at] == '[')) ++count;
+  }
+  return count;
+}
+
+}  // namespace
+
 Result<JsonDocument> JsonDocument::parse(std::string_view text) {
+  // Two bytes of a client's text are a value, of which its reader makes a node and more.
+  constexpr uint64_t value_bytes = 128;
+  EvaluationBudget* const budget = ThreadBudget::current();
+  if (budget != nullptr && !budget->require_bytes(count_json_values(text) * value_bytes))
+    return fail(budget->refusal(), ErrorKind::invalid);
   auto state = std::make_unique<JsonNode::State>();
   auto error = state->parser.parse(simdjson::padded_string(text)).get(state->root);
   if (error == simdjson::UTF8_ERROR)

@@ -46,6 +46,22 @@ class CostlyWork(Story):
         alloy = self.enter(Alloy(self.folder, text))
         eventually(lambda: "does one import itself?" in alloy.log())
 
+    def test_what_a_text_has_once_is_charged_for_each_copy(self):
+        groups = [{"labels": {"a": "x" * 100_000}, "targets": [f"h{i}" for i in range(15_000)]}]
+        pipeline = {"receivers": ["nop"], "processors": ["attributes"], "exporters": ["nop"]}
+        collector = {"receivers": {"nop": None}, "exporters": {"nop": None},
+                     "processors": {"attributes": {"actions": [{"key": "k", "action": "delete"}] * 2000}},
+                     "service": {"pipelines": {f"logs/{i}": pipeline for i in range(500)}}}
+        path = self.folder / "text.json"
+        for command, text in ((["otel", "validate", "--config"], collector),
+                              (["convert", "-f", "prometheus"], {"scrape_configs": [{"job_name": "a", "static_configs": groups}]})):
+            path.write_text(json.dumps(text))
+            done = subprocess.run([ALLOY, *command, path], capture_output=True, text=True, timeout=60 * BUSY)
+            self.assertRegex(done.stderr, r"take more than \d+ MiB")
+        path.write_text(json.dumps(groups))
+        alloy = self.enter(Alloy(self.folder, f'discovery.file "a" {{ files = ["{path}"] }}'))
+        eventually(lambda: "too large to be given to each" in alloy.log())
+
     def test_references_that_branch_are_one_mistake(self):
         for i in range(30):
             (self.folder / str(i)).write_text(json.dumps([f"${{file:{i + 1}}}"] * 2))

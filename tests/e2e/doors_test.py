@@ -375,6 +375,11 @@ class Yaml(DoorStory):
         self.start(flag)
         self.assert_open(doors, False)
 
+    def test_a_setting_that_replaces_a_referenced_section_is_a_warning(self):
+        done = subprocess.run([ALLOY, "otel", "validate", self.write([], None), "--set=receivers.zipkin=${file:guarded}",
+                               "--set=receivers.zipkin.endpoint=localhost:1"], capture_output=True, text=True, timeout=60 * BUSY, check=False)
+        self.assertIn('replaces the reference of "zipkin" as a whole', done.stderr)
+
     def test_an_empty_reference_for_a_whole_server_shuts_it(self):
         # Such a server has its default port, so it is only validated.
         for kind, path in (("otlp", "otlp.protocols.http"), ("jaeger", "jaeger.protocols.grpc"), ("zipkin", "zipkin")):

@@ -133,6 +133,9 @@ class Auth(Story):
                          {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
         self.assertIn("which exempts no path", (self.folder / "alloy.log").read_text())
 
+    def test_a_path_that_is_only_a_newline_covers_everything(self):
+        self.assertEqual(set(self.statuses('filter { paths = ["\\n"] }').values()), {401})
+
     def test_only_the_paths_that_are_named(self):
         self.assertEqual(self.statuses('filter {\n paths = ["/metrics", "/-/h"]\n }'),
                          {"/-/ready": 200, "/metrics": 401, "/-/healthy": 401})

@@ -252,6 +252,12 @@ class Routes(Story):
             self.assertRegex(self.ask("/-/reload/plan", plan_of(text)), LIMIT)
         self.assert_unharmed()
 
+    def test_the_json_of_a_request_is_charged(self):
+        values = "[" + "0," * 2_000_000 + "0]"
+        for path, body in (("/-/reload/plan", '{"files":%s}' % values), ("/api/v1/cost/savings", values)):
+            self.assertRegex(self.ask(path, body), LIMIT)
+        self.assertLess(peak_bytes(self.alloy.child.pid) - self.resting_bytes, 100 * MIB)
+
     def test_jmespath_cannot_multiply_a_line(self):
         for step in ("to_string([@])", "[@,@][]"):
             self.assertIn('"error"', self.ask("/api/v1/logs/try", stages(

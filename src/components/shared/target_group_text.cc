@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "net/http/http_message.h"
+#include "signals/otlp/request_budget.h"
 #include "text/json_document.h"
 #include "text/yaml.h"
 
@@ -43,16 +44,21 @@ TargetGroup build(const GroupText& text, GroupOrigin origin, size_t index, Targe
 // Builds each group as soon as it is read, so that only one is there as text at a time.
 class GroupsBuilder {
  public:
-  explicit GroupsBuilder(GroupOrigin origin) : origin_(origin) {}
+  GroupsBuilder(GroupOrigin origin, size_t text_bytes) : origin_(origin), budget_(text_bytes) {}
 
-  void add(const GroupText& text) {
+  Result<> add(const GroupText& text) {
+    for (const auto& [name, value] : text.labels)
+      if (!budget_.add_bytes((name.size() + value.size()) * text.targets.size()))
+        return fail("the labels of the groups are too large to be given to each of their targets");
     const size_t index = next_++;
     if (!text.targets.empty()) groups_.push_back(build(text, origin_, index, builder_));
+    return {};
   }
   std::vector<TargetGroup> take() { return std::move(groups_); }
 
  private:
   GroupOrigin origin_;
+  otlp::RequestBudget budget_;
   size_t next_ = 0;
   TargetBuilder builder_;
   std::vector<TargetGroup> groups_;
@@ -122,22 +128,22 @@ Result<GroupText> read_yaml_group(const YamlNode& node) {
 
 Result<std::vector<TargetGroup>> read_json_groups(std::string_view text, GroupOrigin origin) {
   TRY(const auto document, JsonDocument::parse(text));
-  GroupsBuilder groups(origin);
+  GroupsBuilder groups(origin, text.size());
   for (const JsonNode& node : document.root().elements()) {
     TRY(const auto group, read_json_group(node));
-    groups.add(group);
+    TRY(groups.add(group));
   }
   TRY(document.check());
   return groups.take();
 }
 
 Result<std::vector<TargetGroup>> read_yaml_groups(const std::string& text, GroupOrigin origin) {
-  GroupsBuilder groups(origin);
+  GroupsBuilder groups(origin, text.size());
   TRY(const YamlNode root, parse_yaml(text));
   if (!root.is_null() && !root.is_list()) return fail("a list of target groups is expected");
   for (const YamlNode& node : root.items) {
     TRY(const auto group, read_yaml_group(node));
-    groups.add(group);
+    TRY(groups.add(group));
   }
   return groups.take();
 }

@@ -57,6 +57,32 @@ constexpr Outline service_outlines[] = {
 constexpr Outline pipeline_outlines[] = {
     {"", "pipelines.PipelineConfig", "receivers processors exporters"}};
 
+size_t bytes_of_tree(const YamlNode& node) {
+  size_t bytes = sizeof node + node.text.size();
+  for (const YamlNode& item : node.items) bytes += bytes_of_tree(item);
+  for (const YamlMember& member : node.members)
+    bytes += member.key.size() + bytes_of_tree(member.value);
+  return bytes;
+}
+
+// Each pipeline gets its own copy of a processor.
+Result<> check_copies(const YamlNode& root, const YamlNode& pipelines) {
+  constexpr size_t bytes_max = 128 << 20;
+  const YamlNode* const processors = root.find("processors");
+  size_t bytes = 0;
+  for (const YamlMember& pipeline : pipelines.members) {
+    const YamlNode* const used = pipeline.value.find("processors");
+    if (processors == nullptr || used == nullptr) continue;
+    for (const YamlNode& id : used->items) {
+      if (const YamlNode* const settings = processors->find(id.text))
+        bytes += bytes_of_tree(*settings);
+      if (bytes > bytes_max)
+        return fail("the processors of all pipelines take more than 128 MiB", ErrorKind::invalid);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 const YamlNode* CollectorConverter::settings_of(Section section, std::string_view id) const {
@@ -371,6 +397,7 @@ Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnos
   if (const YamlNode* list = service->find("extensions"))
     for (const YamlNode& extension : list->items) extensions_.push_back(extension.text);
   TRY(groups_, read_pipelines(*service->find("pipelines"), options_.wiring));
+  TRY(check_copies(options_.root, *service->find("pipelines")));
   if (options_.wiring == Wiring::as_collector) find_label_owners();
   for (const std::string& id : extensions_) convert_instance({Section::extension, id, nullptr});
   for (const PipelineGroup& group : groups_) convert_group(group);

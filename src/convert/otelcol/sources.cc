@@ -71,7 +71,7 @@ void renumber(YamlNode& node, const std::function<size_t(size_t)>& number_of) {
 }
 
 // Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a".
-Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
+Result<> merge_maps(YamlNode& map, YamlNode later, Diagnostics& diagnostics, size_t depth = 0) {
   constexpr size_t depth_max = 100;
   if (depth > depth_max) return fail("the maps are nested too deeply");
   map.kind = YamlNode::Kind::map;
@@ -90,8 +90,16 @@ Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
       *earlier = std::move(member);
       continue;
     }
+    // Sources are merged before references are read, as in the Collector.
+    if (earlier->value.text.starts_with("${")) {
+      diagnostics.add(Severity::warning,
+                      fmt::format("a later source replaces the reference of {} as a whole, with "
+                                  "any authentication in it",
+                                  quote_abridged(member.key)),
+                      earlier->line);
+    }
     if (!earlier->value.is_map()) earlier->value = {.line = member.value.line};
-    TRY(merge_maps(earlier->value, std::move(member.value), depth + 1));
+    TRY(merge_maps(earlier->value, std::move(member.value), diagnostics, depth + 1));
   }
   return {};
 }
@@ -312,7 +320,7 @@ Result<> add_source(std::string name, std::string_view text, MergedSources& merg
   renumber(*tree, [before](size_t line) { return before + line; });
   if (const size_t second = line_of_second_document(text); second > 0)
     merged.diagnostics.add(Severity::warning, "only the first document is read", before + second);
-  return merge_maps(merged.root, *std::move(tree));
+  return merge_maps(merged.root, *std::move(tree), merged.diagnostics);
 }
 
 }  // namespace

@@ -41,8 +41,12 @@ void append_component_json(std::string& out, const ComponentInfo& c) {
   append_member(out, "updatedTime", format_local_time(c.health.updated));
   out += '}';
   append_member(out, "original", "");
-  out += fmt::format(",\"arguments\":{},\"exports\":{},\"debugInfo\":{}", c.arguments, c.exports,
-                     c.debug_info);
+  // With many targets these are most of the program's memory, so they are copied only once.
+  constexpr size_t end_bytes = 128;
+  out.reserve(out.size() + c.arguments.size() + c.exports.size() + c.debug_info.size() + end_bytes);
+  out.append(",\"arguments\":").append(c.arguments);
+  out.append(",\"exports\":").append(c.exports);
+  out.append(",\"debugInfo\":").append(c.debug_info);
   if (!c.created_module_ids.empty()) append_member(out, "createdModuleIDs", c.created_module_ids);
   out += fmt::format(",\"liveDebuggingEnabled\":{}}}", c.supports_live_debugging);
 }
