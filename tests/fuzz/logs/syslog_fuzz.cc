@@ -53,6 +53,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   read_message(input);
   for (const size_t piece : {size_t{1}, size_t{7}, size + 1}) {
     ASSERT(split(input, piece, {}) <= size);
+    ASSERT(split(input, piece, {.length_max = 5, .is_datagram = true}) <= size);
     ASSERT(split(input, piece, {.is_raw = true}) <= size);
     ASSERT(split(input, piece, {.is_raw = true, .delimiter = '\0'}) <= size);
   }

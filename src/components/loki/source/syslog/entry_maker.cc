@@ -66,7 +66,11 @@ EntryMaker::Verdict EntryMaker::read(std::string_view text, const Sender& sender
   }
   if (!message_.message.empty()) return Verdict::pass;
   options_.metrics->empty_messages.add(1);
-  return is_5424 && listener.rfc5424_allow_empty_msg ? Verdict::pass : Verdict::drop;
+  if (is_5424 && listener.rfc5424_allow_empty_msg) return Verdict::pass;
+  if (is_5424 && message_.elements.empty() && message_.msg_id.empty()) return Verdict::drop;
+  // It says something all the same: in its structured data, or in a word that looks like a tag.
+  if (!is_5424 || !listener.use_rfc5424_message) message_.message = text;
+  return Verdict::pass;
 }
 
 void EntryMaker::set_labels(const Sender& sender) {
@@ -106,6 +110,7 @@ std::string_view EntryMaker::line(Verdict verdict, LogBatchBuilder& batch) const
 }
 
 void EntryMaker::add(std::string_view text, const Sender& sender, LogBatchBuilder& batch) {
+  last_labels_.reset();
   // An empty line between messages isn't a message.
   if (text.empty() || text == "\n" || text == "\r") return;
   const Verdict verdict = read(text, sender);
@@ -120,13 +125,26 @@ void EntryMaker::add(std::string_view text, const Sender& sender, LogBatchBuilde
   // Even when the rules say drop, the labels that are left by then go on, as in Grafana Alloy.
   if (options_.rules) (void)options_.rules->apply(labels_);
   labels_.erase_if([](const Label& label) { return label.name.starts_with("__"); });
-  LogEntry entry{.labels = batch.hold(options_.store.intern(labels_.labels()))};
+  last_labels_ = options_.store.intern(labels_.labels());
+  LogEntry entry{.labels = batch.hold(options_.store.share(**last_labels_))};
   entry.timestamp_ns = options_.listener.use_incoming_timestamp && message_.timestamp_ns
                            ? *message_.timestamp_ns
                            : options_.clock.wall().time_since_epoch().count();
+  last_timestamp_ns_ = entry.timestamp_ns;
   entry.line = line(verdict, batch);
   batch.entries().push_back(entry);
   if (options_.live.is_watched()) show(entry);
+}
+
+bool EntryMaker::add_piece(std::string_view text, LogBatchBuilder& batch) {
+  if (!last_labels_) return false;
+  // Loki takes equal lines with the same time for copies.
+  if (last_timestamp_ns_ < std::numeric_limits<int64_t>::max()) ++last_timestamp_ns_;
+  batch.entries().push_back({.labels = batch.hold(options_.store.share(**last_labels_)),
+                             .timestamp_ns = last_timestamp_ns_,
+                             .line = batch.keep(text)});
+  if (options_.live.is_watched()) show(batch.entries().back());
+  return true;
 }
 
 void EntryMaker::show(const LogEntry& entry) const {

@@ -57,6 +57,8 @@ class EntryMaker {
   };
   // Reads one message and adds its entry, unless there is nothing to pass on.
   void add(std::string_view text, const Sender& sender, LogBatchBuilder& batch);
+  // Adds more text with the labels of the last message. Returns false if that had no entry.
+  bool add_piece(std::string_view text, LogBatchBuilder& batch);
   const ListenerArguments& listener() const { return options_.listener; }
   Metrics& metrics() const { return *options_.metrics; }
   const Logger& logger() const { return options_.logger; }
@@ -74,6 +76,8 @@ class EntryMaker {
   const Options options_;
   wire::SyslogMessage message_;
   LabelBuilder labels_;
+  std::optional<SeriesRef> last_labels_;
+  int64_t last_timestamp_ns_ = 0;
 };
 
 }  // namespace alloy::loki::source_syslog

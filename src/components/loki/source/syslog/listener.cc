@@ -19,13 +19,10 @@ class MessageSink final : public incoming::LineSink {
       stream_.add(bytes);
       return gather(stream_, ends);
     }
-    for (size_t piece = 0; !bytes.empty(); bytes.remove_prefix(piece)) {
-      piece = piece_size(bytes, splitting().length_max);
-      Splitter datagram(splitting());
-      datagram.add(bytes.substr(0, piece));
-      datagram.finish();
-      gather(datagram, ends);
-    }
+    Splitter datagram(splitting());
+    datagram.add(bytes);
+    datagram.finish();
+    gather(datagram, ends);
   }
   void finish(const incoming::Ends& ends, const Result<>&) override {
     stream_.finish();
@@ -54,13 +51,17 @@ class MessageSink final : public incoming::LineSink {
     const bool by_nulls = listener.raw && listener.raw->use_null_terminator_delimiter;
     return {.is_raw = listener.format == Format::raw,
             .delimiter = by_nulls ? '\0' : '\n',
-            .length_max = static_cast<size_t>(listener.max_message_length)};
+            .length_max = static_cast<size_t>(listener.max_message_length),
+            .is_datagram = listener.protocol == "udp"};
   }
 
   void gather(Splitter& splitter, const incoming::Ends& ends) {
     EntryMaker::Sender sender{.ip = ends.peer.ip};
     if (ends.peer.names) sender.hostname = fmt::format("{}", fmt::join(*ends.peer.names, ","));
-    while (const auto message = splitter.next()) maker_.add(*message, sender, *batch_);
+    while (const auto message = splitter.next()) {
+      if (!splitter.is_later_piece() || !maker_.add_piece(*message, *batch_))
+        maker_.add(*message, sender, *batch_);
+    }
   }
 
   EntryMaker maker_;

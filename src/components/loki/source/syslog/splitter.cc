@@ -21,14 +21,15 @@ size_t length_digits(std::string_view text, bool& is_cut) {
   return is_length ? digits : 0;
 }
 
-}  // namespace
-
+// Returns the size of the first piece of a long text. It doesn't end within a character of UTF-8.
 size_t piece_size(std::string_view text, size_t bytes_max) {
   if (text.size() <= bytes_max) return text.size();
   for (size_t end = bytes_max; end > 0 && end + 4 > bytes_max; --end)
     if ((static_cast<unsigned char>(text[end]) & 0xC0) != 0x80) return end;
   return bytes_max;
 }
+
+}  // namespace
 
 void Splitter::add(std::string_view bytes) {
   buffer_.erase(0, begin_);
@@ -39,7 +40,9 @@ void Splitter::add(std::string_view bytes) {
 }
 
 std::optional<std::string_view> Splitter::next() {
-  if (searched_ > 0) return next_line();
+  is_later_piece_ = is_cut_;
+  if (rest().empty()) return std::nullopt;
+  if (searched_ > 0 || (is_cut_ && counted_left_ == 0)) return next_line();
   const Framing framing = counted_left_ > 0 ? Framing::counted : take_framing();
   if (framing == Framing::unknown) return std::nullopt;
   return framing == Framing::counted ? next_counted() : next_line();
@@ -95,6 +98,7 @@ std::optional<std::string_view> Splitter::next_counted() {
   text = text.substr(0, piece_size(text, piece_max));
   begin_ += text.size();
   counted_left_ -= text.size();
+  is_cut_ = counted_left_ > 0;
   return text;
 }
 
@@ -125,10 +129,19 @@ size_t Splitter::line_end(std::string_view text) const {
 std::optional<std::string_view> Splitter::next_line() {
   const std::string_view text = rest();
   const size_t end = line_end(text);
-  const bool is_open = end == text.npos && !is_finished_ && text.size() < line_bytes_max;
+  const bool is_open = end == text.npos && !is_finished_ && text.size() <= line_bytes_max;
   searched_ = is_open ? text.size() : 0;
   if (is_open) return std::nullopt;
   framing_ = Framing::lines;
+  const size_t piece_max =
+      options_.is_datagram ? std::max<size_t>(options_.length_max, 1) : line_bytes_max;
+  is_cut_ = std::min(end, text.size()) > piece_max;
+  if (is_cut_) {
+    const size_t size = piece_size(text, piece_max);
+    begin_ += size;
+    searched_ = std::min(end, text.size()) - size;
+    return text.substr(0, size);
+  }
   begin_ += end == text.npos ? text.size() : end + 1;
   if (end == text.npos) return text;
   // The null byte of use_null_terminator_delimiter stays part of the line, as in Grafana Alloy.

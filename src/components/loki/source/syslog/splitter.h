@@ -8,9 +8,6 @@
 
 namespace alloy::loki::source_syslog {
 
-// Returns the size of the first piece of a long text. It doesn't end within a character of UTF-8.
-size_t piece_size(std::string_view text, size_t bytes_max);
-
 class Splitter {
  public:
   struct Options {
@@ -18,6 +15,7 @@ class Splitter {
     bool is_raw = false;
     char delimiter = '\n';
     size_t length_max = 8192;  // A message that states a greater length comes in pieces.
+    bool is_datagram = false;  // So does a longer line then.
   };
 
   explicit Splitter(Options options) : options_(options) {}
@@ -27,6 +25,8 @@ class Splitter {
   void finish() { is_finished_ = true; }
   // The next message, valid until the next call of add(); none: wait for more bytes.
   std::optional<std::string_view> next();
+  // Tells whether that was a later piece of a long message.
+  bool is_later_piece() const { return is_later_piece_; }
   size_t unfinished_bytes() const { return rest().size(); }
 
  private:
@@ -50,6 +50,8 @@ class Splitter {
   size_t begin_ = 0;
   Framing framing_ = Framing::unknown;  // The framing of the last message.
   bool is_finished_ = false;
+  bool is_cut_ = false;  // The last message goes on.
+  bool is_later_piece_ = false;
   size_t searched_ = 0;      // So many bytes of the next line are known to contain no end.
   size_t counted_left_ = 0;  // The rest of the message whose length has been taken.
 };

@@ -37,7 +37,7 @@ bool same_rules(const RelabelRulesPointer& left, const RelabelRulesPointer& righ
   return *left == *right;
 }
 
-constexpr Duration retry_interval = 10s;
+constexpr Duration retry_interval = 1s;
 
 Result<> check_stability(const Arguments& arguments, Stability allowed) {
   if (allowed == Stability::experimental) return {};
@@ -78,6 +78,7 @@ class Syslog final : public ComponentWith<Arguments> {
   using Ports = std::vector<std::unique_ptr<Port>>;
 
   void try_ports();
+  bool has_to_move(const Port& port) const;
   Task<> reconcile();
   Ports choose_ports(const std::vector<Listening>& wanted);
   Result<std::unique_ptr<incoming::LineServer>> open(const Listening& listening);
@@ -91,6 +92,7 @@ class Syslog final : public ComponentWith<Arguments> {
   Arguments arguments_;
   std::string problem_;  // Why a listener is missing.
   Ports ports_;
+  bool awaits_closing_ = false;    // The receivers change once the ports that move are closed.
   std::vector<Listening> wanted_;  // What each port is for, also if it couldn't move there yet.
   std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only a copy has these.
   mutable std::mutex mutex_;                                  // Guards what follows.
@@ -99,11 +101,22 @@ class Syslog final : public ComponentWith<Arguments> {
 
 Result<> Syslog::update(Arguments arguments) {
   TRY(check_stability(arguments, options().stability_min));
-  forwarder_->set_receivers(arguments.forward_to);
+  const bool has_other_receivers = arguments.forward_to != arguments_.forward_to;
   arguments_ = std::move(arguments);
+  // What comes to a port that has to move isn't meant for the new receivers.
+  awaits_closing_ |= has_other_receivers && std::ranges::any_of(ports_, [this](const auto& port) {
+                       return port && has_to_move(*port);
+                     });
+  if (!awaits_closing_) forwarder_->set_receivers(arguments_.forward_to);
   if (Rehearsal::includes(options())) try_ports();
   changed_.notify();
   return {};
+}
+
+bool Syslog::has_to_move(const Port& port) const {
+  return port.is_open() && std::ranges::none_of(arguments_.listeners, [&](const auto& listener) {
+           return listener.address == port.arguments()->endpoint;
+         });
 }
 
 // The ports are opened by run(), which is too late for a load that wants to know of failures.
@@ -159,10 +172,17 @@ Task<> Syslog::reconcile() {
   for (const ListenerArguments& listener : arguments_.listeners)
     wanted.push_back({listener.address, listener, arguments_.relabel_rules});
   Ports chosen = choose_ports(wanted);
+  const bool closes = awaits_closing_;
+  for (auto& port : chosen)
+    if (closes && port && has_to_move(*port)) ports_.push_back(std::move(port));
   TaskGroup ending(options().strand, TaskGroup::Strands::shared);
   for (const auto& port : ports_)
     if (port) ending.spawn(port->stop());
   co_await ending.join();
+  if (closes) {
+    awaits_closing_ = false;
+    forwarder_->set_receivers(arguments_.forward_to);
+  }
   ports_ = std::move(chosen);
   wanted_ = wanted;
   const std::string former = std::exchange(problem_, {});

@@ -166,7 +166,20 @@ TEST_CASE_FIXTURE(Fixture,
   listen_somewhere("max_message_length = 20");
   send("<189>date=2026-12-27 devname=fw");
   CHECK(has({R"({level="notice", syslog_unparsed="true"} <189>date=2026-12-27)",
-             R"({syslog_unparsed="true"}  devname=fw)"}));
+             R"({level="notice", syslog_unparsed="true"}  devname=fw)"}));
+}
+
+TEST_CASE_FIXTURE(Fixture, "all pieces of a long message have its labels") {
+  listen_somewhere("max_message_length = 20");
+  send("28 <14>1 - h - - - - whole text19 <14>1 - i - - - - x");
+  CHECK(has({R"({hostname="h"} wh)", R"({hostname="h"} ole text)", R"({hostname="i"} x)"}));
+  CHECK(syslog.metric("loki_source_syslog_parsing_errors_total") == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a message that has only structured data is its own text") {
+  listen_somewhere();
+  send("<14>1 - h - - - [a@1 k=\"v\"]\n");
+  CHECK(has({R"({hostname="h"} <14>1 - h - - - [a@1 k="v"])"}));
 }
 
 TEST_CASE_FIXTURE(Fixture, "entries that are refused come again, not twice to anybody") {
@@ -262,6 +275,15 @@ TEST_CASE_FIXTURE(Fixture,
   CHECK(syslog.health().message == "");
   send("<14>1 - h - - - - one\n");
   CHECK(has({R"({job="c"} one)"}));
+}
+
+TEST_CASE_FIXTURE(Fixture, "a listener that can't move is closed if its receivers change too") {
+  listen_somewhere();
+  const OtherListener other;
+  REQUIRE(syslog.update(
+      fmt::format("listener {{\naddress = \"127.0.0.1:{}\"\n}}\nforward_to = []\n", other.port)));
+  REQUIRE(syslog.wait_until([&] { return syslog.health().message.contains("in use"); }));
+  CHECK_FALSE(syslog.shown_debug_info().contains(fmt::format(":{}", port)));
 }
 
 TEST_CASE_FIXTURE(Fixture, "a port that is in use is tried again") {
