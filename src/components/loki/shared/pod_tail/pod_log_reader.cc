@@ -23,6 +23,12 @@ std::optional<int64_t> time_of_line(std::string_view line) {
                                          : kubernetes::parse_time(line.substr(0, blank));
 }
 
+// The kubelet writes its error right behind a line that has no newline.
+size_t size_before_error(std::string_view line) {
+  return std::min({line.size(), line.rfind("unable to retrieve container logs for "),
+                   line.rfind("rpc error: code = NotFound desc = an error occurred when try to ")});
+}
+
 }  // namespace
 
 std::string format_exact_position(const PodLogPosition& position) {
@@ -60,7 +66,10 @@ size_t PodLogReader::read(std::string_view text, Part part, int64_t now_ns,
     }
     const bool is_too_long = text.size() - begin > line_bytes_max;
     if (part == Part::more_to_come && !is_too_long) break;
-    add(text.substr(begin), now_ns, lines);
+    const std::string_view open = text.substr(begin);
+    const size_t size = part == Part::last ? size_before_error(open) : open.size();
+    server_error_ = open.substr(size);
+    add(open.substr(0, size), now_ns, lines);
     continues_ = part == Part::more_to_come;
     begin = text.size();
   }
@@ -80,11 +89,16 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
     return;
   }
   line_ns_.reset();
+  const size_t open_bytes = line.ends_with('\n') || line.size() > line_bytes_max ? 0 : line.size();
   const int64_t time_ns = *time;
   if (replayed_until_) {
     if (time_ns < replayed_until_->last_ns) return;
     if (time_ns == replayed_until_->last_ns && replayed_until_->lines_at_last > 0) {
-      --replayed_until_->lines_at_last;
+      const size_t known = --replayed_until_->lines_at_last == 0 ? position_.open_bytes : 0;
+      if (known == 0 || known >= line.size() || line.substr(known) == "\n") return;
+      line_ns_ = time_ns;
+      lines.push_back({time_ns, line.substr(known)});
+      position_.open_bytes = open_bytes;
       return;
     }
     has_gap_ = position_.lines_at_last > 0 && *replayed_until_ == position_;
@@ -99,6 +113,7 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
   } else if (time_ns > position_.last_ns) {
     position_ = {.last_ns = time_ns, .lines_at_last = 1};
   }
+  if (time_ns == position_.last_ns) position_.open_bytes = open_bytes;
   line_ns_ = time_ns;
   lines.push_back({time_ns, line.substr(line.find(' ') + 1)});
 }

@@ -24,7 +24,7 @@ TEST_CASE("a log's lines lose their time and keep their line break") {
   CHECK(read(reader, "2024-01-01T00:00:01Z a b\n2024-01-01T00:00:02.5Z \n2024-01-01T00:00:03Z c") ==
         std::vector<std::string>{"a b\n", "\n", "c"});
   CHECK(reader.position() ==
-        PodLogPosition{.last_ns = 1'704'067'203'000'000'000, .lines_at_last = 1});
+        PodLogPosition{.last_ns = 1'704'067'203'000'000'000, .lines_at_last = 1, .open_bytes = 22});
 }
 
 TEST_CASE("an incomplete line waits for its rest") {
@@ -97,6 +97,16 @@ TEST_CASE("a line without end comes in pieces, all with its time") {
   REQUIRE(lines.size() == 2);
   CHECK(lines[1].timestamp_ns == lines[0].timestamp_ns);
   CHECK(lines[1].text == "2030-01-01T00:00:00Z y\n");
+}
+
+TEST_CASE("an answer that ends within a line adds no error to it, and loses nothing of it") {
+  PodLogReader first({});
+  CHECK(read(first, "2024-01-01T00:00:01Z halfunable to retrieve container logs for x", last) ==
+        std::vector<std::string>{"half"});
+  PodLogReader second(first.position());
+  CHECK(read(second, "2024-01-01T00:00:01Z half way\n") == std::vector<std::string>{" way\n"});
+  PodLogReader third(second.position());
+  CHECK(read(third, "2024-01-01T00:00:01Z half way\n").empty());
 }
 
 TEST_CASE("positions that are none are refused") {

@@ -223,9 +223,14 @@ Task<> PodTailer::catch_up(StopToken stop) {
     environment_.gaps("restarted").add(static_cast<double>(missed));
     logger_.warn("the logs of some runs of the container are out of reach", {{"runs", missed}});
   }
-  const auto read = co_await tail(Run::previous, stop);
+  // The current run waits meanwhile, since it would move the position past these lines.
+  auto read = co_await tail(Run::previous, stop);
+  for (Duration pause = 250ms; !read && !is_answer_final_ && pause <= 4s; pause *= 2) {
+    if (co_await environment_.clock.sleep(pause, stop) != Wake::elapsed) co_return;
+    read = co_await tail(Run::previous, stop);
+  }
   if (read || stop.stop_requested()) co_return;
-  if (!position_) environment_.gaps("restarted").add();
+  if (!position_ || !is_answer_final_) environment_.gaps("restarted").add();
   logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
 }
 
@@ -296,6 +301,7 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   give_up.request_stop();
   stream.throttle()->open();
   co_await fetching.join();
+  is_answer_final_ = stream.is_complete() || stream.status() == 400 || stream.status() == 404;
   if (!result && !stop.stop_requested() &&
       (concerns_all_logs(stream.status()) || kubernetes::is_silence(result.error())))
     environment_.health.fail(this, result.error().message());

@@ -100,6 +100,7 @@ class PodTailer {
   int64_t restarts_ = 0;  // So many restarts have happened since the log was last asked for.
   // Since the last pause: whether there were lines, or a connection that lasted.
   bool has_worked_ = false;
+  bool is_answer_final_ = false;  // The last request would get the same answer again.
 
   mutable std::mutex mutex_;  // Guards everything below.
   Status status_;

@@ -226,6 +226,22 @@ TEST_CASE("loki.source.kubernetes asks for the previous run of a container that 
   CHECK(f.collector->lines().size() == 2);
 }
 
+TEST_CASE("loki.source.kubernetes asks again for a previous run, and counts it if that fails") {
+  Fixture f;
+  f.server.add_log_line(log_path, "2024-01-01T00:00:01Z one");
+  f.start();
+  REQUIRE(f.has_lines(1));
+  f.server.answer_with(pod_path, R"({"metadata":{"uid":"u"},"status":{"containerStatuses":)"
+                                 R"([{"name":"c","restartCount":1,"state":{"running":{}}}]}})");
+  f.server.refuse(500, "/log");
+  f.server.disconnect();
+  CHECK(f.source.wait_until([&] {
+    f.source.clock().advance(1s);
+    return f.source.metric("loki_source_kubernetes_log_gaps_total") == 1;
+  }));
+  CHECK(f.server.count("&previous=true") == 6);
+}
+
 TEST_CASE("loki.source.kubernetes begins with a run that has crashed just before it was found") {
   for (const Duration age : {Duration(0s), Duration(1h)}) {
     Fixture f;
