@@ -18,6 +18,8 @@ class Reader {
   Reader(std::string_view text, Scratch& scratch)
       : rest_(text), size_(text.size()), scratch_(scratch) {}
 
+  void keep_digits() { keeps_digits_ = true; }
+
   Result<AnyValue> document() {
     TRY(const AnyValue value, read(0));
     skip_blanks();
@@ -100,7 +102,13 @@ class Reader {
       if (std::isinf(value)) return error("the number is too large");
     }
     if (stopped != end || end[-1] == '.') return error("the number is malformed");
+    const std::string_view digits = rest_.substr(0, size);
     rest_.remove_prefix(size);
+    if (keeps_digits_ && std::abs(value) >= 0x1p53 && digits.find_first_of(".eE") == digits.npos) {
+      int64_t integer = 0;
+      const bool fits = std::from_chars(digits.data(), end, integer).ec == std::errc();
+      return fits ? AnyValue::integer(integer) : AnyValue::text(digits);
+    }
     return AnyValue::real(value == 0 ? 0 : value);
   }
 
@@ -164,12 +172,19 @@ class Reader {
   std::string_view rest_;
   size_t size_;
   Scratch& scratch_;
+  bool keeps_digits_ = false;
 };
 
 }  // namespace
 
 Result<AnyValue> parse_json_text(std::string_view text, Scratch& scratch) {
   return Reader(text, scratch).document();
+}
+
+Result<AnyValue> parse_json_keeping_digits(std::string_view text, Scratch& scratch) {
+  Reader reader(text, scratch);
+  reader.keep_digits();
+  return reader.document();
 }
 
 }  // namespace alloy::ottl

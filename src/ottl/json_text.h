@@ -11,5 +11,7 @@ namespace alloy::ottl {
 // Reads JSON as Grafana Alloy does: all numbers are floats, the last of several equal keys wins,
 // numbers may begin with zeros, and texts may contain control characters.
 Result<otlp::AnyValue> parse_json_text(std::string_view text, Scratch& scratch);
+// The same, but an integer that a float may round stays an integer, or beyond 64 bits a text.
+Result<otlp::AnyValue> parse_json_keeping_digits(std::string_view text, Scratch& scratch);
 
 }  // namespace alloy::ottl

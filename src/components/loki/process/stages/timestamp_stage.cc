@@ -98,6 +98,9 @@ class Format {
       const auto time = layout_->parse(text);
       if (!time) return fmt::format("the layout can't read its own output {}", quote(text));
     }
+    for (const std::string_view foreign : {"SSS", "yyyy", "YYYY", "HH", "ISO8601"})
+      if (layout_->text().contains(foreign))
+        return fmt::format("{} means nothing in a layout", quote(foreign));
     return std::nullopt;
   }
 

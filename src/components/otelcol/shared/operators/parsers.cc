@@ -64,7 +64,7 @@ class JsonParser final : public Parser {
       parsed = to_any_value(document.root(), scratch);
       TRY(document.check());
     } else {
-      TRY(parsed, ottl::parse_json_text(text, scratch));
+      TRY(parsed, ottl::parse_json_keeping_digits(text, scratch));
     }
     if (parsed.is(AnyKind::map)) return parsed;
     return fail("the JSON is " + std::string(kind_name(parsed)));
