@@ -1,5 +1,6 @@
 #include "components/shared/line_holds.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/mutex.h"
@@ -15,7 +16,7 @@ struct LineHold {
 };
 
 struct OfferedLines {
-  std::shared_ptr<const std::atomic<bool>> has_ended;
+  std::shared_ptr<const std::atomic<SourceState>> state;
   Mutex mutex;  // It also guards the stretches of the holds.
   std::string_view text GUARDED_BY(mutex);
   std::vector<std::weak_ptr<Delivery>> holds GUARDED_BY(mutex);
@@ -86,9 +87,9 @@ bool hold_single_line(const DeliveryPointer& batch, std::string_view part,
 }  // namespace
 
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
-                                   std::shared_ptr<const std::atomic<bool>> has_ended) {
+                                   std::shared_ptr<const std::atomic<SourceState>> state) {
   auto lines = std::make_shared<OfferedLines>();
-  lines->has_ended = std::move(has_ended);
+  lines->state = std::move(state);
   return make_attached(std::move(settled), {.lines = std::move(lines)});
 }
 
@@ -138,7 +139,16 @@ void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& ba
 SourceState source_state(const DeliveryPointer& hold) {
   const LinesAttachment* attachment = attachment_of(hold);
   if (attachment == nullptr) return SourceState::unknown;
-  return *attachment->lines->has_ended ? SourceState::ended : SourceState::open;
+  return *attachment->lines->state;
+}
+
+bool leave_to_next_run(std::span<const DeliveryPointer> holds) {
+  const auto is_read_again = [](const DeliveryPointer& hold) {
+    return source_state(hold) == SourceState::paused && attachment_of(hold)->hold != nullptr;
+  };
+  if (holds.empty() || !std::ranges::all_of(holds, is_read_again)) return false;
+  for (const DeliveryPointer& hold : holds) hold->fail();
+  return true;
 }
 
 }  // namespace alloy

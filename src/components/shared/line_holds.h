@@ -16,9 +16,17 @@
 
 namespace alloy {
 
-// Creates the delivery of a batch from a file. The reader sets `has_ended` when its log has ended.
+enum class SourceState : unsigned char {
+  unknown,
+  open,
+  held_back,  // It has more lines, but its receivers are full.
+  paused,     // It has stopped, and its next run reads again what hasn't been delivered.
+  ended,
+};
+
+// Creates the delivery of a batch from a file, whose reader keeps `state` up to date.
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
-                                   std::shared_ptr<const std::atomic<bool>> has_ended);
+                                   std::shared_ptr<const std::atomic<SourceState>> state);
 // Makes the lines of such a batch available to hold_line(). The text has to stay valid until
 // detach_held_lines() is called.
 void offer_lines(const DeliveryPointer& batch, std::string_view text);
@@ -39,7 +47,8 @@ void hold_line(const DeliveryPointer& batch, LineOrigin origin,
 void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& batch,
                    std::vector<DeliveryPointer>& released);
 
-enum class SourceState : unsigned char { unknown, open, ended };
 SourceState source_state(const DeliveryPointer& hold);
+// Fails the holds if the next run will then read exactly their lines again. Returns whether it has.
+bool leave_to_next_run(std::span<const DeliveryPointer> holds);
 
 }  // namespace alloy

@@ -30,6 +30,8 @@ struct JoinLimits {
   size_t bytes_max = joined_bytes_max;
   // A stream's head outlives its text until the stream is quiet.
   bool keeps_heads = false;
+  // A group is known to lack its end, so it outlasts a stop or a reload if it can.
+  bool has_marked_ends = false;
 };
 
 // A text with the deliveries that wait for it.
@@ -105,6 +107,14 @@ class LineJoiner {
   // Removes a group that has been emptied.
   void close(const Key& key) { groups_.erase(key); }
 
+  // Goes on with the open lines of the joiner that this new one replaces.
+  void take_over(LineJoiner& former) {
+    if (!limits_.has_marked_ends) return;
+    groups_.swap(former.groups_);
+    std::swap(bytes_, former.bytes_);
+    has_files_ = former.has_files_;
+  }
+
   bool is_due(const Group& group, SteadyTime now) const { return due_at(group) <= now; }
   // Calls `release(group)`, which has to take it, for each group whose time is up or whose source
   // has ended.
@@ -112,6 +122,9 @@ class LineJoiner {
   void flush(SteadyTime now, Release release) {
     for (auto entry = groups_.begin(); entry != groups_.end();) {
       Group& group = entry->second;
+      if (now == SteadyTime::max() && limits_.has_marked_ends &&
+          leave_to_next_run(group.joined_.deliveries))
+        take(group);
       if (group.parts_ > 0 && (is_due(group, now) || source_of(group) == SourceState::ended))
         release(group);
       const bool is_over = group.parts_ == 0 && (!limits_.keeps_heads || is_due(group, now));
@@ -132,6 +145,10 @@ class LineJoiner {
     return holds.empty() ? SourceState::unknown : source_state(holds.back());
   }
   SteadyTime due_at(const Group& group) const {
+    // The rest is probably in the file already.
+    constexpr Duration held_back_max = std::chrono::minutes(5);
+    if (source_of(group) == SourceState::held_back)
+      return group.begun_at_ + std::max(limits_.age_max, held_back_max);
     const SteadyTime quiet = group.grown_at_ + limits_.quiet_max;
     return group.parts_ == 0 ? quiet : std::min(quiet, group.begun_at_ + limits_.age_max);
   }

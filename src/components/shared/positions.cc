@@ -145,6 +145,9 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
     file->positions_ = *std::move(parsed);
     file->is_changed_ = true;
     TRY(file->save());
+    // The time says which files the positions belong to.
+    const auto written = std::filesystem::last_write_time(legacy, ignored);
+    if (!ignored) std::filesystem::last_write_time(path, written, ignored);
   }
   return file;
 }

@@ -3,6 +3,7 @@
 #include "component/component.h"
 #include "components/local/file_match/search.h"
 #include "components/shared/file_tail/file_health.h"
+#include "components/shared/file_tail/rotation/file_table.h"
 #include "signals/targets.h"
 
 namespace alloy::local::file_match {
@@ -50,6 +51,7 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
   Task<> pause(file_tail::SearchedFolders folders, Duration duration, StopToken stop);
 
   std::shared_ptr<const Arguments> arguments_;
+  std::shared_ptr<const TargetList> announced_;
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
   StopSource pause_;  // Ends the pause between two searches.
@@ -57,6 +59,8 @@ class FileMatch final : public ComponentWith<Arguments, Exports> {
 
 Result<> FileMatch::update(Arguments arguments) {
   TRY(check_period(arguments));
+  if (auto* table = options().services.find<file_tail::FileTable>())
+    announced_ = table->add_patterns(arguments.path_targets);
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   pause_.request_stop();
   return {};

@@ -84,14 +84,38 @@ TEST_CASE("a block ends with its file, but not before its delayed lines") {
       process.configure("stage.limit {\nrate = 1\nburst = 1\n}\n"
                         "stage.multiline {\nfirstline = \"^a\"\nmax_wait_time = \"10000h\"\n}"));
   process.harness.start();
-  REQUIRE(process.send({"a", "b", "c"},
-                       make_file_delivery({}, std::make_shared<std::atomic<bool>>(true))));
+  REQUIRE(process.send(
+      {"a", "b", "c"},
+      make_file_delivery({}, std::make_shared<std::atomic<SourceState>>(SourceState::ended))));
   std::vector<std::string> lines;
   REQUIRE(process.harness.wait_until([&] {
     process.harness.clock().advance(200ms);
     return !(lines = process.sink->take()).empty();
   }));
   CHECK(lines == std::vector<std::string>{"{job=\"t\"} a\nb\nc"});
+}
+
+TEST_CASE("a block waits longer while its file is held back") {
+  ProcessFixture process;
+  REQUIRE(process.configure("stage.multiline { firstline = \"^a\" }"));
+  process.harness.start();
+  REQUIRE(process.send({"a"}, make_file_delivery({}, std::make_shared<std::atomic<SourceState>>(
+                                                         SourceState::held_back))));
+  process.harness.clock().advance(1min);
+  REQUIRE(process.send({"b", "a"}));
+  CHECK(process.sink->take() == std::vector<std::string>{"{job=\"t\"} a\nb"});
+}
+
+TEST_CASE("an open line stays with its selector through a reload") {
+  const auto match = [](std::string_view job) {
+    return fmt::format("stage.match {{\nselector = `{{job=\"{}\"}}`\nstage.cri {{ }}\n}}\n", job);
+  };
+  ProcessFixture process;
+  REQUIRE(process.configure(match("t") + match("other")));
+  REQUIRE(process.send({"t stdout P a"}));
+  REQUIRE(process.configure(match("other") + match("t")));
+  REQUIRE(process.send({"t stdout F b"}));
+  CHECK(process.sink->take() == std::vector<std::string>{R"({job="t", stream="stdout"} ab)"});
 }
 
 TEST_CASE("a part that stage.cri cuts off holds nothing") {

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "components/loki/process/stages/joining_stage.h"
+
 namespace alloy::loki::process {
 
 Result<StageChain> StageChain::create(std::span<const StageArguments> arguments,
@@ -97,7 +99,22 @@ Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArgument
                        .memory = memory};
   TRY(pipeline->chain_, StageChain::create(arguments, context));
   pipeline->first_ = &pipeline->chain_.connect(*pipeline->output_);
+  pipeline->joining_ = std::move(context.joining);
   return pipeline;
+}
+
+void Pipeline::take_over(Pipeline& former) {
+  // If a stage has come or gone, it isn't known which one in its place had which lines.
+  const auto count = [](const Pipeline& pipeline, std::string_view place) {
+    return std::ranges::count(pipeline.joining_, place, &JoiningStage::place);
+  };
+  std::vector<JoiningStage*> left = former.joining_;
+  for (JoiningStage* stage : joining_) {
+    if (count(*this, stage->place()) != count(former, stage->place())) continue;
+    const auto same = std::ranges::find(left, stage->place(), &JoiningStage::place);
+    stage->take_over(**same);
+    left.erase(same);
+  }
 }
 
 void Pipeline::process(const LogBatch& batch, Run& run) {

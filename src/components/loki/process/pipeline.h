@@ -43,6 +43,8 @@ class Pipeline {
   // One thread at a time. Appends what comes through to the run's output.
   void process(const LogBatch& batch, Run& run);
   void flush(SteadyTime now, Run& run);
+  // Goes on with the open lines of the pipeline that this one replaces.
+  void take_over(Pipeline& former);
 
   std::optional<SteadyTime> deadline() const { return chain_.deadline(); }
   std::optional<Duration> wait_min() const { return chain_.wait_min(); }
@@ -59,6 +61,7 @@ class Pipeline {
   NameTable names_;
   StageChain chain_;
   std::unique_ptr<Output> output_;
+  std::vector<JoiningStage*> joining_;
   Stage* first_ = nullptr;
 };
 

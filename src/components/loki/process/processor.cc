@@ -34,9 +34,11 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline,
   deferred_.run([&] {
     const std::lock_guard lock(mutex_);
     if (pipeline != nullptr) {
-      // What nobody takes now is offered again.
-      if (installed_ != nullptr)
+      if (installed_ != nullptr) {
+        pipeline->take_over(*installed_->pipeline);
+        // What nobody takes now is offered again.
         if (auto refused = flush_all(*installed_)) remember(std::move(refused));
+      }
       installed_ = std::make_shared<Installed>();
       installed_->pipeline = std::move(pipeline);
       announced_flush_.reset();

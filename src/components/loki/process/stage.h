@@ -32,6 +32,8 @@ struct StageContext {
   // A trial limits its templates, and puts a check behind each stage, also within `match`.
   go_template::Allowance* allowance = nullptr;
   std::function<std::unique_ptr<Stage>()> make_check = nullptr;
+  std::string selectors = {};  // Those of the `match` stages around the one that is made.
+  std::vector<class JoiningStage*> joining = {};  // They enter themselves.
 };
 
 // Says it where an expression subtracts what is meant as one name.

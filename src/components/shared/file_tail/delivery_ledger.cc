@@ -15,7 +15,7 @@ DeliveryPointer DeliveryLedger::begin(Range range) {
         ledger->settle(underway, settlement.refusal.is_permanent ? Delivery::Outcome::delivered
                                                                  : settlement.outcome);
       },
-      {ledger, &has_ended_});
+      {ledger, &state_});
 }
 
 void DeliveryLedger::settle(Ranges::iterator underway, Delivery::Outcome outcome) {

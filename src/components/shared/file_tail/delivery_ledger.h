@@ -33,7 +33,10 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   std::optional<Range> find_failed() const;
   DeliveryPointer begin_again(Range failed);
   // Tells those who hold lines whether further ones may follow.
-  void set_source_state(SourceState state) { has_ended_ = state == SourceState::ended; }
+  void set_source_state(SourceState state) { state_ = state; }
+  void pause() {
+    if (state_ != SourceState::ended) state_ = SourceState::paused;
+  }
   // Tells whether everything has been acknowledged.
   bool is_settled() const;
   int64_t committed() const;
@@ -48,7 +51,7 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   void settle(Ranges::iterator underway, Delivery::Outcome outcome);
   void note_delivered(Range range);
 
-  std::atomic<bool> has_ended_ = false;
+  std::atomic<SourceState> state_ = SourceState::open;
   const std::shared_ptr<ReadMarks> marks_;  // Keeps the mark's memory.
   mutable std::mutex mutex_;                // Guards everything below.
   std::optional<ReadMark> mark_;

@@ -11,6 +11,8 @@ namespace alloy::file_tail {
 namespace {
 
 constexpr size_t chunk_bytes = size_t{256} << 10;
+// Receivers need memory for each line of a batch, however short it is.
+constexpr size_t batch_lines_max = 8192;
 // A longer line is handed on in pieces.
 constexpr int64_t line_bytes_max = int64_t{16} << 20;
 // How long a file that is being overwritten must be quiet before it is read, and after which time
@@ -59,11 +61,13 @@ Result<> LogFile::open(Descriptor file, const ReadSettings& settings) {
     position_ = scanned_ = begin;
     mark_.set_offset(begin);
   }
-  // If nothing has been read, the first lines will determine the file's beginning.
-  if (head_.empty() && (position_ > 0 || compression_ != Compression::none))
+  // If nothing has been read, the first lines will determine the file's beginning. Zeros that were
+  // skipped say nothing.
+  const bool has_text =
+      compression_ == Compression::none && size_of_text(file_.get(), position_) > 0;
+  if (head_.empty() && (has_text || compression_ != Compression::none))
     set_head(Head::of_file(file_.get(), compression_ == Compression::none ? position_ : size_));
-  if (print_.bits() == 0 && position_ > 0 && compression_ == Compression::none)
-    set_print(Print::of_file(file_.get(), position_));
+  if (print_.bits() == 0 && has_text) set_print(Print::of_file(file_.get(), position_));
   watch_changes();
   return {};
 }
@@ -84,10 +88,7 @@ void LogFile::let_go() {
 
 void LogFile::learn_beginning() {
   if (!head_.empty()) return;
-  char bytes[Head::size_max];
-  const ssize_t size = ::pread(file_.get(), bytes, sizeof bytes, 0);
-  const std::string_view text(bytes, static_cast<size_t>(std::max<ssize_t>(size, 0)));
-  set_head(Head::of(text.substr(0, size_before_zeros(text, encoding_.newline().size()))));
+  set_head(Head::of_file(file_.get(), size_of_text(file_.get(), size_)));
 }
 
 void LogFile::skip_to(int64_t end) {
@@ -237,6 +238,7 @@ KnownFile LogFile::known() const {
           .seen_ns = mark_.seen_ns(),
           .modified_ns = mark_.modified_ns(),
           .position = position_,
+          .unsettled_bytes = position_ - committed(),
           .first_read_ns = begun_ns_,
           .has_ended = has_ended_,
           .is_handed_over = is_handed_over_,
@@ -306,15 +308,16 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   failed_since_.reset();
   if (!*range) return zeros_at_ ? pass_zeros(buffers, labels, counters) : Progress::at_end;
   if (!delivered_.empty()) (*range)->end = std::min((*range)->end, delivered_.back().begin);
-  const std::string_view text(buffers.bytes.data(),
-                              static_cast<size_t>((*range)->end - (*range)->begin));
+  std::string_view text(buffers.bytes.data(), static_cast<size_t>((*range)->end - (*range)->begin));
+  text.remove_suffix(split(text, batch_lines_max, buffers, labels));
+  (*range)->end = (*range)->begin + std::ssize(text);
   // It may have had other content since it was looked at, which is to be looked for first.
   if (is_untouched() && compression_ == Compression::none && has_changed()) return Progress::at_end;
   if (!is_confirmed(**range, text)) return Progress::at_end;
   DeliveryPointer delivery = ledger_->begin(**range);
   position_ = (*range)->end;
   scanned_ = std::max(scanned_, position_);
-  return hand_on(**range, text, std::move(delivery), buffers, labels, counters);
+  return hand_on(**range, text, std::move(delivery), buffers, counters);
 }
 
 // Reads whatever there is, up to the size of a piece.
@@ -371,7 +374,8 @@ LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
   if (!is_confirmed(range, text)) return Progress::at_end;
   DeliveryPointer delivery = ledger_->begin(range);
   position_ = scanned_ = range.end;
-  return hand_on(range, text, std::move(delivery), buffers, labels, counters);
+  split(text, text.size(), buffers, labels);
+  return hand_on(range, text, std::move(delivery), buffers, counters);
 }
 
 LogFile::Progress LogFile::hand_on_again(Range range, DeliveryPointer delivery,
@@ -394,13 +398,14 @@ LogFile::Progress LogFile::hand_on_again(Range range, DeliveryPointer delivery,
     return Progress::more;
   }
   const std::string_view text(buffers.bytes.data(), wanted);
-  return hand_on(range, text, std::move(delivery), buffers, labels, counters);
+  split(text, text.size(), buffers, labels);
+  return hand_on(range, text, std::move(delivery), buffers, counters);
 }
 
+// Hands on the lines that split() has made of the text.
 LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryPointer delivery,
-                                   ReadBuffers& buffers, const Series& labels,
-                                   ReadCounters& counters) {
-  split(text, buffers, labels);
+                                   ReadBuffers& buffers, ReadCounters& counters) {
+  if (range.begin < padded_until_) remove_padding(buffers.batch);
   const int64_t now = environment_.clock.wall().time_since_epoch().count();
   if (piece_bytes_ == 0) offer_lines(delivery, text);
   const auto result = environment_.fanout.receive(buffers.batch.batch(delivery, now));
@@ -424,7 +429,9 @@ LogFile::Progress LogFile::hand_on(Range range, std::string_view text, DeliveryP
   return Progress::more;
 }
 
-void LogFile::split(std::string_view text, ReadBuffers& buffers, const Series& labels) {
+// Returns how many bytes are left.
+size_t LogFile::split(std::string_view text, size_t lines_max, ReadBuffers& buffers,
+                      const Series& labels) {
   std::vector<LogEntry>& entries = buffers.batch.entries();
   entries.clear();
   int64_t timestamp =
@@ -432,12 +439,12 @@ void LogFile::split(std::string_view text, ReadBuffers& buffers, const Series& l
   if (piece_bytes_ > 0) {
     entries.push_back({.labels = &labels, .timestamp_ns = timestamp, .line = text});
     last_timestamp_ns_ = timestamp;
-    return;
+    return 0;
   }
   buffers.text.clear();
   std::vector<size_t> ends;  // The ends of decoded lines, whose memory can still move.
   const size_t unit = encoding_.newline().size();
-  while (!text.empty()) {
+  while (!text.empty() && entries.size() < lines_max) {
     size_t end;
     if (unit == 1 && encoding_.is_verbatim()) {
       const void* found = std::memchr(text.data(), '\n', text.size());
@@ -463,6 +470,7 @@ void LogFile::split(std::string_view text, ReadBuffers& buffers, const Series& l
     entries[i].line = std::string_view(buffers.text).substr(begin, ends[i] - begin);
     begin = ends[i];
   }
+  return text.size();
 }
 
 }  // namespace alloy::file_tail

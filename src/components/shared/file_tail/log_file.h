@@ -185,10 +185,11 @@ class LogFile {
   Result<std::optional<int64_t>> find_text_behind_zeros(ReadBuffers& buffers);
   Progress pass_zeros(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
   Progress hand_on(Range range, std::string_view text, DeliveryPointer delivery,
-                   ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
+                   ReadBuffers& buffers, ReadCounters& counters);
   Progress hand_on_again(Range range, DeliveryPointer delivery, ReadBuffers& buffers,
                          const Series& labels, ReadCounters& counters);
-  void split(std::string_view text, ReadBuffers& buffers, const Series& labels);
+  size_t split(std::string_view text, size_t lines_max, ReadBuffers& buffers, const Series& labels);
+  static void remove_padding(LogBatchBuilder& batch);
   Progress fail_with(const Error& error);
   bool is_content_of(int descriptor) const;
   bool has_changed() const;
@@ -227,6 +228,7 @@ class LogFile {
   int64_t last_timestamp_ns_ = 0;
   std::optional<Refused> refused_;
   std::optional<int64_t> zeros_at_;  // The last read has met a run of zeros here.
+  int64_t padded_until_ = 0;         // Unread zeros before this offset lie within a line.
   std::optional<Gap> gap_;
   std::optional<ZeroSearch> searched_zeros_;
   bool has_ended_ = false;

@@ -10,6 +10,8 @@ constexpr Duration gap_timeout = 2s;
 // A search through zeros that take room on the disk is slow, so it is seldom repeated unless the
 // file changes.
 constexpr Duration zero_search_interval = 10s;
+// A shorter run within a line is what a program has logged. A crash leaves longer ones.
+constexpr int64_t padding_bytes_max = 256;
 
 }  // namespace
 
@@ -17,7 +19,10 @@ constexpr Duration zero_search_interval = 10s;
 Result<size_t> LogFile::read_text(int64_t position, std::span<char> into) {
   into = into.first(static_cast<size_t>(std::clamp<int64_t>(end_ - position, 0, std::ssize(into))));
   TRY(const size_t size, source().read(position, into));
-  const size_t text = size_before_zeros({into.data(), size}, encoding_.newline().size());
+  const size_t padded =
+      std::min(size, static_cast<size_t>(std::max<int64_t>(padded_until_ - position, 0)));
+  const size_t text =
+      padded + size_before_zeros({into.data() + padded, size - padded}, encoding_.newline().size());
   zeros_at_ = text < size ? std::optional(position + static_cast<int64_t>(text)) : std::nullopt;
   return text;
 }
@@ -57,11 +62,25 @@ LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels
   const auto end = find_text_behind_zeros(buffers);
   if (!end) return fail_with(end.error());
   if (!*end) return Progress::at_end;
+  if (position_ < begin && **end - begin <= padding_bytes_max && encoding_.newline().size() == 1) {
+    counters.zero_bytes += static_cast<uint64_t>(**end - begin);
+    padded_until_ = **end;
+    return Progress::more;
+  }
   // The text before the zeros will get no newline any more.
   if (position_ < begin) return read_rest(buffers, labels, counters);
   counters.zero_bytes += static_cast<uint64_t>(**end - position_);
   skip_to(**end);
   return Progress::more;
+}
+
+void LogFile::remove_padding(LogBatchBuilder& batch) {
+  for (LogEntry& entry : batch.entries()) {
+    if (size_before_zeros(entry.line, 1) == entry.line.size()) continue;
+    std::string text(entry.line);
+    std::erase(text, '\0');
+    entry.line = batch.keep(std::string_view(text));
+  }
 }
 
 }  // namespace alloy::file_tail

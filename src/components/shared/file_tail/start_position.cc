@@ -23,12 +23,21 @@ int64_t published_position(const PositionsFile& positions, const PositionKey& ke
   return parse_position(*text).value_or(std::numeric_limits<int64_t>::min());
 }
 
+int64_t stored_position(const Turn& turn) {
+  const PositionsFile& positions = turn.environment.positions;
+  int64_t offset = published_position(positions, turn.key);
+  if (offset <= 0 && turn.settings->has_legacy_positions)
+    offset = published_position(positions, {turn.key.path, "{}"});
+  return std::max<int64_t>(offset, 0);
+}
+
 std::optional<StartPosition> find_start_position(Turn& turn, const FileInfo& file) {
   const TailSettings& settings = *turn.settings;
   const PositionsFile& positions = turn.environment.positions;
-  int64_t offset = 0;
+  int64_t offset = stored_position(turn);
   const bool is_young = file.is_birth_known && file.born_ns > turn.marks().new_since_ns();
-  const bool is_new = is_young && positions.all_of(turn.key.path).empty();
+  const bool is_new =
+      (is_young || !settings.tail_from_end) && positions.all_of(turn.key.path).empty();
   bool is_from_end = settings.tail_from_end && !is_new;
   if (const auto text = positions.get(turn.key)) {
     const auto position = parse_position(*text);
@@ -37,11 +46,7 @@ std::optional<StartPosition> find_start_position(Turn& turn, const FileInfo& fil
       return std::nullopt;
     }
     if (!position) is_from_end = settings.on_position_error == OnPositionError::restart_from_end;
-    offset = position.value_or(0);
   }
-  if (offset == 0 && settings.has_legacy_positions)
-    if (const auto text = positions.get({turn.key.path, "{}"}))
-      offset = parse_position(*text).value_or(0);
   if (turn.is_compressed()) return StartPosition{.offset = offset};
   offset = std::min(offset, file.size);
   return StartPosition{

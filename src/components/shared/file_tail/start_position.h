@@ -10,12 +10,14 @@ namespace alloy::file_tail {
 // Returns the position that the marks of a target must agree with.
 int64_t published_position(const PositionsFile& positions, const PositionKey& key);
 
+// Returns the position of the target, also one of the older format; 0 if there is none.
+int64_t stored_position(const Turn& turn);
+
 // Where to begin the first file of a target that has no marks.
 struct StartPosition {
   int64_t offset = 0;
   bool skips_lines = false;  // It begins behind the last line.
-  bool is_new =
-      false;  // The log has appeared lately, so all of it is wanted, with its rotated files.
+  bool is_new = false;       // What was rotated lately is wanted too.
 };
 // Returns nothing if the file must be left alone, because its position can't be understood.
 std::optional<StartPosition> find_start_position(Turn& turn, const FileInfo& file);

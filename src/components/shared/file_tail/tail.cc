@@ -7,6 +7,7 @@
 
 #include "base/backoff.h"
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/start_position.h"
 
 namespace alloy::file_tail {
 namespace {
@@ -59,6 +60,8 @@ Tail::Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef
       path_(turn_, files_),
       begin_at_(turn_.now() + settings->read.initial_delay) {}
 
+void Tail::load() { had_marks_ = files_.load() || stored_position(turn_) > 0; }
+
 void Tail::open() {
   const bool is_started = path_.start();
   show_problem();
@@ -71,9 +74,12 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   if (!is_open_) return {.after = wants_open_ ? hindered_interval : takeover_interval};
   begin_turn();
   if (turn_.now() < begin_at_) return next(false);
+  begin_look();
   path_.follow();
   // A stop cuts searches short: what they would have found comes before whatever is read now.
   if (turn_.environment.is_stopped()) return next(false);
+  if (!turn_.is_hindered && !path_.is_waiting() && (files_.empty() || !files_.last().is_doubtful()))
+    complete_look();
   const bool has_more = read_files(buffers);
   announce_end(!has_more && !is_refused_);
   finish_files();
@@ -136,8 +142,15 @@ void Tail::announce_end(bool is_all_read) {
                           last.position() >= last.text_size() &&
                           (!last.is_open() || has_writer(last.descriptor()) != true);
   const bool has_ended = is_all_read && (is_deleted || last.has_ended());
+  is_held_back_ = is_refused_ || (is_held_back_ && !is_all_read);
+  const SourceState state = is_held_back_ ? SourceState::held_back : SourceState::open;
   for (size_t i = 0; i < files_.size(); ++i)
-    files_[i].ledger()->set_source_state(has_ended ? SourceState::ended : SourceState::open);
+    files_[i].ledger()->set_source_state(has_ended ? SourceState::ended : state);
+}
+
+void Tail::announce_pause() {
+  if (!is_open_ || turn_.is_missing) return;
+  for (size_t i = 0; i < files_.size(); ++i) files_[i].ledger()->pause();
 }
 
 // Returns whether the file was read to its end. Otherwise, its turn was over or data was refused.
@@ -176,8 +189,8 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
 
 // The data after the last newline becomes a line when nothing more will follow.
 void Tail::read_rest(LogFile& file, const LogFile* successor, ReadBuffers& buffers) {
-  if (file.has_ended()) return;
   const bool is_compressed = turn_.is_compressed();
+  if (file.has_ended() || (!is_compressed && file.awaits_text() && is_interrupted(file))) return;
   const Duration quiet = turn_.now() - file.grown_at();
   if (is_current(file) && !is_compressed) {
     const Duration timeout = turn_.settings->partial_line_timeout;
@@ -241,7 +254,7 @@ bool Tail::is_finished(const LogFile& file) const {
 // Tells whether the file is now under the path of another target, which continues with it, while
 // this path has no file. A copy of the file may still appear here soon.
 bool Tail::is_given_away(const LogFile& file) const {
-  if (!turn_.is_missing || !(file.inode() == wanted_)) return false;
+  if (!turn_.is_missing || is_held_back_ || !(file.inode() == wanted_)) return false;
   const SteadyTime now = turn_.now();
   return file.is_let_go() || now >= lingers_until() - (linger_time - deleted_timeout);
 }

@@ -17,9 +17,9 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
 
   // The start, in two steps, since what one target has to finish another must not begin: takes the
   // marks of earlier runs; looks for the files and opens them.
-  void load() { had_marks_ = files_.load(); }
+  void load();
   void open();
-  // Tells whether load() has found marks.
+  // Tells whether load() has found marks or a position.
   bool had_marks() const { return had_marks_; }
 
   // The next action after work().
@@ -30,6 +30,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   };
   // Reads a share of what there is. Never twice at the same time. Blocks.
   Next work(ReadBuffers& buffers);
+  // Tells the stages, after the last turn, that the next run goes on with the files.
+  void announce_pause();
 
   // From any thread.
   const ReadCounters& counters() const { return turn_.counters; }
@@ -63,6 +65,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   bool had_marks_ = false;
   bool has_read_ = false;
   bool is_refused_ = false;
+  bool is_held_back_ = false;  // It hasn't caught up since lines were refused.
   bool has_progress_ = false;
   Duration refused_pause_ = Duration::zero();
   Duration poll_pause_ = Duration::zero();

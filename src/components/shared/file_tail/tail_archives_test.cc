@@ -234,6 +234,96 @@ TEST_CASE("what was compressed before anybody saw it is read though the archive 
   CHECK(run.read() == "one two three four ");
 }
 
+TEST_CASE("an archive with unread lines that can't be sent is counted") {
+  const TestFolder folder;
+  folder.write("one\n");
+  CHECK(Run(folder).read() == "one ");
+  folder.let_time_pass();
+  folder.write("two\n");
+  rename_aside(folder);
+  fs::remove(folder.log + ".1");
+  SUBCASE("another format") { std::ofstream(folder.log + ".1.xz") << "12345678"; }
+  SUBCASE("damage") { std::ofstream(folder.log + ".1.gz") << "no gzip!"; }
+  folder.write("three\n");
+  Run run(folder);
+  CHECK(run.read() == "three ");
+  CHECK(run.tail->counters().lost_bytes == 8);
+}
+
+TEST_CASE("the archive of the last file shows what the others are called") {
+  for (const char* name : {"a-01-31-2026-$n.log", "a-2026-01-31T07-00-0$n.123-size.log",
+                           "a.log-2026013$n-web", "a.log-3${n}Jan2026"}) {
+    CAPTURE(std::string(name));
+    const TestFolder folder;
+    folder.write("one\n");
+    CHECK(Run(folder).read() == "one ");
+    for (const int n : {0, 1}) {
+      folder.let_time_pass();
+      folder.write(fmt::format("{}\n", n));
+      run_program(fmt::format("cd {0} && n={1} && mv a.log {2} && gzip {2}", folder.path, n, name));
+    }
+    folder.write("two\n");
+    CHECK(Run(folder).read() == "0 1 two ");
+  }
+}
+
+TEST_CASE("a link that has passed a dated file unseen leads to its lines too") {
+  const TestFolder folder;
+  const auto turn_to = [&](std::string_view day) {
+    folder.let_time_pass();
+    fs::remove(folder.log);
+    fs::create_symlink(fmt::format("web-202601{}.log", day), folder.log);
+    folder.write(fmt::format("{}\n", day));
+  };
+  turn_to("27");
+  CHECK(Run(folder).read() == "27 ");
+  turn_to("28");
+  turn_to("29");
+  CHECK(Run(folder).read() == "28 29 ");
+}
+
+TEST_CASE("refused lines are taken from the archive of their truncated file") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  Run run(folder);
+  run.fanout.set_receivers({std::make_shared<Refuser>()});
+  run.read();
+  folder.rotate_by_copy();
+  run_program("gzip " + folder.log + ".1");
+  run.read();
+  run.fanout.set_receivers({run.collector});
+  CHECK(brief(run.read()) == "[a] ");
+}
+
+TEST_CASE("a folder below only counts if the log has been rotated into it") {
+  for (const bool is_rotated : {false, true}) {
+    const TestFolder folder;
+    folder.write("one\n");
+    CHECK(Run(folder).read() == "one ");
+    folder.let_time_pass();
+    fs::create_directory(folder.path + "/web2");
+    if (is_rotated) fs::rename(folder.log, folder.path + "/web2/a.log.2");
+    fs::remove(folder.log);
+    std::ofstream(folder.path + "/web2/a.log.1") << "below\n";
+    folder.let_time_pass();
+    folder.write("two\n");
+    CHECK(Run(folder).read() == (is_rotated ? "below two " : "two "));
+  }
+}
+
+TEST_CASE("a rotated file stays known as long as it exists") {
+  const TestFolder folder;
+  folder.write("start\n");
+  Run run(folder);
+  for (int i = 1; i <= 30; ++i) {
+    fs::rename(folder.log, fmt::format("{}.{}", folder.log, i));
+    folder.write(fmt::format("{}\n", i));
+    run.read();
+  }
+  const std::string all = run.read();
+  CHECK(run.read_with(*run.make_tail(PositionKey{folder.log + ".1", "{}"})) == all);
+}
+
 TEST_CASE("a compressed file that is a target is left alone") {
   const TestFolder folder;
   folder.write("one\n");

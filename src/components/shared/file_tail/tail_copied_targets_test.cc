@@ -170,6 +170,29 @@ TEST_CASE("a file that was truncated and renamed while nobody looked is read und
   CHECK(brief(run.read()) == "new ");
 }
 
+TEST_CASE("a copy that is written over the last one is not read again") {
+  const TestFolder folder;
+  folder.write("");
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key.path == folder.log ? run.tail : nullptr;
+  };
+  const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+  for (const char* name : {"a", "b", "c"}) {
+    folder.write(many(name));
+    run.read();
+    folder.let_time_pass();
+    fs::copy_file(folder.log, folder.log + ".1", fs::copy_options::overwrite_existing);
+    run.read_with(*copy);
+    folder.write("", std::ios::trunc);
+    for (int i = 0; i < 3; ++i) {
+      run.read();
+      run.read_with(*copy);
+    }
+  }
+  CHECK(brief(run.read()) == "[a] [b] [c] ");
+}
+
 TEST_CASE("a copy of what a log had before anybody looked is read by its own target") {
   for (const std::string& later :
        {many("later"), std::string("five\nsix\n"), std::string("\ufefffive\nsix\n")}) {
@@ -195,6 +218,7 @@ TEST_CASE("a copy of what a log had before anybody looked is read by its own tar
     folder.write("new\n");
     CHECK(brief(run.read()) == expected + "new ");
     const auto own = run.make_tail(PositionKey{folder.log + ".1", "{}"});
+    run.read();  // The log looks first.
     CHECK(brief(run.read_with(*own)) == expected + "new two ");
   }
 }

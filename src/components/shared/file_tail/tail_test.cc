@@ -229,6 +229,14 @@ TEST_CASE("what is durable is said of the file that was read, whatever is under 
   CHECK(run.tail->durable() == Tail::Durable{inspect(folder.log)->inode, 7});
 }
 
+TEST_CASE("very short lines don't make a huge batch") {
+  const TestFolder folder;
+  folder.write(std::string(20'000, '\n') + "end\n");
+  Run run(folder);
+  CHECK(run.read() == std::string(20'000, ' ') + "end ");
+  CHECK(run.collector->largest_batch == 8192);
+}
+
 TEST_CASE("a compressed file is durable once all that was in it is") {
   const TestFolder folder;
   std::string lines;

@@ -90,6 +90,17 @@ TEST_CASE("a writer that keeps its offset after a truncation leaves a hole, whic
   }
 }
 
+TEST_CASE("a few zeros within a line don't cut it") {
+  const TestFolder folder;
+  const std::string zeros(5, '\0');
+  folder.write("a" + zeros + "b" + zeros + "\nc\n");
+  Run run(folder);
+  run.read();
+  run.clock.advance(3s);
+  CHECK(run.read() == "ab c ");
+  CHECK(run.tail->counters().zero_bytes == 10);
+}
+
 TEST_CASE("single zeros are text, also where those of two characters meet") {
   using namespace std::string_literals;
   const TestFolder folder;

@@ -99,34 +99,6 @@ void TargetState::ask_for(Inode inode) {
   asked_for_ = inode;
 }
 
-TargetState::Copying TargetState::is_copied_to(const FoundFile& copy) const {
-  std::string path;
-  Identity last;
-  bool is_known = false;
-  bool is_missed = false;
-  {
-    const MutexLock lock(mutex_);
-    path = key_.path;
-    is_known = current_.has_value();
-    if (is_known) last = current_->identity();
-    is_missed = is_published_;
-  }
-  // Asked after that, for the last mark is set within.
-  if (is_moving_) return Copying::in_progress;
-  // One look at the path has to do: it may lead elsewhere a moment later.
-  auto file = open_file(path);
-  const auto info = file ? inspect(file->get()) : Result<FileInfo>(std::unexpected(file.error()));
-  // Before the file left the path it may have been copied and truncated, and this may be the copy.
-  if (is_known && copy.info.inode != last.inode && (info ? info->inode != last.inode : is_missed) &&
-      copy.info.born_ns >= last.born_max_ns)
-    return Copying::possible;
-  if (!info || !may_be_copy_of(copy.info, *info)) return Copying::no;
-  if (is_beginning_of(copy, file->get(), info->size)) return Copying::in_progress;
-  const bool is_noticed =
-      !is_known || last.inode != info->inode || is_same_file({path, *std::move(file), *info}, last);
-  return is_noticed ? Copying::no : Copying::in_progress;
-}
-
 std::string TargetState::problem() const {
   const MutexLock lock(mutex_);
   return problem_;

@@ -64,14 +64,10 @@ class TargetState {
   Durable durable() const;
   // Tells whether the file is the one under the target's path. Blocks.
   bool is_at_path(Inode inode) const;
-  // Tells whether the file, which another target has found, is or may be a copy of what this target
-  // reads. Then this target knows how much of it has been read. Blocks.
-  enum class Copying : unsigned char {
-    no,
-    in_progress,  // What will be truncated has not been, or this target has not noticed yet.
-    possible,     // The last file has left the path since it was looked at.
-  };
-  Copying is_copied_to(const FoundFile& copy) const;
+  // Looks at the path are numbered. After a complete one, the target has marks for all files that
+  // had been rotated at its beginning.
+  uint64_t last_look() const { return last_look_; }
+  uint64_t last_complete_look() const { return last_complete_look_; }
 
   // The following are only for the thread whose turn it is to read the target.
 
@@ -92,9 +88,8 @@ class TargetState {
   // Ends the publishing of the position, and removes it unless it is to stay.
   enum class Position : unsigned char { stays, goes };
   void forget(Position position);
-  // It is true while marks are set for copied files. Until they are set, it isn't known which
-  // copies this target reads.
-  void set_moving(bool is_moving) { is_moving_ = is_moving; }
+  void begin_look() { ++last_look_; }
+  void complete_look() { last_complete_look_ = last_look(); }
 
  private:
   const TailEnvironment& environment_;
@@ -103,7 +98,8 @@ class TargetState {
   std::atomic<SteadyTime> lingers_until_ = SteadyTime::max();
   std::atomic<bool> is_running_ = false;
   std::atomic<bool> has_begun_ = false;
-  std::atomic<bool> is_moving_ = false;
+  std::atomic<uint64_t> last_look_ = 0;
+  std::atomic<uint64_t> last_complete_look_ = 0;
   std::atomic<int64_t> position_ = 0;
   std::atomic<int64_t> size_ = 0;
 

@@ -12,50 +12,13 @@ namespace {
 // gone again by then.
 constexpr Duration return_interval = 1s;
 
-constexpr std::string_view path_label = "__path__";
-constexpr std::string_view exclude_label = "__path_exclude__";
 constexpr std::string_view filename_label = "filename";
 
-// The labels that lines get: all but those that begin with two underscores.
-LabelSet public_labels(const Target& target) {
-  std::vector<Label> labels = target.labels();
-  std::erase_if(labels, [](const Label& label) { return label.name.starts_with("__"); });
-  return LabelSet::from_sorted(labels);
-}
-
-// local.file_match passes the label on, so targets without patterns have it too.
-std::vector<Glob> exclusions_of(const TargetList& targets) {
-  std::set<std::string, std::less<>> texts;
-  for (const Target& target : targets)
-    if (const auto text = target.get(exclude_label); !text.empty()) texts.emplace(text);
-  std::vector<Glob> patterns;
-  for (const std::string& text : texts)
-    if (auto pattern = Glob::parse(text)) patterns.push_back(*std::move(pattern));
-  return patterns;
-}
-
-bool has_pattern_for(const Target& target, const std::string& path) {
-  const auto matches = [&](std::string_view text) {
-    const auto pattern = Glob::parse(text);
-    return pattern && pattern->matches(path);
-  };
-  return matches(target.get(path_label)) && !matches(target.get(exclude_label));
-}
-
-// Returns the labels of the target if a search would find its file.
-std::optional<LabelSet> labels_if_found(const FileSearch& search, const PositionKey& key) {
-  if (search.would_find && search.would_find(key.path)) return LabelSet();
-  if (!search.has_patterns) return std::nullopt;
-  for (const Target& target : search.targets)
-    if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
-      return public_labels(target);
-  return std::nullopt;
-}
-
 // Tells whether the search may have run between a rotation and the creation of this file.
-bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file) {
+bool is_missed_by(const FileSearch& search, const PositionKey& key, const FileInfo& file,
+                  const FileTable* table) {
   if (file_time_now() - std::min(file.born_ns, file.modified_ns) > 5 * second_ns) return false;
-  return labels_if_found(search, key).has_value();
+  return search.find_pattern(key, table).has_value();
 }
 
 bool is_older_than(const std::string& path, Duration age) {
@@ -65,12 +28,6 @@ bool is_older_than(const std::string& path, Duration age) {
 }
 
 }  // namespace
-
-bool FileSearch::asks_for(const std::string& path) const {
-  return std::ranges::any_of(targets, [&](const Target& target) {
-    return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;
-  });
-}
 
 TailedTargets::TailedTargets(TargetsOptions options)
     : options_(std::move(options)),
@@ -189,8 +146,9 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   if (!found) return false;  // Files that are already being read continue.
   Labels wanted = *std::move(found);
   if (search.has_patterns) leave_out_quiet(wanted, search.ignore_older_than, hanging);
+  const bool has_links = leave_out_second_names(wanted, hanging);
   const auto settings = std::make_shared<TailSettings>(search.settings);
-  std::ranges::move(exclusions_of(search.targets), std::back_inserter(settings->excluded));
+  std::ranges::move(exclusions_of(search), std::back_inserter(settings->excluded));
   const auto archive_settings = std::make_shared<TailSettings>(*settings);
   archive_settings->read.compression = Compression::gz;
   {
@@ -204,7 +162,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     std::ranges::for_each(tails_, renew);
     std::ranges::for_each(retired_, renew);
   }
-  is_complete_ = true;
+  is_complete_ = search.has_patterns || !has_links;  // A link may be turned at any time.
   relabel(wanted);
   retire_others(wanted);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
@@ -227,13 +185,25 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   return is_complete_ && !awaits_mount_;
 }
 
-// Files that have been quiet for too long aren't begun, and are closed once they have been read.
+bool TailedTargets::has_unread_rest(const PositionKey& key) const {
+  const auto file = inspect(key.path);
+  if (!file || compression_by_name(key.path) != Compression::none) return false;
+  const std::vector<ReadMark> marks = options_.marks->find(key);
+  if (!marks.empty())
+    return marks.back().offset() != file->size || marks.back().inode().number != file->inode.number;
+  const auto position = options_.positions->get(key);
+  return position && *position != std::to_string(file->size);
+}
+
+// New files that have been quiet for too long aren't begun. Others are closed once they have been
+// read.
 void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
                                     const HangingMounts& hanging) const {
   if (age_max == Duration::zero()) return;
   std::erase_if(wanted, [&](const auto& entry) {
     const PositionKey& key = entry.first;
     if (hanging.concern(key.path) || !is_older_than(key.path, age_max)) return false;
+    if (!find_target(key)) return !has_unread_rest(key);
     const auto file = inspect(key.path);
     const std::lock_guard lock(mutex_);
     const auto tail = tails_.find(key);
@@ -282,7 +252,7 @@ void TailedTargets::retire_others(const Labels& wanted) {
     }
     // A writer may remove and create a file again. Anything in between would be lost.
     const auto there = inspect(path);
-    if (there && !is_wanted && is_missed_by(*previous_, entry->first, *there)) {
+    if (there && !is_wanted && is_missed_by(*previous_, entry->first, *there, options_.table)) {
       is_complete_ = false;
       ++entry;
       continue;
@@ -342,12 +312,15 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
   const std::lock_guard lock(mutex_);
   for (const auto& tail : fresh) {
     const PositionKey rotated = tail->key();
-    const std::string folder = folder_of(rotated.path);
-    for (const std::string& name : original_names(rotated.path.substr(folder.size()))) {
-      const PositionKey key{folder + name, rotated.labels};
-      if (wanted.contains(key) || retired_.contains(key) || options_.marks->find(key).empty())
+    for (const std::string& path : original_paths(rotated.path)) {
+      const PositionKey key{path, rotated.labels};
+      if (wanted.contains(key) || tails_.contains(key) || retired_.contains(key) ||
+          options_.marks->find(key).empty())
         continue;
-      if (inspect(key.path)) continue;  // It is no target any more, or has other labels.
+      // Otherwise it is no target any more, or has other labels.
+      if (const auto there = inspect(path);
+          there && !is_missed_by(*previous_, key, *there, options_.table))
+        continue;
       vanished.push_back(std::make_shared<Tail>(
           environment_, key, series_of(key, wanted.at(rotated)), settings_of(key.path)));
       retired_.emplace(key, vanished.back());
@@ -360,18 +333,12 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
 void TailedTargets::begin_rotated_away(const FileSearch& search, const HangingMounts& hanging,
                                        std::vector<std::shared_ptr<Tail>>& vanished) {
   for (const auto& [key, position] : options_.positions->all()) {
-    if (hanging.concern(key.path) || find_target(key) || inspect(key.path) ||
-        options_.marks->find(key).empty())
-      continue;
-    const auto labels = labels_if_found(search, key);
-    const auto is_rotated = [&](const DirectoryEntry& entry) {
-      return is_rotated_name(name_in(key.path), name_before_compression(entry.name));
-    };
-    if (!labels || std::ranges::none_of(*directories_.list(folder_of(key.path)), is_rotated))
-      continue;
+    if (hanging.concern(key.path) || find_target(key) || inspect(key.path)) continue;
+    const auto pattern = search.find_pattern(key, options_.table);
+    if (!pattern || count_rotated(directories_, key.path) == 0) continue;
     const std::lock_guard lock(mutex_);
-    vanished.push_back(
-        std::make_shared<Tail>(environment_, key, series_of(key, *labels), settings_of(key.path)));
+    vanished.push_back(std::make_shared<Tail>(
+        environment_, key, series_of(key, public_labels(*pattern)), settings_of(key.path)));
     retired_.emplace(key, vanished.back());
   }
 }
@@ -408,6 +375,8 @@ Task<> TailedTargets::run(StopToken stop) {
   tasks.spawn(queue_.run(stop));
   tasks.spawn(await_vanished(stop));
   co_await tasks.join();
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, tail] : tails_) tail->announce_pause();
 }
 
 Task<> TailedTargets::await_vanished(StopToken stop) {

@@ -18,6 +18,12 @@
 
 namespace alloy::file_tail {
 
+inline constexpr std::string_view path_label = "__path__";
+inline constexpr std::string_view exclude_label = "__path_exclude__";
+
+// The labels that lines get: all but those that begin with two underscores.
+LabelSet public_labels(const Target& target);
+
 // The files to read, and how to find them.
 struct FileSearch {
   TargetList targets;         // Each names a file by the label __path__.
@@ -30,6 +36,8 @@ struct FileSearch {
 
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
+  // Returns the pattern that would find a missing file, here or in a local.file_match of `table`.
+  std::optional<Target> find_pattern(const PositionKey& key, const FileTable* table) const;
 };
 
 // The state of a target.
@@ -73,6 +81,8 @@ class TailedTargets {
   Task<> wait_for_new_files(Duration period, StopToken stop) const {
     return searched_.wait_for_change({options_.clock, options_.executor, period}, std::move(stop));
   }
+  // Tells whether a known file has changed since it was last read. Blocks.
+  bool has_unread_rest(const PositionKey& key) const;
   // Brings positions.yml up to date. Blocks, but not for mounts that don't answer.
   void save_positions();
   // Reads until asked to stop.
@@ -99,6 +109,8 @@ class TailedTargets {
   std::vector<std::string> paths_besides(const Labels& wanted) const;
   void relabel(const Labels& wanted);
   void leave_out_quiet(Labels& wanted, Duration age_max, const HangingMounts& hanging) const;
+  bool leave_out_second_names(Labels& wanted, const HangingMounts& hanging);
+  std::vector<Glob> exclusions_of(const FileSearch& search) const;
   void forget_departed();
   SeriesRef series_of(const PositionKey& key, const LabelSet& labels) const;
   const std::shared_ptr<const TailSettings>& settings_of(const std::string& path) const;
@@ -123,7 +135,8 @@ class TailedTargets {
   const FileSearch* previous_ = nullptr;  // Only to compare; only for reconcile().
   bool is_complete_ = true;               // The result of reconcile().
   bool awaits_mount_ = false;             // Some targets are on a mount that doesn't answer.
-  std::set<std::string> reported_;  // Patterns that can't be understood; only for reconcile().
+  std::set<std::string> reported_;      // Patterns that can't be understood; only for reconcile().
+  std::set<PositionKey> second_names_;  // Only for reconcile().
   SearchedFolders searched_;
   std::shared_ptr<const FileTable::Section> section_;  // Only announce() uses it.
   // Folders with vanished files changed at these times. Only wake_returned() uses them.

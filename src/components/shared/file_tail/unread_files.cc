@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 
 namespace alloy::file_tail {
@@ -19,23 +20,15 @@ bool is_of_other_clock(int64_t noted, int64_t changed, int64_t now) {
   return noted > changed + 2 || noted > now + second_ns;
 }
 
-// Returns how much of the file was already read from another one if this is its copy (unpacked,
-// restored or synchronised). A short text proves nothing, because files may begin in the same way.
-int64_t part_read_before(const ReadHistory& history, const FoundFile& found) {
-  int64_t known = 0;
-  const auto compare = [&](const Identity& content) {
-    if (content.print.end() >= int64_t{Head::size_max} && has_content_of(found, content))
-      known = std::max(known, content.print.end());
-  };
-  for (const Identity& finished : history.finished) compare(finished);
-  for (const KnownFile& file : history.files) {
-    compare(file.identity);
-    const bool may_be_part = file.bytes && file.is_distinctive() &&
-                             found.info.size >= int64_t{Head::size_max} &&
-                             found.info.size < file.position;
-    if (may_be_part && is_beginning_of(found, *file.bytes, file.position)) known = found.info.size;
-  }
-  return known;
+// Describes all the text that an open file has, or else what was read of it.
+Identity content_of(const KnownFile& file) {
+  const Identity& read = file.identity;
+  if (!file.bytes || file.is_untouched() || file.size < file.position ||
+      !read.head.matches(*file.bytes) || !read.print.agrees(*file.bytes))
+    return read;
+  return {.inode = {},
+          .head = read.head,
+          .print = Print::of_file(*file.bytes, size_of_text(*file.bytes, file.size))};
 }
 
 }  // namespace
@@ -85,50 +78,68 @@ bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folde
   return !history.knows(found) && !folder.is_read_elsewhere(found);
 }
 
-std::vector<Unread> find_unread(const ReadHistory& history, const Window& window,
-                                const FoundFile* at_path, Folder& folder) {
-  std::vector<Unread> unread;
-  for (FoundFile& file : folder.find_between(window.begun_ns, window.before_ns)) {
-    const FileInfo& info = file.info;
-    if (info.size == 0 || !is_unread(history, file, folder)) continue;
-    if (at_path != nullptr && info.inode == at_path->info.inode) continue;
-    if (at_path != nullptr && may_be_copy_of(info, at_path->info) &&
-        is_beginning_of(file, at_path->bytes(), at_path->info.size))
-      continue;
-    const int64_t known = part_read_before(history, file);
-    if (known >= info.size) continue;
-    // Nothing was written to it since, so that it only got another inode.
-    const bool is_old =
-        info.born_ns < window.after_ns || info.modified_ns + clocks_apart_max < window.after_ns;
-    if (is_old && known == 0) continue;
-    unread.push_back({std::move(file), known});
+int64_t known_part(const ReadHistory& history, const FoundFile& found) {
+  const int64_t size = found.text_size();
+  for (const Identity& file : history.finished)
+    if (file.print.end() >= size && is_same_file(found, file)) return size;
+  // Files may begin with the same few lines. They only count if they are all that an archive has,
+  // because nothing else says what it was made of.
+  const bool is_short = size < int64_t{Head::size_max};
+  if (is_short && found.packed == nullptr) return 0;
+  std::vector<Identity> contents = history.finished;
+  for (const KnownFile& file : history.files) {
+    const bool is_earlier = file.links > 0 && found.info.born_ns < file.identity.born_ns;
+    if (file.bytes && !(is_short && is_earlier) && is_beginning_of(found, *file.bytes)) return size;
+    contents.push_back(content_of(file));
   }
-  return unread;
+  // An archive is slow to read backwards.
+  std::ranges::sort(contents, {}, [](const Identity& each) { return each.print.end(); });
+  int64_t known = 0;
+  for (const Identity& content : contents) {
+    const int64_t end = content.print.end();
+    if (end >= std::min(size, int64_t{Head::size_max}) && has_content_of(found, content))
+      known = end;
+  }
+  return known;
 }
 
 std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& window,
                                     const FoundFile* at_path, std::span<const FoundFile> taken,
                                     Folder& folder) {
-  // These come before the archives, since any of them may be compressed meanwhile.
-  std::vector<Unread> rotated = find_unread(history, window, at_path, folder);
-  std::erase_if(rotated, [&](const Unread& unread) {
-    return std::ranges::any_of(
-        taken, [&](const FoundFile& other) { return other.info.inode == unread.file.info.inode; });
-  });
   RotationEvidence evidence(history.last(), window.before_ns, folder);
-  // A file that begins with what was read needs no other evidence.
-  std::erase_if(rotated, [&](const Unread& unread) {
-    return folder.is_excluded(unread.file) || (unread.offset == 0 && !evidence.admits(unread.file));
-  });
-  if (history.is_compressed) return rotated;
-  std::vector<Bytes> found;
-  for (const FoundFile& file : taken) found.push_back(file.bytes());
-  for (const Unread& each : rotated) found.push_back(each.file.bytes());
-  if (at_path != nullptr) found.push_back(at_path->bytes());
-  std::vector<Unread> unread = folder.unpack_unread(
-      history, window, found,
-      [&](const FoundFile& archive) { return evidence.admits_archive(archive); });
-  std::ranges::move(rotated, std::back_inserter(unread));
+  std::vector<Unread> plain;
+  const auto unread_part = [&](const FoundFile& file) -> std::optional<int64_t> {
+    const FileInfo& info = file.info;
+    const bool is_packed = file.packed != nullptr;
+    const auto has_it = [&](const FoundFile& other) {
+      const bool may_be_copy = &other == at_path ? may_be_copy_of(info, other.info) : is_packed;
+      return info.inode == other.info.inode ||
+             (may_be_copy && is_beginning_of(file, other.bytes()));
+    };
+    if ((at_path != nullptr && has_it(*at_path)) || std::ranges::any_of(taken, has_it) ||
+        std::ranges::any_of(plain, has_it, &Unread::file))
+      return std::nullopt;
+    const int64_t known = known_part(history, file);
+    if (known >= file.text_size() || (!is_packed && folder.is_excluded(file))) return std::nullopt;
+    // A file that begins with what was read needs no other evidence.
+    if (known >= header_bytes_max ||
+        (known > 0 && is_clearly_rotated(name_before_compression(file.path), folder)))
+      return known;
+    // Nothing was written to it since, so that it only got another inode.
+    const bool is_old =
+        info.born_ns < window.after_ns || info.modified_ns + clocks_apart_max < window.after_ns;
+    const bool was_rotated =
+        is_packed ? evidence.admits_archive(file) : !is_old && evidence.admits(file);
+    return was_rotated ? std::optional(known) : std::nullopt;
+  };
+  // These are opened before the archives, since any of them may be compressed meanwhile.
+  for (FoundFile& file : folder.find_between(window.begun_ns, window.before_ns)) {
+    if (file.info.size == 0 || !is_unread(history, file, folder)) continue;
+    if (const auto offset = unread_part(file)) plain.push_back({std::move(file), *offset});
+  }
+  if (history.is_compressed) return plain;
+  std::vector<Unread> unread = folder.unpack_unread(window, unread_part);
+  std::ranges::move(plain, std::back_inserter(unread));
   return unread;
 }
 

@@ -22,11 +22,11 @@ std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
 
 // Tells whether nobody has read, is reading or will read the file.
 bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folder);
-// Returns the unread rotated files of a time range that aren't compressed, older ones first.
-// `at_path` may be null; a copy of it may still be in progress.
-std::vector<Unread> find_unread(const ReadHistory& history, const Window& window,
-                                const FoundFile* at_path, Folder& folder);
-// The same with the compressed ones. It leaves out those that are `taken` already, are excluded or
+// Returns how much of a file, or of an archive's content, the log has in another file.
+int64_t known_part(const ReadHistory& history, const FoundFile& found);
+
+// Returns the unread rotated files of a time range, older ones first. `at_path` may be null; a copy
+// of it may still be in progress. It leaves out those that are `taken` already, are excluded or
 // belong to another log.
 std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& window,
                                     const FoundFile* at_path, std::span<const FoundFile> taken,

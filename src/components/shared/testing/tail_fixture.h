@@ -39,9 +39,11 @@ class Collector final : public LogsReceiver {
  public:
   Result<> receive(const LogBatch& batch) override {
     for (const LogEntry& entry : batch.entries) lines.append(entry.line) += ' ';
+    largest_batch = std::max(largest_batch, batch.entries.size());
     return {};
   }
   std::string lines;
+  size_t largest_batch = 0;
 };
 
 struct TestFolder {

@@ -59,7 +59,8 @@ std::optional<CriLine> parse_cri(std::string_view text) {
 // A runtime writes the parts of a line at once, unless the container is slow to write it or has
 // ended without a newline. Meanwhile, the line keeps its file open.
 constexpr JoinLimits part_limits = {.quiet_max = std::chrono::seconds(5),
-                                    .age_max = std::chrono::seconds(15)};
+                                    .age_max = std::chrono::seconds(15),
+                                    .has_marked_ends = true};
 
 JoinLimits limits_of(const CriArguments& arguments) {
   JoinLimits limits = part_limits;
@@ -129,7 +130,7 @@ class CriStage final : public JoiningStage {
         before + part.size() <= arguments_.max_partial_line_size)
       return part;
     truncated_.add();
-    return part.substr(0, arguments_.max_partial_line_size - before);
+    return part.substr(0, std::max<size_t>(arguments_.max_partial_line_size, before) - before);
   }
 
   const CriArguments arguments_;

@@ -5,9 +5,12 @@ namespace alloy::loki::process {
 JoiningStage::JoiningStage(std::string_view name, JoinLimits limits, StageContext& context)
     : Stage(name),
       stage_(name),
+      place_(context.selectors + std::string(name)),
       names_(context.names),
       metrics_(context.metrics),
-      joiner_(limits, context.memory) {}
+      joiner_(limits, context.memory) {
+  context.joining.push_back(this);
+}
 
 void JoiningStage::flush(SteadyTime now, Run& run) {
   joiner_.flush(now, [&](Joiner::Group& group) {

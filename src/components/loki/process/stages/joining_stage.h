@@ -13,6 +13,9 @@ class JoiningStage : public Stage {
   std::optional<SteadyTime> deadline() const final { return joiner_.deadline(); }
   std::optional<Duration> wait_min() const final { return joiner_.flush_interval(); }
   void flush(SteadyTime now, Run& run) final;
+  // It consists of the name and the selectors of the `match` stages around it.
+  std::string_view place() const { return place_; }
+  void take_over(JoiningStage& former) { joiner_.take_over(former.joiner_); }
 
  protected:
   // The key is the hash of the labels. The head gives the joined line everything but its text.
@@ -30,6 +33,7 @@ class JoiningStage : public Stage {
 
  private:
   const std::string_view stage_;
+  const std::string place_;
   const NameTable& names_;
   MetricRegistry& metrics_;
   Joiner joiner_;

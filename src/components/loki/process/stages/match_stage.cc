@@ -96,7 +96,10 @@ Result<StagePointer> make_stage(const MatchArguments& arguments, StageContext& c
     return std::make_unique<MatchDropStage>(*std::move(selector),
                                             reason.empty() ? "match_stage" : reason, context);
   }
+  const std::string outer =
+      std::exchange(context.selectors, context.selectors + arguments.selector);
   auto chain = StageChain::create(arguments.stages, context);
+  context.selectors = outer;
   if (!chain) {
     return std::unexpected(
         std::move(chain).error().with_context("match stage failed to create pipeline from config"));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <fcntl.h>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <sys/file.h>
@@ -45,16 +46,28 @@ std::string read_beginning(const std::string& path, size_t size) {
   return text;
 }
 
+std::filesystem::path real_folder(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::canonical(path, ignored).parent_path();
+}
+
 // Tells whether one of the other files has the same bytes where this one ends.
 bool ends_within_any(const std::string& path, const std::vector<std::string>& others) {
   const auto file = file_tail::open_file(path);
   const auto info = inspect(path);
   if (!file || !info) return false;
-  const auto end = file_tail::Print::of_file(file->get(), info->size);
-  return std::ranges::any_of(others, [&](const std::string& name) {
-    const auto other = file_tail::open_file(name);
-    return other && file_tail::Print::of_file(other->get(), info->size) == end;
-  });
+  const int64_t size = file_tail::size_of_text(file->get(), info->size);
+  const auto end = file_tail::Print::of_file(file->get(), size);
+  return size > 0 && std::ranges::any_of(others, [&](const std::string& name) {
+           // The instances of a program, each in its folder, begin with the same lines.
+           if (size < file_tail::header_bytes_max && real_folder(name) != real_folder(path))
+             return false;
+           const auto other = file_tail::open_file(name);
+           // Which name of a file is read is decided later.
+           std::error_code ignored;
+           return other && file_tail::Print::of_file(other->get(), size) == end &&
+                  !std::filesystem::equivalent(path, name, ignored);
+         });
 }
 
 }  // namespace
@@ -167,7 +180,6 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
     paths.push_back(path);
   }
   if (first_count_ > 0) pick_first(paths);
-  remove_doubles(paths, followed);
   paths.insert(paths.end(), out_of_reach.begin(), out_of_reach.end());
   std::ranges::sort(paths);
   return paths;
@@ -229,18 +241,16 @@ void FileSearch::pick_first(std::vector<std::string>& paths) const {
 // A copy of another file is not read again. Logs with a long banner begin alike too, so the end has
 // to agree as well. An empty file may still become anything.
 void FileSearch::remove_doubles(std::vector<std::string>& paths,
-                                const std::vector<std::string>& followed) const {
-  if (fingerprint_bytes_ == 0) return;
-  const bool has_new = std::ranges::any_of(
-      paths, [&](const std::string& path) { return !std::ranges::binary_search(followed, path); });
-  if (!has_new) return;
+                                const file_tail::HangingMounts& hanging,
+                                const std::function<bool(const std::string&)>& is_known) const {
+  if (fingerprint_bytes_ == 0 || std::ranges::all_of(paths, is_known)) return;
   // Whoever asks for less than the Collector's default wants these bytes alone to decide.
   constexpr size_t usual_fingerprint_bytes = 1000;
   const bool beginning_decides = fingerprint_bytes_ < usual_fingerprint_bytes;
   std::map<std::string, std::vector<std::string>> by_beginning;
   for (const bool is_followed : {true, false}) {
     std::erase_if(paths, [&](const std::string& path) {
-      if (std::ranges::binary_search(followed, path) != is_followed) return false;
+      if (is_known(path) != is_followed || hanging.concern(path)) return false;
       std::string beginning = read_beginning(path, fingerprint_bytes_);
       if (beginning.empty()) return false;
       std::vector<std::string>& alike = by_beginning[std::move(beginning)];

@@ -24,6 +24,9 @@ class FileSearch {
   Result<std::vector<std::string>> find(const std::vector<std::string>& followed,
                                         const file_tail::HangingMounts& hanging,
                                         const UnreadableHandler& on_unreadable = {}) const;
+  // Removes the copies of other files, except those that have been read before. Blocks.
+  void remove_doubles(std::vector<std::string>& paths, const file_tail::HangingMounts& hanging,
+                      const std::function<bool(const std::string&)>& is_known) const;
   const std::vector<Glob>& excluded() const { return excluded_; }
   // Tells whether a pattern of `include` matches the path, and none of `exclude`.
   bool includes(const std::string& path) const;
@@ -45,8 +48,6 @@ class FileSearch {
                                       const std::optional<SearchExpression>& expression);
   bool is_wanted(const std::string& path, const UnreadableHandler& on_unreadable) const;
   void pick_first(std::vector<std::string>& paths) const;
-  void remove_doubles(std::vector<std::string>& paths,
-                      const std::vector<std::string>& followed) const;
 
   std::vector<Glob> included_;
   std::vector<Glob> excluded_;

@@ -117,6 +117,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), open));
     // Since an earlier run, new files may have been written that nobody has read.
     is_first_look_ = kept.positions->text_hash() == 0;
+    marks_ = std::move(kept.marks);
     positions_ = std::move(kept.positions);
     targets_ = std::make_unique<TailedTargets>(
         file_tail::TargetsOptions{.executor = options().executor,
@@ -126,7 +127,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
                                   .fanout = fanout_,
                                   .events = events_.get(),
                                   .data_folder = folder,
-                                  .marks = std::move(kept.marks),
+                                  .marks = marks_,
                                   .positions = positions_,
                                   .table = options().services.find<file_tail::FileTable>()});
     options().metrics.collector([this](MetricFamilies& families) { collect(families); });
@@ -154,6 +155,12 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     const Given& given = *pointer;
     const bool is_new = std::exchange(last_, pointer) != pointer;
     const file_tail::HangingMounts hanging = mounts_.look();
+    // A known file is read to its end, however old it has become meanwhile.
+    if (is_new && followed_.empty() && given.arguments.exclude_older_than > 0s) {
+      for (const auto& [key, position] : positions_->all())
+        if (!hanging.concern(key.path) && targets_->has_unread_rest(key))
+          followed_.push_back(key.path);
+    }
     file_tail::Problems problems;
     const auto find = [&] {
       return given.search.find(followed_, hanging, [&](const std::string&, const Error& error) {
@@ -166,6 +173,9 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     std::ranges::set_difference(followed_, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
     if (!found || stop.stop_requested()) return;
+    given.search.remove_doubles(*found, hanging, [this](const std::string& path) {
+      return std::ranges::binary_search(followed_, path) || !marks_->find_path(path).empty();
+    });
     if (is_first_look_ && given.arguments.storage)
       take_over_checkpoints(given.arguments, *found, stop);
     if (stop.stop_requested()) return;
@@ -338,6 +348,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   LogsFanout fanout_;
   std::unique_ptr<FileEvents> events_;
   std::shared_ptr<PositionsFile> positions_;
+  std::shared_ptr<file_tail::ReadMarks> marks_;
   std::unique_ptr<TailedTargets> targets_;
   GivenPointer given_;
   StopSource pause_;  // Ends the pause between two searches for files.

@@ -79,8 +79,10 @@ TEST_CASE("logs with the same long banner are two files, and a copy is none") {
   folder.write("copy.log", banner + "one\n");
   otelcol::receiver_filelog::Arguments arguments;
   arguments.include = {folder.path + "/*.log"};
-  CHECK(otelcol::receiver_filelog::FileSearch::create(arguments)->find({}, {}).value() ==
-        std::vector{folder.path + "/a.log", folder.path + "/b.log"});
+  const auto search = otelcol::receiver_filelog::FileSearch::create(arguments).value();
+  std::vector<std::string> paths = search.find({}, {}).value();
+  search.remove_doubles(paths, {}, [](const std::string&) { return false; });
+  CHECK(paths == std::vector{folder.path + "/a.log", folder.path + "/b.log"});
 }
 
 TEST_CASE(

@@ -90,6 +90,13 @@ TEST_CASE("all attributes can be copied at once") {
       {R"("body":{"kvlistValue":)"});
 }
 
+TEST_CASE("json_parser keeps the digits of integers that a double would round") {
+  check_contains(through(R"({type = "json_parser"})",
+                         R"({"a":1,"b":[-9007199254740993],"c":18446744073709551615})"),
+                 {R"({"doubleValue":1})", R"({"intValue":"-9007199254740993"})",
+                  R"({"stringValue":"18446744073709551615"})"});
+}
+
 TEST_CASE("parsers leave out what isn't there and keep what is") {
   check_contains(
       through(R"({type = "json_parser", parse_ints = true})", R"({"a":1,"b":1.0})"),
@@ -125,6 +132,18 @@ TEST_CASE("a blank at the end of a part of a container's line stays") {
       through(R"({type = "container", add_metadata_from_filepath = false})",
               "2024-07-01T12:00:00Z stdout P select * \n2024-07-01T12:00:00Z stdout F from t"),
       {"select * from t"});
+}
+
+TEST_CASE("container joins a character that was cut, and the parts that Docker makes") {
+  const std::string_view container = R"({type = "container", add_metadata_from_filepath = false})";
+  check_contains(
+      through(container,
+              "2024-07-01T12:00:00Z stdout P 5 \xe2\x82\n2024-07-01T12:00:00Z stdout F \xac!"),
+      {"5 €!"});
+  const std::string part = R"({"time":"2024-07-01T12:00:00Z","stream":"stdout","log":")";
+  check_contains(
+      through(container, part + std::string(16 << 10, 'a') + "\"}\n" + part + R"(end\n"})"),
+      {"aaaend"});
 }
 
 TEST_CASE("times are read with their zones and all their digits") {

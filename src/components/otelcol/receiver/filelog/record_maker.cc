@@ -26,6 +26,24 @@ Result<std::vector<std::pair<std::string, operators::Interpolation>>> compile_al
   return compiled;
 }
 
+// A container's runtime cuts long lines also within a character. Its beginning is kept in `cut` for
+// the next part of that stream.
+void move_cut_character(std::string& line, const operators::Chain& chain,
+                        std::array<std::string, 2>& cut) {
+  const size_t stream = line.find(' ') + 1;
+  const size_t begin = stream + std::string_view("stdout P ").size();
+  if (line.size() <= begin) return;
+  std::string& kept = cut[line.compare(stream, 6, "stderr") == 0 ? 1 : 0];
+  const auto top_bits = [&](size_t at) { return static_cast<unsigned char>(line[at]) & 0xC0; };
+  if (top_bits(begin) == 0x80) line.insert(begin, kept);
+  kept.clear();
+  size_t last = line.size() - 1;
+  while (last + 3 > line.size() && top_bits(last) == 0x80) --last;
+  if (top_bits(last) != 0xC0 || is_utf8(line.substr(last)) || !chain.is_cut_line(line)) return;
+  kept = line.substr(last);
+  line.resize(last);
+}
+
 }  // namespace
 
 RecordMaker::RecordMaker(const Options& options, std::shared_ptr<Forwarder> forwarder)
@@ -52,6 +70,7 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   {
     const std::unique_lock no_one_else(making_);
     const std::lock_guard lock(mutex_);
+    if (rules_ != nullptr) rules->chain->take_over(*rules_->chain);
     former = std::exchange(rules_, std::move(rules));
     const std::lock_guard sources_lock(sources_mutex_);
     sources.swap(sources_);
@@ -109,7 +128,9 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
   }
   std::string valid;
   if (!operators::is_raw_encoding(arguments.encoding) && !is_utf8(text)) {
-    valid = valid_utf8(text);
+    valid = text;
+    move_cut_character(valid, *rules.chain, source.cut_characters);
+    valid = valid_utf8(valid);
     text = valid;
   }
   if (!arguments.preserve_leading_whitespaces)

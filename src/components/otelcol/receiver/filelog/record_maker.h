@@ -2,6 +2,7 @@
 // once its record is durable.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <memory>
@@ -57,6 +58,7 @@ class RecordMaker final : public LogsReceiver {
     std::string text;
     std::deque<std::pair<size_t, DeliveryPointer>> parts;
     size_t unsearched = 0;  // Bytes at the end of the text in which no record was looked for yet.
+    std::array<std::string, 2> cut_characters;  // They are those of stdout and stderr.
     SteadyTime grown_at;
     SteadyTime used_at;
   };

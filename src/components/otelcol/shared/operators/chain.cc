@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "components/otelcol/shared/operators/container_parser.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 
 namespace alloy::otelcol::operators {
@@ -106,6 +107,17 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
 void Chain::flush(SteadyTime now, Batch& batch) {
   const std::lock_guard lock(mutex_);
   for (Operator* each : in_order_) each->flush(now, batch);
+}
+
+void Chain::take_over(Chain& former) {
+  for (const OperatorPointer& each : operators_) {
+    auto* const parser = dynamic_cast<ContainerParser*>(each.get());
+    for (const OperatorPointer& other : former.operators_) {
+      auto* const before = dynamic_cast<ContainerParser*>(other.get());
+      if (parser != nullptr && before != nullptr && each->id() == other->id())
+        parser->take_over(*before);
+    }
+  }
 }
 
 std::optional<Duration> Chain::flush_interval() const {

@@ -24,6 +24,8 @@ class Chain {
   void process(std::span<Entry> entries, Batch& batch);
   // Lets go of records that have waited for others long enough (or all of them).
   void flush(SteadyTime now, Batch& batch);
+  // Goes on with the open lines of the chain that this one replaces. Nobody may be using either.
+  void take_over(Chain& former);
   // Returns the interval for calling flush(), or nothing if it isn't needed.
   std::optional<Duration> flush_interval() const;
   // See Operator::is_cut_line().

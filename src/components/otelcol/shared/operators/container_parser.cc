@@ -23,6 +23,7 @@ RecombineSettings cri_recombining(Settings& settings) {
   RecombineSettings read;
   read.between = "";
   read.stream = Field::attribute("log.iostream");
+  read.has_marked_ends = true;
   read.entries_max = 0;
   read.unmatched_max = 0;
   read.bytes_max = settings.bytes("max_log_size", 1 << 20);
@@ -66,8 +67,12 @@ void ContainerParser::work(Entry& entry, Batch& batch) {
     return handle(done.error(), entry, batch);
   // CRI marks the parts of a line "P", and the last one "F".
   const AnyValue* tag = entry.attributes.find("logtag");
-  if (tag == nullptr || !tag->is(AnyKind::text)) return pass(entry, batch);
-  recombiner_.add(entry, tag->as_text() == "F", batch);
+  if (tag != nullptr && tag->is(AnyKind::text))
+    return recombiner_.add(entry, tag->as_text() == "F", batch);
+  // Docker cuts lines into parts of this size. Only the last one has a newline.
+  constexpr size_t part_bytes = 16 << 10;
+  const std::string_view text = entry.body.is(AnyKind::text) ? entry.body.as_text() : "";
+  recombiner_.add(entry, text.size() < part_bytes || text.ends_with('\n'), batch);
 }
 
 // Docker writes JSON, the others "<time> <stream> <tag> <text>".

@@ -15,6 +15,7 @@ class ContainerParser final : public Parser {
   std::optional<Duration> flush_interval() const override { return recombiner_.timeout() / 5; }
   void flush(SteadyTime now, Batch& batch) override { recombiner_.flush(now, batch); }
   bool is_cut_line(std::string_view line) const override;
+  void take_over(ContainerParser& former) { recombiner_.take_over(former.recombiner_); }
 
  private:
   void work(Entry& entry, Batch& batch) override;

@@ -9,7 +9,8 @@ Recombiner::Recombiner(RecombineSettings settings, const OperatorContext& around
       joiner_({.quiet_max = settings_.timeout,
                .age_max = settings_.timeout,
                .bytes_max = settings_.bytes_max > 0 ? static_cast<size_t>(settings_.bytes_max)
-                                                    : joined_bytes_max},
+                                                    : joined_bytes_max,
+               .has_marked_ends = settings_.has_marked_ends},
               around.memory) {}
 
 void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {

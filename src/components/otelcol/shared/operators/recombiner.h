@@ -25,6 +25,7 @@ struct RecombineSettings {
   size_t sources_max = 1000;
   int64_t bytes_max = 0;  // 0: joined_bytes_max.
   Duration timeout = 5s;
+  bool has_marked_ends = false;  // As in JoinLimits.
 };
 
 class Recombiner {
@@ -35,6 +36,7 @@ class Recombiner {
   void add(Entry& entry, bool is_match, Batch& batch);
   // Passes on the groups whose time is up.
   void flush(SteadyTime now, Batch& batch);
+  void take_over(Recombiner& former) { joiner_.take_over(former.joiner_); }
   Duration timeout() const { return settings_.timeout; }
 
  private:

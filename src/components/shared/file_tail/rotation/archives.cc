@@ -53,6 +53,14 @@ std::string behind_links(std::string path) {
   return path;
 }
 
+bool adds_only_date(std::string_view original, std::string_view name) {
+  const auto digits = [](std::string_view text) {
+    return std::ranges::count_if(text, [](char c) { return c >= '0' && c <= '9'; });
+  };
+  const auto added = digits(name) - digits(original);
+  return added >= 8 && added <= 14 && added % 2 == 0 && is_clearly_rotated_name(original, name);
+}
+
 // Returns the latest time at which the content may have changed, because some programs store only
 // seconds or microseconds.
 int64_t latest_change(const FileInfo& info) {
@@ -60,6 +68,21 @@ int64_t latest_change(const FileInfo& info) {
   for (const int64_t kept : {second_ns, second_ns / 1'000'000})
     if (time % kept == 0) time += kept - 1;
   return time;
+}
+
+// A plain file with that name may also be left over from the time before logs were compressed.
+bool is_beside_its_original(const FoundFile& archive) {
+  const auto [path, compression] = split_ending(archive.path);
+  const auto plain = open_file(std::string(path));
+  if (!plain) return false;
+  if (has_writer(archive.file.get()) == true) return true;
+  ArchiveReader reader(
+      {{archive.path, Descriptor(::dup(archive.file.get())), archive.info}, compression});
+  constexpr int64_t compared_bytes_max = int64_t{1} << 20;
+  if (archive.info.size > compared_bytes_max)
+    return Head::of(reader.beginning()).matches(plain->get());
+  const FoundFile content = reader.content();
+  return reader.has_failed() || is_beginning_of(content, plain->get());
 }
 
 Result<> write_at(int descriptor, std::string_view text, int64_t position) {
@@ -85,7 +108,8 @@ Result<Descriptor> make_nameless(const std::string& folder) {
 
 }  // namespace
 
-std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns) {
+std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns,
+                                   int64_t or_made_after_ns) {
   std::vector<Archive> found;
   for (const std::string& path : around.paths) {
     const std::string folder = folder_of(path);
@@ -94,13 +118,15 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
       Listing archives;
       for (const DirectoryEntry& entry : candidates(listing, name)) {
         const auto [original, compression] = split_ending(entry.name);
-        const bool is_made = compression != Compression::none && !has_name(listing, original);
-        if (is_made && is_rotated_name(name, original)) archives.push_back(entry);
+        if (compression != Compression::none && is_rotated_name(name, original))
+          archives.push_back(entry);
       }
       return archives;
     };
     const auto is_wanted = [&](const FoundFile& file) {
-      return latest_change(file.info) > written_after_ns;
+      return (latest_change(file.info) > written_after_ns ||
+              file.info.born_ns > or_made_after_ns) &&
+             !is_beside_its_original(file);
     };
     for (FoundFile& file : open_all(around.directories, folder, pick, is_wanted)) {
       const auto is_it = [&](const Archive& other) {
@@ -117,17 +143,42 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
   return found;
 }
 
+std::vector<FoundFile> find_unknown_archives(const RotationContext& around,
+                                             int64_t written_after_ns) {
+  const std::string_view name = name_in(around.paths.back());
+  const auto pick = [&](const Listing& listing) {
+    Listing archives;
+    for (const DirectoryEntry& entry : candidates(listing, name))
+      for (const std::string_view ending : {".xz", ".zip", ".lz4", ".lzma", ".lzo", ".Z"})
+        if (entry.name.ends_with(ending) &&
+            is_clearly_rotated_name(name, entry.name.substr(0, entry.name.size() - ending.size())))
+          archives.push_back(entry);
+    return archives;
+  };
+  return open_all(around.directories, folder_of(around.paths.back()), pick,
+                  [&](const FoundFile& file) { return file.info.modified_ns > written_after_ns; });
+}
+
 RotationContext find_context(Directories& directories, const std::string& path) {
   RotationContext around{directories, {path}};
-  if (std::string target = behind_links(path); target != path)
-    around.paths.push_back(std::move(target));
+  if (const std::string target = behind_links(path); target != path) {
+    around.paths.push_back(target);
+    // A link that is turned from one dated file to the next stands for the name without a date.
+    for (const std::string& name : original_names(name_in(target))) {
+      if (!adds_only_date(name, name_in(target)) || inspect(folder_of(target) + name)) continue;
+      around.paths.push_back(folder_of(target) + name);
+      break;
+    }
+  }
   const std::string folder = folder_of(around.paths.back());
   const std::string name(name_in(around.paths.back()));
   const auto beside = directories.list(folder);
-  if (has_rotated(*beside, name)) return around;
+  // Rotated files beside the log may be left over from the time before `olddir`.
+  const bool has_own = has_rotated(*beside, name);
   constexpr int folders_max = 100;
   int count = 0;
   for (const DirectoryEntry& entry : *beside) {
+    if (has_own && !entry.name.starts_with("old") && !entry.name.starts_with("archive")) continue;
     if (!entry.is_folder || ++count > folders_max) continue;
     const auto listing = directories.list(folder + entry.name);
     // If a log with the same name exists there, the rotated files belong to it.
@@ -136,6 +187,27 @@ RotationContext find_context(Directories& directories, const std::string& path) 
     break;
   }
   return around;
+}
+
+std::vector<std::string> original_paths(const std::string& rotated) {
+  const std::string beside = rotated.substr(0, rotated.rfind('/') + 1);
+  const std::string above = beside.substr(0, beside.rfind('/', beside.size() - 2) + 1);
+  std::vector<std::string> paths;
+  for (const std::string& folder : {beside, above})
+    for (const std::string& name : original_names(name_before_compression(rotated)))
+      paths.push_back(folder + name);
+  return paths;
+}
+
+size_t count_rotated(Directories& directories, const std::string& path) {
+  size_t count = 0;
+  const RotationContext around = find_context(directories, path);
+  for (const std::string& each : around.paths) {
+    const auto listing = directories.list(folder_of(each));
+    for (const DirectoryEntry& entry : candidates(*listing, name_in(each)))
+      if (is_rotated_name(name_in(each), split_ending(entry.name).first)) ++count;
+  }
+  return count;
 }
 
 std::string_view name_before_compression(std::string_view path) {
@@ -159,10 +231,11 @@ bool is_archive(int descriptor) {
 
 ArchiveReader::ArchiveReader(Archive archive)
     : archive_(std::move(archive)),
-      source_(ByteSource::create(archive_.file.file.get(), archive_.compression)) {}
+      source_(ByteSource::create(archive_.file.file.get(), archive_.compression)),
+      beginning_(inflate(0, Head::size_max)) {}
 
 // Returns the available data. It is shorter at the end of the file or if it is damaged.
-std::string ArchiveReader::read(int64_t position, size_t size) {
+std::string ArchiveReader::inflate(int64_t position, size_t size) {
   std::string text(size, '\0');
   const auto got = source_->read(position, text);
   has_failed_ |= !got;
@@ -172,11 +245,11 @@ std::string ArchiveReader::read(int64_t position, size_t size) {
 
 bool ArchiveReader::has_content_of(const Identity& content) {
   const auto size = static_cast<size_t>(content.head.size());
-  if (content.head.empty() || Head::of(read(0, size)) != content.head) return false;
+  if (content.head.empty() || Head::of(beginning_.substr(0, size)) != content.head) return false;
   const Print print = content.print;
   if (print.bits() == 0) return true;
   const int64_t compared = Head(print.bits()).size();
-  return Print::of(read(print.end() - compared, static_cast<size_t>(compared)), print.end()) ==
+  return Print::of(inflate(print.end() - compared, static_cast<size_t>(compared)), print.end()) ==
          print;
 }
 
@@ -192,35 +265,42 @@ std::optional<uint32_t> ArchiveReader::size_written() const {
   return size;
 }
 
-bool ArchiveReader::is_made_of(int descriptor) {
-  const auto info = inspect(descriptor);
-  if (!info) return false;
-  const std::string beginning = read(0, Head::size_max);
-  if (Head::of(beginning) != Head::of_file(descriptor, static_cast<int64_t>(beginning.size())))
-    return false;
-  const bool is_removed = info->links == 0;
-  const int64_t written = archive_.file.info.modified_ns;
-  const auto size = size_written();
-  const auto has_at_most = [&](int64_t end) {
-    return size ? *size <= static_cast<uint32_t>(end) : !has_more_than(end);
-  };
-  if (!has_at_most(info->size)) return false;
-  // Compression deletes the original. A process may still write to it, unless it was a copy. The
-  // archive may have the time of the file that was copied.
-  if (is_removed) return written >= info->born_ns || !has_at_most(info->size - 1);
-  // The original still exists, so the archive contains a copy if it was made after the last change.
-  return written >= info->modified_ns;
+Result<size_t> ArchiveReader::read(int64_t position, std::span<char> into) {
+  const int64_t ending_at = *size_ - std::ssize(ending_);
+  if (position >= *size_) return size_t{0};
+  if (position >= ending_at)
+    return ending_.copy(into.data(), into.size(), static_cast<size_t>(position - ending_at));
+  if (position + std::ssize(into) <= std::ssize(beginning_))
+    return beginning_.copy(into.data(), into.size(), static_cast<size_t>(position));
+  return source_->read(position, into);
 }
 
-std::string ArchiveReader::beginning() { return read(0, Head::size_max); }
-
-bool ArchiveReader::has_more_than(int64_t position) { return !read(position, 1).empty(); }
+FoundFile ArchiveReader::content(const std::function<bool()>& is_stopped) {
+  constexpr size_t step = size_t{64} << 10;
+  int64_t end = 0;
+  // The pieces overlap, so that one of them has all of the ending.
+  for (int64_t at = 0; !size_; at += int64_t{step - Head::size_max}) {
+    const std::string piece = inflate(at, step);
+    const int64_t text = size_of_text(Bytes(piece), std::ssize(piece));
+    if (text > 0 && at + text > end) {
+      end = at + text;
+      const auto kept = std::min(static_cast<size_t>(text), Head::size_max);
+      ending_ = piece.substr(static_cast<size_t>(text) - kept, kept);
+    }
+    if (piece.size() < step || is_stopped()) size_ = end;
+  }
+  FileInfo info = archive_.file.info;
+  info.size = *size_;
+  info.born_ns = info.modified_ns;
+  info.is_birth_known = true;
+  return {.path = archive_.file.path, .info = info, .packed = this};
+}
 
 Result<FoundFile> ArchiveReader::unpack(int64_t position, const std::string& folder,
                                         const std::function<bool()>& is_stopped) {
   constexpr size_t step = size_t{256} << 10;
   TRY(Descriptor out, make_nameless(folder));
-  TRY(write_at(out.get(), read(0, Head::size_max), 0));
+  TRY(write_at(out.get(), beginning_, 0));
   const int64_t begin = std::max<int64_t>(position - int64_t{Print::size_max}, 0);
   // A full disk is to be noticed before all the work.
   const int64_t size_min = size_written().value_or(0);

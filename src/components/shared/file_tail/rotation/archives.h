@@ -19,11 +19,20 @@ struct Archive {
 
 // Returns compressed files with rotated names whose content was written after this time, older ones
 // first. A file that is still being written, beside its original, doesn't count.
-std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns);
+std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns,
+                                   int64_t or_made_after_ns = no_time_limit);
 
 // Searches the folder of the path, and the one that a link leads to. If that has no rotated files,
 // it also searches a folder inside it that does.
 RotationContext find_context(Directories& directories, const std::string& path);
+
+// Returns the paths that a file may have been rotated away from, in its folder or the one above.
+std::vector<std::string> original_paths(const std::string& rotated);
+size_t count_rotated(Directories& directories, const std::string& path);
+
+// Returns the rotated files in formats that can't be unpacked, such as xz.
+std::vector<FoundFile> find_unknown_archives(const RotationContext& around,
+                                             int64_t written_after_ns);
 
 // Returns the name of the file without an ending such as .gz.
 std::string_view name_before_compression(std::string_view path);
@@ -33,19 +42,17 @@ Compression compression_by_name(std::string_view path);
 bool is_archive(int descriptor);
 
 // Reads the content of an archive.
-class ArchiveReader {
+class ArchiveReader final : private ByteSource {
  public:
   explicit ArchiveReader(Archive archive);
 
   // Returns the bytes that a Head describes.
-  std::string beginning();
+  const std::string& beginning() const { return beginning_; }
   // Tells whether it contains everything that was read from another file.
   bool has_content_of(const Identity& content);
-  // Tells whether it contains exactly the open file, judged by its beginning, size and time.
-  bool is_made_of(int descriptor);
-  // Tells whether there is data after this position.
-  bool has_more_than(int64_t position);
-
+  // Returns the text as a file, to which the rules for plain files apply. It counts as made when it
+  // was last changed. The first call reads the whole archive, and asks `is_stopped` now and then.
+  FoundFile content(const std::function<bool()>& is_stopped = [] { return false; });
   // Tells whether one of these has met damage, or the end of an unfinished archive.
   bool has_failed() const { return has_failed_; }
 
@@ -55,12 +62,17 @@ class ArchiveReader {
                            const std::function<bool()>& is_stopped);
 
  private:
-  std::string read(int64_t position, size_t size);
+  Result<size_t> read(int64_t position, std::span<char> into) override;
+  std::string inflate(int64_t position, size_t size);
   std::optional<uint32_t> size_written() const;
 
   Archive archive_;
   bool has_failed_ = false;
   std::unique_ptr<ByteSource> source_;
+  // Most comparisons only need the two ends of the text.
+  std::string beginning_;
+  std::string ending_;
+  std::optional<int64_t> size_;
 };
 
 }  // namespace alloy::file_tail

@@ -1,6 +1,7 @@
 #include "components/shared/file_tail/rotation/disk_folder.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 
 #include "components/shared/file_tail/rotation/archives.h"
@@ -9,29 +10,49 @@
 namespace alloy::file_tail {
 namespace {
 
-// The earliest time that an archive of the file may have. logrotate gives it the one that the file
-// had before the rotation, though lines may have come since.
-int64_t first_change(const KnownFile& file) {
-  return file.modified_ns == 0 ? file.begun_ns() : std::min(file.begun_ns(), file.modified_ns);
+// The logs of two instances of a program begin with the same lines. So unless more than that is
+// compared, a copy needs a name that fits, and must have been written all at once.
+bool may_be_copy(const FoundFile& file, int64_t compared, Folder& folder) {
+  const std::string_view name = name_before_compression(file.path);
+  if (compared >= header_bytes_max || is_clearly_rotated(name, folder)) return true;
+  const auto adds_port_or_process = [&](const std::string& own) {
+    return is_rotated_name(own, name) && name.size() >= own.size() + sizeof "8080" &&
+           name.size() <= own.size() + sizeof "4194304";
+  };
+  return std::ranges::none_of(folder.own_names(), adds_port_or_process) &&
+         !folder.is_excluded(file) && !folder.is_being_written(file) &&
+         file.info.modified_ns <= file.info.born_ns + second_ns;
 }
 
-// Returns how much of the archive has been or is being read, or nothing if it is another file.
-std::optional<int64_t> part_of_archive_read(const ReadHistory& history, ArchiveReader& archive) {
-  const auto part_of = [&](const Identity& content) -> std::optional<int64_t> {
-    if (!archive.has_content_of(content)) return std::nullopt;
-    const int64_t end = content.print.end();
-    const bool is_all = !archive.has_more_than(end);
-    // Files may begin with the same few lines.
-    return is_all || end >= int64_t{Head::size_max} ? std::optional(end) : std::nullopt;
-  };
-  for (const KnownFile& file : history.files) {
-    if (file.bytes && archive.is_made_of(file.bytes->descriptor())) return file.size;
-    if (const auto part = part_of(file.identity))
-      return file.bytes ? std::numeric_limits<int64_t>::max() : *part;
-  }
-  for (const Identity& finished : history.finished)
-    if (const auto part = part_of(finished)) return part;
-  return std::nullopt;
+// The archive of a copy may get the time of the log, which is older than the copy.
+std::vector<Archive> archives_since(const KnownFile& file, const RotationContext& around) {
+  const bool has_births =
+      file.identity.born_ns != 0 && file.begun_ns() <= file_time_now() + second_ns;
+  const int64_t since = (has_births ? file.begun_ns() : file.first_change_ns()) - 1;
+  return find_archives(around, since, since);
+}
+
+// A folder below may hold the logs of another host or tenant. Unless its name says otherwise, it
+// only counts if the log's last file has gone there.
+bool is_in_foreign_folder(const FoundFile& found, const RotationContext& around,
+                          std::optional<ReadMark> last) {
+  if (around.paths.size() < 2) return false;
+  const std::string above = folder_of(around.paths[around.paths.size() - 2]);
+  const std::string folder = folder_of(found.path);
+  std::error_code ignored;
+  if (folder != folder_of(around.paths.back()) || folder == above || !folder.starts_with(above) ||
+      (around.paths.size() == 2 && std::filesystem::is_symlink(around.paths.front(), ignored)))
+    return false;
+  for (const char* name : {"old", "archive", "rotate", "backup"})
+    if (folder.starts_with(above + name)) return false;
+  if (!last) return true;
+  const RotationContext below{around.directories, {around.paths.back()}};
+  const Identity identity = last->identity();
+  for (Archive& archive : find_archives(below, last->begun_ns() - 1, last->begun_ns() - 1))
+    if (ArchiveReader(std::move(archive)).has_content_of(identity)) return false;
+  return !find_renamed(below, identity) && !find_copy(below, {}, [&](const FoundFile& copy) {
+    return has_content_of(copy, identity);
+  });
 }
 
 }  // namespace
@@ -73,24 +94,30 @@ std::optional<FoundFile> DiskFolder::find_renamed(const Identity& identity) {
 
 std::optional<FoundFile> DiskFolder::find_copy(
     const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) {
-  // The logs of two instances of a program begin with the same lines, but only a copy is written
-  // all at once.
-  const auto may_be_copy = [&](const FoundFile& file) {
-    if (wanted.size_min >= int64_t{Head::size_max} || is_clearly_rotated(name_in(file.path), *this))
-      return true;
-    return !is_excluded(file) && !is_being_written(file) &&
-           file.info.modified_ns <= file.info.born_ns + second_ns;
-  };
-  return file_tail::find_copy(
-      around(), wanted, [&](const FoundFile& file) { return is_alike(file) && may_be_copy(file); });
+  return file_tail::find_copy(around(), wanted, [&](const FoundFile& file) {
+    return is_alike(file) && may_be_copy(file, wanted.size_min, *this);
+  });
 }
 
 std::vector<FoundFile> DiskFolder::find_between(int64_t after_ns, int64_t before_ns) {
-  return file_tail::find_between(around(), after_ns, before_ns);
+  std::vector<FoundFile> found = file_tail::find_between(around(), after_ns, before_ns);
+  // The draft of an archive may be named like a file that waits for its compression.
+  std::erase_if(found, [](const FoundFile& file) {
+    return file.path.ends_with(".tmp") && is_archive(file.file.get());
+  });
+  return found;
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
-  return turn_.environment.is_target(found.path) ||
+  // A log reads its own past. With the same labels, the target of a rotated name waits for that.
+  const auto waits = [&] {
+    const bool was_renamed = found.info.changed_ns > found.info.modified_ns;
+    const std::string_view name = name_before_compression(found.path);
+    return (is_clearly_rotated(name, *this) || (was_renamed && has_small_counter(name, *this))) &&
+           found.path.starts_with(folder_of(turn_.key.path)) &&
+           turn_.environment.is_target_key({found.path, turn_.key.labels});
+  };
+  return (turn_.environment.is_target(found.path) && !waits()) ||
          turn_.environment.open_files.find_other(found, turn_.tail) != nullptr;
 }
 
@@ -103,6 +130,10 @@ bool DiskFolder::is_excluded(const FoundFile& found) {
 }
 
 bool DiskFolder::is_of_other_log(const FoundFile& found) {
+  if (is_in_foreign_folder(found, around(), turn_.state.current())) {
+    report_neighbour(found);
+    return true;
+  }
   const FileTable* table = turn_.environment.table;
   if (table == nullptr) return false;
   // app.log.1 stays the past of app.log, even if another component collects the rotated files.
@@ -131,7 +162,8 @@ void DiskFolder::report_neighbour(const FoundFile& found) {
 }
 
 std::optional<std::string> DiskFolder::find_archive_of(const KnownFile& file) {
-  for (Archive& archive : find_archives(around(), first_change(file) - 1)) {
+  for (Archive& archive : archives_since(file, around())) {
+    if (!may_be_copy(archive.file, file.position, *this)) continue;
     std::string path = archive.file.path;
     if (ArchiveReader(std::move(archive)).has_content_of(file.identity)) return path;
   }
@@ -142,12 +174,15 @@ bool DiskFolder::has_archives(int64_t written_after_ns) {
   return !find_archives(around(), written_after_ns).empty();
 }
 
-std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file) {
+std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file, const FileFilter& is_it) {
   const TailEnvironment& environment = turn_.environment;
-  for (Archive& archive : find_archives(around(), first_change(file) - 1)) {
+  for (Archive& archive : archives_since(file, around())) {
+    if (!may_be_copy(archive.file, file.position, *this)) continue;
     ArchiveReader reader(std::move(archive));
     if (!reader.has_content_of(file.identity)) continue;
-    auto unpacked = reader.unpack(file.position, environment.data_folder, environment.is_stopped);
+    if (!is_it(reader.content(environment.is_stopped)) && !environment.is_stopped()) continue;
+    auto unpacked = reader.unpack(file.position - file.unsettled_bytes, environment.data_folder,
+                                  environment.is_stopped);
     if (unpacked) return *std::move(unpacked);
     const ErrorKind kind = unpacked.error().kind();
     turn_.is_hindered = kind == ErrorKind::full || kind == ErrorKind::stopped;
@@ -158,42 +193,53 @@ std::optional<FoundFile> DiskFolder::unpack_rest(const KnownFile& file) {
   return std::nullopt;
 }
 
-std::vector<Unread> DiskFolder::unpack_unread(
-    const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
-    const std::function<bool(const FoundFile&)>& was_rotated) {
+std::vector<Unread> DiskFolder::unpack_unread(const Window& window, const UnreadPart& part) {
   const TailEnvironment& environment = turn_.environment;
   std::vector<Unread> unread;
   for (Archive& archive : find_archives(around(), window.written_ns)) {
-    const FileInfo info = archive.file.info;
-    // Their times may be rounded up to the next second.
-    if (info.modified_ns - second_ns > window.before_ns) break;
-    if (info.is_birth_known && info.born_ns < window.after_ns) continue;
+    const FoundFile& file = archive.file;
+    const int64_t packed_size = file.info.size;
+    if (file.info.is_birth_known && file.info.born_ns < window.after_ns) continue;
     const auto& is_target = turn_.settings->is_compressed_target;
-    if ((is_target && is_target(archive.file.path)) || is_of_other_log(archive.file)) continue;
-    const bool is_unwanted = is_excluded(archive.file);
-    const std::string path = archive.file.path;
+    if (is_target && is_target(file.path) &&
+        (!is_clearly_rotated(name_before_compression(file.path), *this) || is_read_elsewhere(file)))
+      continue;
+    if (is_of_other_log(file)) continue;
+    const bool is_unwanted = is_excluded(file);
     ArchiveReader reader(std::move(archive));
-    const int64_t known = part_of_archive_read(history, reader).value_or(0);
-    const auto is_made_of = [&](Bytes file) { return reader.is_made_of(file.descriptor()); };
-    if (!reader.has_more_than(known) || std::ranges::any_of(taken, is_made_of)) continue;
-    if (known == 0 && !was_rotated({.path = path, .info = info})) continue;
-    if (is_unwanted) {
-      turn_.logger().warn("a rotated file that nobody has read is left out, since it is excluded",
-                          {{"path", turn_.key.path}, {"other", path}});
-      continue;
+    const FoundFile content = reader.content(environment.is_stopped);
+    const auto offset = part(content);
+    if (offset && is_unwanted) {
+      count_lost(content, content.info.size - *offset, "it is excluded");
+    } else if (offset) {
+      auto unpacked = reader.unpack(*offset, environment.data_folder, environment.is_stopped);
+      if (unpacked)
+        unread.push_back({*std::move(unpacked), *offset});
+      else
+        count_lost(content, content.info.size - *offset, unpacked.error().message());
+    } else if (reader.has_failed() && content.info.size == 0) {
+      count_lost(content, packed_size, "it is damaged");
     }
-    auto unpacked = reader.unpack(known, environment.data_folder, environment.is_stopped);
-    if (unpacked) {
-      unread.push_back({*std::move(unpacked), known});
-      continue;
-    }
-    turn_.is_hindered = unpacked.error().kind() == ErrorKind::stopped;
+    turn_.is_hindered |= environment.is_stopped();
     if (turn_.is_hindered) break;
-    turn_.counters.lost_bytes += static_cast<uint64_t>(info.size);
-    turn_.logger().error("can't unpack a rotated file that nobody has read",
-                         {{"path", path}, {"error", unpacked.error()}});
   }
   return unread;
+}
+
+void DiskFolder::count_unknown_archives(const KnownFile& last) {
+  std::vector<FoundFile> archives =
+      find_unknown_archives(around(), std::max(last.seen_ns, last.modified_ns));
+  std::ranges::sort(archives, {}, [](const FoundFile& file) { return file.info.modified_ns; });
+  for (const FoundFile& file : archives)
+    count_lost(file, file.info.size, "only gzip, bzip2 and zstd can be unpacked");
+}
+
+void DiskFolder::count_lost(const FoundFile& file, int64_t bytes, std::string_view why) {
+  if (turn_.environment.is_stopped() || file.info.modified_ns <= counted_until_ns_) return;
+  counted_until_ns_ = file.info.modified_ns;
+  turn_.counters.lost_bytes += static_cast<uint64_t>(bytes);
+  turn_.logger().warn("a rotated file with unread lines is left out",
+                      {{"path", turn_.key.path}, {"other", file.path}, {"reason", why}});
 }
 
 // It counts as changed when the folder with the rotated files has.

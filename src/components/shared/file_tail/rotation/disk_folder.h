@@ -21,6 +21,9 @@ class DiskFolder final : public Folder {
   bool prepare_search();
   // Looks for the folder with rotated files again: the first rotation may make it.
   void find_paths();
+  RotationContext around() const { return {turn_.environment.directories, paths_}; }
+  // Counts the archives of unknown formats that were written after a file was last read.
+  void count_unknown_archives(const KnownFile& last);
   // Between these two calls, find_renamed() needs no new listing for files that are still there.
   void keep_listing() { neighbours_ = std::make_unique<Neighbours>(around()); }
   void drop_listing() { neighbours_.reset(); }
@@ -36,22 +39,21 @@ class DiskFolder final : public Folder {
   void report_neighbour(const FoundFile& found) override;
   bool has_archives(int64_t written_after_ns) override;
   std::optional<std::string> find_archive_of(const KnownFile& file) override;
-  std::optional<FoundFile> unpack_rest(const KnownFile& file) override;
-  std::vector<Unread> unpack_unread(
-      const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
-      const std::function<bool(const FoundFile&)>& was_rotated) override;
+  std::optional<FoundFile> unpack_rest(const KnownFile& file, const FileFilter& is_it) override;
+  std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) override;
   std::optional<int64_t> changed_ns() override;
   int64_t now_ns() override { return file_time_now(); }
   bool is_cut_short() const override { return turn_.is_hindered; }
 
  private:
-  RotationContext around() const { return {turn_.environment.directories, paths_}; }
+  void count_lost(const FoundFile& file, int64_t bytes, std::string_view why);
   bool is_of_other_log(const FoundFile& found);
 
   Turn& turn_;
   std::vector<std::string> paths_;  // As in RotationContext.
   std::unique_ptr<Neighbours> neighbours_;
   std::string reported_neighbour_;
+  int64_t counted_until_ns_ = 0;  // Lost files that were changed until then have been counted.
 };
 
 }  // namespace alloy::file_tail

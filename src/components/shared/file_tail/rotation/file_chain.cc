@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
+#include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/start_position.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
 namespace {
 
-// The number of finished files to remember. Before a target for the rotated name is found, a file
-// may be rotated several times.
+// So many finished files are remembered, and one more for each rotated file that exists.
 constexpr size_t finished_max = 16;
 
 }  // namespace
@@ -54,7 +54,6 @@ bool FileChain::load() {
       append(mark);
   }
   turn_.state.set_current(known.back());
-  turn_.state.set_moving(true);  // Until the files have been found.
   return true;
 }
 
@@ -134,7 +133,8 @@ void FileChain::add_all(std::vector<Unread> unread) {
     if (open_files.find_other(file, turn_.tail) != nullptr) continue;
     const int64_t born = file.info.born_ns;
     // The file has to be recognised later, whatever happens to it.
-    if (add(std::move(file), offset, born)) last().learn_beginning();
+    const Head head = Head::of_file(file.bytes(), file.text_size());
+    add(std::move(file), offset, born, {.inode = {}, .head = head});
   }
 }
 
@@ -205,6 +205,9 @@ void FileChain::remember(ReadMark finished) {
   finished.set_finished();
   finished_.push_back(finished);
   if (finished_.size() <= finished_max) return;
+  if (finished_.size() <=
+      finished_max + count_rotated(turn_.environment.directories, turn_.key.path))
+    return;
   const std::optional<ReadMark> current = turn_.state.current();
   if (current && finished_.front().sequence() == current->sequence()) return;
   turn_.marks().free(finished_.front());
@@ -213,15 +216,21 @@ void FileChain::remember(ReadMark finished) {
 
 void FileChain::mark_finished(const FoundFile& copy, int64_t offset) {
   const FileInfo& info = copy.info;
-  const bool is_marked =
-      std::ranges::any_of(turn_.marks().find_inode(info.inode, turn_.key.labels),
-                          [&](ReadMark other) { return is_same_file(copy, other); });
-  if (is_marked) return;
+  const int64_t size = copy.text_size();
+  for (ReadMark other : turn_.marks().find_inode(info.inode, turn_.key.labels)) {
+    if (!is_same_file(copy, other)) continue;
+    // A copy may have grown since it was marked.
+    if (other.offset() < offset && std::ranges::find(finished_, other) != finished_.end()) {
+      other.set_offset(offset);
+      other.set_print(Print::of_file(copy.bytes(), size));
+    }
+    return;
+  }
   auto read = turn_.marks().add(
-      turn_.key, info.inode, Head::of_file(copy.bytes(), info.size), offset,
+      turn_.key, info.inode, Head::of_file(copy.bytes(), size), offset,
       {.begun_ns = info.born_ns, .born_ns = info.is_birth_known ? info.born_ns : 0});
   if (!read) return;
-  read->set_print(Print::of_file(copy.bytes(), info.size));
+  read->set_print(Print::of_file(copy.bytes(), size));
   remember(*read);
 }
 

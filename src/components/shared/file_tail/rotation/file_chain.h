@@ -57,7 +57,7 @@ class FileChain {
   // The same for a file that can't be found.
   void drop(LogFile& file, std::string_view why);
   // Marks a copy as read, since a target of its own may be found for it.
-  void mark_as_read(const FoundFile& copy) { mark_finished(copy, copy.info.size); }
+  void mark_as_read(const FoundFile& copy) { mark_finished(copy, copy.text_size()); }
   // Remembers the content of a file that this target leaves out. A target of its own still reads
   // it.
   void mark_as_left_out(const FoundFile& file) { mark_finished(file, 0); }

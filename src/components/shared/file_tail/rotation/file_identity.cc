@@ -5,6 +5,9 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "components/shared/file_tail/byte_source.h"
+#include "components/shared/file_tail/zero_runs.h"
+
 namespace alloy::file_tail {
 
 Descriptor::~Descriptor() {
@@ -12,10 +15,29 @@ Descriptor::~Descriptor() {
 }
 
 ssize_t Bytes::read(char* into, size_t size, int64_t offset) const {
-  if (!text_) return ::pread(descriptor_, into, size, offset);
   if (offset < 0) return -1;
+  if (source_ != nullptr)
+    return static_cast<ssize_t>(source_->read(offset, {into, size}).value_or(0));
+  if (!text_) return ::pread(descriptor_, into, size, offset);
   return static_cast<ssize_t>(
       text_->copy(into, size, std::min(static_cast<size_t>(offset), text_->size())));
+}
+
+int64_t size_of_text(Bytes file, int64_t size) {
+  std::string text(Print::size_max, '\0');
+  int64_t end = size;
+  while (end > 0) {
+    const int64_t begin = std::max<int64_t>(end - std::ssize(text), 0);
+    const auto wanted = static_cast<size_t>(end - begin);
+    if (file.read(text.data(), wanted, begin) != end - begin) return end;
+    const size_t found = text.find_last_not_of('\0', wanted - 1) + 1;
+    const bool may_have_hole = found == 0 && end == size && file.descriptor() >= 0;
+    end = begin + static_cast<int64_t>(found);
+    if (found > 0) break;
+    if (may_have_hole) end = std::min(end, size_without_last_hole(file.descriptor(), size));
+    text.resize(size_t{64} << 10);
+  }
+  return size - end < int64_t{zero_run_min} ? size : end;
 }
 
 Head Head::of(std::string_view beginning) {

@@ -33,12 +33,15 @@ class Descriptor {
   int descriptor_ = -1;
 };
 
-// The content of an open file, or content that is in memory. It owns neither.
+class ByteSource;
+
+// The content of an open file, of an archive, or in memory. It owns none of them.
 class Bytes {
  public:
   Bytes() = default;
   Bytes(int descriptor) : descriptor_(descriptor) {}
   explicit Bytes(std::string_view text) : text_(text) {}
+  explicit Bytes(ByteSource& source) : source_(&source) {}
 
   // Works like pread().
   ssize_t read(char* into, size_t size, int64_t offset) const;
@@ -46,8 +49,15 @@ class Bytes {
 
  private:
   int descriptor_ = -1;
+  ByteSource* source_ = nullptr;
   std::optional<std::string_view> text_;
 };
+
+// Returns the size without the run of zeros at the end, if there is one.
+int64_t size_of_text(Bytes file, int64_t size);
+
+// Up to so many bytes may be a header or a banner, with which other files begin too.
+inline constexpr int64_t header_bytes_max = int64_t{64} << 10;
 
 // The beginning of a file: how many bytes, and their hash; together in 64 bits, so that it can be
 // stored at once. Zero: nothing is known.

@@ -25,7 +25,7 @@ std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
   std::erase_if(found, [&](ReadMark mark) {
     // Logs may begin alike, so a part of the content only counts together with the name.
     return !archive.has_content_of(mark.identity()) ||
-           (archive.has_more_than(mark.print().end()) &&
+           (archive.content().info.size > mark.print().end() &&
             !marks.has_path(mark, path_before_compression(file.path)));
   });
   return found;
@@ -46,6 +46,22 @@ std::vector<std::shared_ptr<const FileTable::Section>> FileTable::sections() con
   const MutexLock lock(mutex_);
   for (const auto& section : sections_)
     if (auto held = section.lock()) alive.push_back(std::move(held));
+  return alive;
+}
+
+std::shared_ptr<const TargetList> FileTable::add_patterns(TargetList patterns) {
+  auto added = std::make_shared<const TargetList>(std::move(patterns));
+  const MutexLock lock(mutex_);
+  std::erase_if(patterns_, [](const auto& other) { return other.expired(); });
+  patterns_.push_back(added);
+  return added;
+}
+
+std::vector<TargetList> FileTable::patterns() const {
+  std::vector<TargetList> alive;
+  const MutexLock lock(mutex_);
+  for (const auto& patterns : patterns_)
+    if (const auto held = patterns.lock()) alive.push_back(*held);
   return alive;
 }
 

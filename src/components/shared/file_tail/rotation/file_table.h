@@ -12,6 +12,7 @@
 #include "base/mutex.h"
 #include "components/shared/file_tail/rotation/read_marks.h"
 #include "components/shared/file_tail/rotation/rotated_files.h"
+#include "signals/targets.h"
 
 namespace alloy::file_tail {
 
@@ -27,6 +28,10 @@ class FileTable {
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
 
+  // The same for the patterns of a local.file_match, whose targets only name files that exist.
+  [[nodiscard]] std::shared_ptr<const TargetList> add_patterns(TargetList patterns);
+  std::vector<TargetList> patterns() const;
+
   // The target that asks.
   struct Log {
     const ReadMarks& marks;
@@ -41,6 +46,7 @@ class FileTable {
 
   mutable Mutex mutex_;
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::file_tail

@@ -24,6 +24,10 @@ struct Unread {
   int64_t offset = 0;  // Earlier data was read from another file.
 };
 
+using FileFilter = std::function<bool(const FoundFile&)>;
+// Returns the offset from which a file is to be read, or nothing if it isn't.
+using UnreadPart = std::function<std::optional<int64_t>(const FoundFile&)>;
+
 class Folder {
  public:
   virtual ~Folder() = default;
@@ -35,7 +39,7 @@ class Folder {
   virtual std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
-  // Tells whether the file is a target of its own, or another target reads it.
+  // Tells whether the file is left to a target of its own, or another target reads it.
   virtual bool is_read_elsewhere(const FoundFile& found) = 0;
   // Tells whether the configuration excludes the file, or gives it to another log.
   virtual bool is_excluded(const FoundFile& found) = 0;
@@ -47,13 +51,10 @@ class Folder {
   virtual bool has_archives(int64_t written_after_ns) = 0;
   // Returns the path of the archive that the file has become.
   virtual std::optional<std::string> find_archive_of(const KnownFile& file) = 0;
-  // Returns the rest of a file that has been compressed since.
-  virtual std::optional<FoundFile> unpack_rest(const KnownFile& file) = 0;
-  // Returns the files that were rotated and compressed before anybody saw them. `taken` are those
-  // that another search has found. `was_rotated` decides about archives of unknown content.
-  virtual std::vector<Unread> unpack_unread(
-      const ReadHistory& history, const Window& window, std::span<const Bytes> taken,
-      const std::function<bool(const FoundFile&)>& was_rotated) = 0;
+  // These two ask about the content of archives, older ones first. The first returns the rest of a
+  // file that has been compressed since, the second the files that nobody has seen.
+  virtual std::optional<FoundFile> unpack_rest(const KnownFile& file, const FileFilter& is_it) = 0;
+  virtual std::vector<Unread> unpack_unread(const Window& window, const UnreadPart& part) = 0;
 
   // The time of its last change, if it can be looked at, and the time that files would get now.
   virtual std::optional<int64_t> changed_ns() = 0;

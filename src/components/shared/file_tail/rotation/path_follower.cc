@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/inherited_position.h"
 #include "components/shared/file_tail/rotation/rotation_evidence.h"
 #include "components/shared/file_tail/start_position.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 // A copy counts as complete once it hasn't grown for this long.
 constexpr Duration growing_timeout = 1s;
+constexpr int64_t usual_header_bytes = 4096;
 
 // Returns the position up to which both files are equal, starting at a position where they are.
 int64_t common_end(int left, int right, int64_t from) {
@@ -29,26 +31,6 @@ int64_t common_end(int left, int right, int64_t from) {
   }
 }
 
-// Another program's position names only a path. If the log has been rotated since it was written,
-// it belongs to the rotated file. Returns whether the first file is settled by that.
-bool begin_before_rotation(FoundFile& found, Turn& turn, FileChain& files, Folder& folder) {
-  const int64_t offset = published_position(turn.environment.positions, turn.key);
-  if (offset <= 0 || !found.info.is_birth_known) return false;
-  const auto saved = inspect(turn.environment.data_folder + "/positions.yml");
-  const int64_t born = found.info.born_ns;
-  if (!saved || born <= saved->modified_ns) return false;
-  std::vector<FoundFile> older = folder.find_between(0, saved->modified_ns);
-  std::erase_if(older, [&](const FoundFile& file) {
-    return !is_clearly_rotated(name_in(file.path), folder);
-  });
-  if (older.empty() || older.back().info.size < offset ||
-      older.back().info.changed_ns <= saved->modified_ns)
-    return folder.has_archives(saved->modified_ns) && files.add(std::move(found), 0, born);
-  if (folder.is_excluded(older.back()) || folder.is_read_elsewhere(older.back()))
-    return files.add(std::move(found), 0, born);
-  return files.add(std::move(older.back()), offset, saved->modified_ns);
-}
-
 }  // namespace
 
 bool PathFollower::start() {
@@ -60,15 +42,15 @@ bool PathFollower::start() {
   is_link_ = ::lstat(turn_.key.path.c_str(), &link) == 0 && S_ISLNK(link.st_mode);
   auto found = open_at_path();
   const int64_t born = found ? found->info.born_ns : 0;
-  if (!files_.empty())
+  if (!files_.empty() || take_inherited(found))
     resume(std::move(found));
   else if (found && files_.has_finished_files())
     begin_next(*std::move(found), born);
-  else if (found)
+  else if (found && !turn_.is_hindered)
     begin_first(*std::move(found));
   if (turn_.is_hindered) return false;
+  copied_at_ = 0;
   files_.show();
-  turn_.state.set_moving(false);
   return true;
 }
 
@@ -80,7 +62,13 @@ void PathFollower::follow() {
   was_missing_ |= turn_.is_missing;
   is_locked_out_ = !info && !turn_.is_missing;
   if (is_locked_out_) turn_.report_once("failed to tail file", info.error().message());
-  if (!info) return;
+  if (turn_.is_missing && !files_.empty() && files_.last().is_open())
+    files_.last().learn_beginning();
+  if (turn_.is_missing && !turn_.state.is_retired()) add_passed(nullptr);
+  if (!info) {
+    is_waiting_ = false;
+    return;
+  }
   const std::optional<FileInfo>& failed = turn_.failed;
   if (failed && failed->inode == info->inode && failed->size == info->size &&
       failed->modified_ns == info->modified_ns)
@@ -108,6 +96,7 @@ void PathFollower::follow() {
 void PathFollower::look_back() {
   find_continuations();
   note_folder();
+  note_outgrown_copies();
 }
 
 std::optional<FoundFile> PathFollower::open_at_path() {
@@ -138,6 +127,12 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
   return FoundFile{turn_.key.path, std::move(same), *info};
 }
 
+// Returns whether another program's position has become a mark, to go on from.
+bool PathFollower::take_inherited(const std::optional<FoundFile>& found) {
+  return !files_.has_finished_files() &&
+         mark_inherited_position(turn_, found ? &*found : nullptr, folder_) && files_.load();
+}
+
 void PathFollower::begin_first(FoundFile found) {
   auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found)) return;
@@ -145,8 +140,6 @@ void PathFollower::begin_first(FoundFile found) {
   is_skipped_ = !start;
   if (is_skipped_) return;
   if (!turn_.is_compressed()) folder_.find_paths();
-  if (!turn_.is_compressed() && begin_before_rotation(found, turn_, files_, folder_)) return;
-  if (!found.file) return;  // It couldn't be added.
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
@@ -160,7 +153,18 @@ void PathFollower::begin_first(FoundFile found) {
   if (turn_.is_compressed()) return;
   if (start->is_new) {
     const int64_t since = turn_.marks().new_since_ns() + 1;
-    add_unseen({since, since, files_.last().modified_ns(), since});
+    // The first of them may have been made long before.
+    int64_t born = since;
+    for (const FoundFile& file : folder_.find_between(0, since)) {
+      if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
+      const bool is_recent =
+          file.info.modified_ns >= since && file.info.changed_ns > file.info.modified_ns;
+      born = is_recent ? file.info.born_ns : since;
+    }
+    // If the search is cut short, the next one begins as early.
+    files_.last().mark().set_begun_ns(born);
+    add_unseen({born, born, files_.last().modified_ns(), since});
+    if (files_.size() == 1 && !turn_.is_hindered) files_.last().mark().set_begun_ns(begun);
   }
   note_left_out(begun);
 }
@@ -173,8 +177,11 @@ void PathFollower::note_left_out(int64_t before_ns) {
   std::vector<FoundFile> rotated = folder_.find_between(0, before_ns - 1);
   const ReadHistory history = files_.history();
   std::erase_if(rotated, [&](const FoundFile& file) {
-    return file.info.size == 0 || history.knows(file) ||
-           !is_clearly_rotated(name_in(file.path), folder_);
+    const bool is_copy = file.info.born_ns >= files_.last().mark().born_ns() &&
+                         is_beginning_of(file, files_.last().descriptor());
+    return file.info.size == 0 || is_copy || history.knows(file) ||
+           (!is_clearly_rotated(name_in(file.path), folder_) &&
+            !has_small_counter(name_in(file.path), folder_));
   });
   if (rotated.empty()) return;
   for (const FoundFile& file : std::span(rotated).last(std::min(rotated.size(), noted_max)))
@@ -185,6 +192,8 @@ void PathFollower::note_left_out(int64_t before_ns) {
 // Begins a file that has come under the path after another one.
 void PathFollower::begin_next(FoundFile found, int64_t begun_ns) {
   if (go_back_to(found)) return;
+  if (files_.empty()) add_passed(&found);
+  if (turn_.is_hindered) return;
   auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
   if (is_taken_over(found) || !files_.add(std::move(found), 0, begun_ns)) return;
   taking.unlock();
@@ -224,6 +233,32 @@ bool PathFollower::go_back_to(FoundFile& found) {
   return false;
 }
 
+// Adds the files that have come and gone since the path was found without a file.
+void PathFollower::add_passed(const FoundFile* at_path) {
+  const std::optional<ReadMark> mark = turn_.state.current();
+  const auto changed = folder_.changed_ns();
+  if (!mark || turn_.is_compressed() || !changed ||
+      (at_path == nullptr && *changed == passed_until_ns_) || !folder_.prepare_search())
+    return;
+  if (*changed < folder_.now_ns()) passed_until_ns_ = *changed;
+  ReadHistory history = files_.history();
+  if (files_.empty()) {
+    history.files.push_back({.identity = mark->identity(),
+                             .seen_ns = mark->seen_ns(),
+                             .modified_ns = mark->modified_ns(),
+                             .position = mark->offset()});
+  }
+  const Window window =
+      window_after(history.last(), at_path != nullptr ? at_path->info.born_ns : *changed, folder_);
+  std::vector<Unread> unread = find_all_unread(history, window, at_path, {}, folder_);
+  // A log that has ended doesn't go on in a file that was made under a rotated name.
+  const auto is_moved = [](const Unread& each) {
+    return each.file.info.changed_ns > each.file.info.modified_ns;
+  };
+  if (!turn_.is_hindered && (at_path != nullptr || std::ranges::all_of(unread, is_moved)))
+    files_.add_all(std::move(unread));
+}
+
 // Nothing has been read of the last file yet: it may have had other content before, which is now in
 // copies that were made since.
 void PathFollower::add_unseen() {
@@ -236,87 +271,12 @@ void PathFollower::add_unseen(const Window& window) {
   if (!at_path) return;
   const ReadHistory history = files_.history();
   std::vector<Unread> unread = find_all_unread(history, window, &*at_path, {}, folder_);
+  // If the file has left the path, younger archives may come after it.
+  if (!unread.empty() && !turn_.state.is_at_path(at_path->info.inode))
+    std::erase_if(unread,
+                  [&](const Unread& each) { return each.file.info.born_ns > window.before_ns; });
   if (unread.empty() || turn_.is_hindered) return;
   files_.insert_before_last(std::move(unread), *std::move(at_path));
-}
-
-// Goes on where an earlier run has stopped.
-void PathFollower::resume(std::optional<FoundFile> found) {
-  std::vector<FoundFile> rewritten;
-  Copies copies;
-  resume_rotated(rewritten, copies);
-  if (turn_.is_hindered) return;
-  Finding finding =
-      after_restart(files_.history(), found ? &*found : nullptr, std::move(rewritten), folder_);
-  if (finding.kind == Finding::Kind::new_content) {
-    resume_new_content(std::move(finding), std::move(found), copies);
-  } else if (finding.kind == Finding::Kind::same_file) {
-    LogFile& last = files_.last();
-    const FileInfo info = found->info;
-    // If that fails, it will be tried again.
-    const bool is_open = files_.open(last, *std::move(found));
-    // A file of which nothing was read has no copy and may have been replaced.
-    if (is_open && last.is_untouched())
-      add_unseen();
-    else if (is_open)
-      copies.emplace_back(&last, info);
-  }
-  if (turn_.is_hindered) return;
-  // This comes last, when what the originals have now has marks of its own. Until then, after a
-  // kill, the marks still lead to the originals, and from them to the copies.
-  for (const auto& [file, copy] : copies) {
-    ReadMark mark = file->mark();
-    if (mark.inode() == copy.inode && !is_other_file(copy, mark.identity())) continue;
-    // It is identified by the inode of the copy from now on, so it can't be older than that.
-    mark.set_begun_ns(std::max(mark.begun_ns(), copy.born_ns));
-    files_.set_inode(*file, copy);
-  }
-}
-
-// Resumes the files that an earlier run had not finished when another file replaced them.
-void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies) {
-  if (files_.size() < 2) return;
-  folder_.keep_listing();
-  for (size_t i = 0; i + 1 < files_.size();) {
-    const ReadHistory history = files_.history();
-    auto there = find_rotated_file(history, history.files[i], rewritten, folder_);
-    if (turn_.is_hindered) break;
-    if (there && resume_in(files_[i], *std::move(there), copies))
-      ++i;
-    else
-      files_.drop(files_[i], "a rotated file is gone before it was read to its end");
-  }
-  folder_.drop_listing();
-}
-
-bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
-  const FileInfo info = found.info;
-  if (!files_.open(file, std::move(found))) return false;
-  file.learn_beginning();  // It may be compressed before it is read.
-  copies.emplace_back(&file, info);
-  return true;
-}
-
-void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> found,
-                                      Copies& copies) {
-  LogFile& last = files_.last();
-  const bool is_gone = !finding.rest;
-  if (finding.rest) resume_in(last, *std::move(finding.rest), copies);
-  for (FoundFile& anew : finding.rewritten) {
-    const int64_t begun = anew.info.modified_ns;
-    files_.add(std::move(anew), 0, begun);
-  }
-  files_.add_all(std::move(finding.unread));
-  // Not before: until the others have marks, only this one leads to them.
-  if (is_gone) {
-    mark_copies_as_read(last, finding.copies_read_until_ns);
-    files_.drop(last, "the file is gone before it was read to its end");
-  }
-  if (!found) return;
-  const Inode at_path = found->info.inode;
-  begin_next(*std::move(found), finding.begun_ns);
-  const bool is_begun = !files_.empty() && files_.last().inode() == at_path;
-  if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
 }
 
 // Checks whether the last file, wherever it is, still contains the data that was read.
@@ -325,16 +285,28 @@ void PathFollower::check_content(WaitMode wait_mode) {
   LogFile& last = files_.last();
   if (last.has_ended() && !turn_.is_compressed() && !last.is_doubtful()) return;
   const int64_t modified_before = last.modified_ns();
+  const int64_t whole_at = last.mark().modified_ns();
+  const bool was_doubtful = last.is_doubtful();
   if (last.check() == LogFile::Check::other) return begin_content_anew(wait_mode);
   const bool is_modified = last.modified_ns() != modified_before;
   if (turn_.is_compressed()) return;
   if (last.is_untouched()) {
     // It may have had other content.
     if (last.size() > last.position() || is_modified) add_unseen();
-  } else if (is_modified && !last.is_distinctive()) {
+  } else if ((is_modified || was_doubtful) && last.position() < header_bytes_max) {
+    // The first rotation into a folder below doesn't change this one.
+    if (last.position() >= usual_header_bytes &&
+        folder_.changed_ns().value_or(0) < last.mark().seen_ns())
+      return;
     const auto now = reopen_last();
     folder_.find_paths();
-    if (now && has_begun_alike(files_.history(), *now, folder_)) begin_content_anew(wait_mode);
+    const bool is_new = now && has_begun_alike(files_.history(), *now, folder_);
+    if ((!is_new && !turn_.is_hindered) || !turn_.state.is_at_path(last.open_inode())) return;
+    last.mark().set_modified_ns(whole_at);
+    if (is_new)
+      begin_content_anew(wait_mode);
+    else
+      last.doubt();
   }
 }
 
@@ -348,7 +320,15 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   if (!last.is_being_rewritten()) wait_mode = WaitMode::none;
   Finding finding = after_truncation(files_.history(), *found, wait_mode, folder_);
   if (finding.kind == Finding::Kind::unknown) return;
-  turn_.state.set_moving(true);
+  // The next copy of a log may be written over the last one. It is then begun like a new file.
+  if (!finding.rest && is_past_of_a_target(turn_)) {
+    files_.count_lost(last, last.has_ended() ? 0 : last.unread_before(),
+                      "a rotated file was overwritten");
+    last.end_here();
+    growth_.forget_look();
+    if (last.is_settled()) files_.finish(last);
+    return;
+  }
   const auto copy = finding.rest ? std::optional(finding.rest->info) : std::nullopt;
   if (copy)
     files_.continue_in(last, *std::move(finding.rest));
@@ -360,7 +340,6 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
   // After a kill before this, the mark still leads to the truncated file and to the copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
-  turn_.state.set_moving(false);
   // Modified since it was looked at, it may have had other content meanwhile.
   if (is_begun && files_.last().modified_ns() != modified) add_unseen();
 }
@@ -389,10 +368,12 @@ void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
 
 // Another file is under the path.
 void PathFollower::rotate(FoundFile found) {
-  if (go_back_to(found) || !folder_.prepare_search()) return;
+  if (go_back_to(found)) return;
+  is_waiting_ = awaits_its_log(found, turn_, growth_);
+  if (is_waiting_ || !folder_.prepare_search()) return;
   // Only now it stays what it is: it may have been truncated and written to just before.
   check_content(WaitMode::none);
-  if (turn_.is_hindered) return;
+  if (turn_.is_hindered || files_.empty()) return;
   LogFile& last = files_.last();
   if (last.is_open()) last.look();
   ReadHistory history = files_.history();
@@ -472,8 +453,32 @@ void PathFollower::note_folder() {
   const auto seen = later_seen_time(last.mark().seen_ns(), folder_);
   if (!seen) return;
   const auto there = inspect(turn_.key.path);
-  if (there && there->inode == last.open_inode() && last.is_whole(*there))
-    last.mark().set_seen_ns(*seen);
+  if (!there || there->inode != last.open_inode() || !last.is_whole(*there)) return;
+  // It may have been truncated, and have got the same header again.
+  if (last.position() < header_bytes_max && there->modified_ns != last.modified_ns()) return;
+  last.mark().set_seen_ns(*seen);
+  copied_at_ = 0;
+}
+
+// A copy that lacks the last lines can't be compared with the log once that is truncated.
+void PathFollower::note_outgrown_copies() {
+  if (!copied_at_ || files_.empty() || files_.last().committed() == *copied_at_) return;
+  copied_at_.reset();
+  const LogFile& last = files_.last();
+  if (!last.is_open() || turn_.is_compressed()) return;
+  folder_.find_paths();
+  for (const FoundFile& copy : folder_.find_between(last.mark().born_ns(), no_time_limit)) {
+    if (copy.info.inode == last.open_inode() || !is_clearly_rotated(name_in(copy.path), folder_) ||
+        !is_beginning_of(copy, last.descriptor()))
+      continue;
+    const int64_t size = copy.text_size();
+    const bool may_grow =
+        copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
+    if (may_grow || size >= last.committed()) copied_at_ = last.committed();
+    if (size >= last.committed() || !ends_line_at(copy, size)) continue;
+    files_.mark_as_read(copy);
+    files_.make_last(files_.size() - 1);
+  }
 }
 
 }  // namespace alloy::file_tail

@@ -39,10 +39,12 @@ class PathFollower {
 
   std::optional<FoundFile> open_at_path();
   std::optional<FoundFile> reopen_last() const;
+  bool take_inherited(const std::optional<FoundFile>& found);
   void begin_first(FoundFile found);
   void begin_next(FoundFile found, int64_t begun_ns);
   bool is_taken_over(FoundFile& found);
   bool go_back_to(FoundFile& found);
+  void add_passed(const FoundFile* at_path);
   void add_unseen();
   void add_unseen(const Window& window);
   void note_left_out(int64_t before_ns);
@@ -61,13 +63,16 @@ class PathFollower {
   void move_to_copy(LogFile& file, FoundFile copy);
   void find_continuations();
   void note_folder();
+  void note_outgrown_copies();
 
   Turn& turn_;
   FileChain& files_;
   DiskFolder folder_;
   GrowthWatch growth_;
-  int64_t folder_changed_ns_ = 0;  // When continuations were last looked for.
-  bool was_missing_ = false;       // As in ReadHistory.
+  int64_t folder_changed_ns_ = 0;     // When continuations were last looked for.
+  int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().
+  std::optional<int64_t> copied_at_;  // A copy of the last file may be outgrown beyond this offset.
+  bool was_missing_ = false;          // As in ReadHistory.
   bool is_waiting_ = false;
   bool is_skipped_ = false;
   bool is_link_ = false;

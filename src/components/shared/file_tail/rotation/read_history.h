@@ -17,7 +17,8 @@ struct KnownFile {
   int64_t modified_ns = 0;
 
   int64_t position = 0;
-  int64_t first_read_ns = 0;  // 0 means that an earlier run began it.
+  int64_t unsettled_bytes = 0;  // So many before the position may have to be read again.
+  int64_t first_read_ns = 0;    // 0 means that an earlier run began it.
   bool has_ended = false;
   bool is_handed_over = false;
   // These say how it was when it was last open. It may be open in a copy that has no mark yet.
@@ -28,6 +29,11 @@ struct KnownFile {
 
   // The earliest time at which its content can have been written.
   int64_t begun_ns() const { return identity.born_max_ns; }
+  // The earliest time that a copy may have. logrotate gives an archive the one that the file had
+  // before the rotation, though lines may have come since.
+  int64_t first_change_ns() const {
+    return modified_ns == 0 ? begun_ns() : std::min(begun_ns(), modified_ns);
+  }
   // Tells whether nothing has been read, so that it could be any file.
   bool is_untouched() const { return identity.head.empty(); }
   // Tells whether so much has been read that no other file is likely to have the same beginning.

@@ -198,6 +198,11 @@ class ReadMarks {
   // Files that were made after this time are new to the component: they appeared a short while ago,
   // or while the program wasn't running. Older ones were there before anybody asked for them.
   int64_t new_since_ns();
+  // Another program wrote its positions at this time, or 0. This one's own saves don't change it.
+  int64_t inherited_ns() { return static_cast<int64_t>(ReadMark::load(header().modified_ns)); }
+  void note_positions_time(int64_t time) {
+    if (!is_unchanged_) ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
+  }
   // Notes that the component is running now.
   void note_running() { ReadMark::store(header().seen_ns, ReadMark::as_bits(file_time_now())); }
 

@@ -25,33 +25,6 @@ std::optional<FoundFile> open_found(const std::string& path) {
   return FoundFile{path, *std::move(file), *info};
 }
 
-// Digits as in a number or a date, or what some call the last one.
-bool is_rotation_mark(std::string_view text) {
-  if (text == "old" || text == "prev") return true;
-  // logrotate gives this suffix to a file that a writer has created under the new name meanwhile.
-  if (text.ends_with(".backup")) text.remove_suffix(std::string_view(".backup").size());
-  bool has_digit = false;
-  for (const char c : text) {
-    if (c >= '0' && c <= '9')
-      has_digit = true;
-    else if (std::string_view("-_.:+TZ").find(c) == std::string_view::npos)
-      return false;
-  }
-  return has_digit;
-}
-
-bool is_separator(char c) { return c == '.' || c == '-' || c == '_'; }
-
-// Returns the original name in logback's name for a file that is about to be compressed: the name,
-// a time in nanoseconds and ".tmp". Returns an empty text for other names.
-std::string_view without_draft_mark(std::string_view name) {
-  constexpr size_t digits_min = 10;
-  if (!name.ends_with(".tmp")) return {};
-  name.remove_suffix(std::string_view(".tmp").size());
-  const size_t end = name.find_last_not_of("0123456789") + 1;
-  return name.size() - end < digits_min ? std::string_view() : name.substr(0, end);
-}
-
 constexpr std::string_view decimal_digits = "0123456789";
 
 // Removes the digits at the beginning, and returns how many there were.
@@ -69,6 +42,50 @@ bool begins_with_date(std::string_view text) {
   if (!has_century || digits != 4 || text.empty()) return false;
   text.remove_prefix(1);
   return skip_digits(text) == 2;
+}
+
+// Returns the word behind a date, as in 2024-01-31-size.
+std::string_view word_behind_date(std::string_view text) {
+  const size_t begin = text.find_last_not_of("abcdefghijklmnopqrstuvwxyz") + 1;
+  const bool has_word =
+      begins_with_date(text) && (text[begin - 1] == '-' || text[begin - 1] == '_');
+  return has_word ? text.substr(begin) : std::string_view();
+}
+
+// Digits as in a number or a date, or what some call the last one.
+bool is_rotation_mark(std::string_view text) {
+  if (text == "old" || text == "prev") return true;
+  // logrotate gives this suffix to a file that a writer has created under the new name meanwhile.
+  if (text.ends_with(".backup")) text.remove_suffix(std::string_view(".backup").size());
+  text.remove_suffix(word_behind_date(text).size());
+  bool has_digit = false;
+  for (const char c : text) {
+    if (c >= '0' && c <= '9')
+      has_digit = true;
+    else if (std::string_view("-_.:+TZ").find(c) == std::string_view::npos)
+      return false;
+  }
+  return has_digit;
+}
+
+// It is true for web01-20240131 and 31Jan2024, but not if an extension follows.
+bool has_year(std::string_view text) {
+  if (text.contains('.')) return false;
+  for (size_t at = text.find("20"); at != text.npos; at = text.find("20", at + 1))
+    if (std::string_view rest = text.substr(at); skip_digits(rest) >= 4) return true;
+  return false;
+}
+
+bool is_separator(char c) { return c == '.' || c == '-' || c == '_'; }
+
+// Returns the original name in logback's name for a file that is about to be compressed: the name,
+// a time in nanoseconds and ".tmp". Returns an empty text for other names.
+std::string_view without_draft_mark(std::string_view name) {
+  constexpr size_t digits_min = 10;
+  if (!name.ends_with(".tmp")) return {};
+  name.remove_suffix(std::string_view(".tmp").size());
+  const size_t end = name.find_last_not_of("0123456789") + 1;
+  return name.size() - end < digits_min ? std::string_view() : name.substr(0, end);
 }
 
 template <class Range, class IsCandidate>
@@ -142,7 +159,8 @@ bool is_rotated_name(std::string_view original, std::string_view name) {
   }
   if (name.size() <= original.size()) return false;
   if (name.starts_with(original) && is_separator(name[original.size()]))
-    return is_rotation_mark(name.substr(original.size() + 1));
+    return is_rotation_mark(name.substr(original.size() + 1)) ||
+           has_year(name.substr(original.size() + 1));
   const size_t dot = original.rfind('.');
   if (dot == std::string_view::npos || dot == 0) return false;
   const std::string_view stem = original.substr(0, dot);
@@ -161,6 +179,10 @@ bool is_clearly_rotated_name(std::string_view original, std::string_view name) {
   std::string_view mark = name.substr(is_behind ? original.size() : original.rfind('.'));
   const char separator = mark.front();
   mark.remove_prefix(1);
+  // The word may be the reason of the rotation, or the name of another log.
+  const std::string_view word = word_behind_date(mark.substr(0, name.size() - original.size() - 1));
+  if (!word.empty()) return word == "size" || word == "time";
+  if (is_behind && !is_rotation_mark(mark)) return false;
   if (mark.starts_with("old") || mark.starts_with("prev") || begins_with_date(mark)) return true;
   // Without an extension, worker-2 is as likely to be a log of its own as worker-2.log.
   return is_behind && (separator == '.' || original.contains('.')) &&
@@ -267,6 +289,7 @@ std::vector<FoundFile> find_between(const RotationContext& around, int64_t after
 bool begin_alike(Bytes left, Bytes right, int64_t size) {
   constexpr int64_t compared_max = int64_t{1} << 20;
   constexpr size_t step = size_t{64} << 10;
+  if (Print::of_file(left, size) != Print::of_file(right, size)) return false;
   const int64_t compared = std::min(size, compared_max);
   std::vector<char> a(step);
   std::vector<char> b(step);
@@ -277,15 +300,21 @@ bool begin_alike(Bytes left, Bytes right, int64_t size) {
     if (std::memcmp(a.data(), b.data(), static_cast<size_t>(got)) != 0) return false;
     at += got;
   }
-  return compared == size || Print::of_file(left, size) == Print::of_file(right, size);
+  return true;
 }
 
 bool may_be_copy_of(const FileInfo& copy, const FileInfo& original) {
   return !copy.is_birth_known || copy.born_ns >= original.born_ns;
 }
 
-bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size) {
-  return part.info.size <= whole_size && begin_alike(part.bytes(), whole, part.info.size);
+bool is_beginning_of(const FoundFile& part, Bytes whole) {
+  return begin_alike(part.bytes(), whole, part.text_size());
+}
+
+bool ends_line_at(const FoundFile& file, int64_t offset) {
+  char last[2] = {};
+  return file.bytes().read(last, sizeof last, offset - 2) == sizeof last &&
+         (last[1] == '\n' || (last[0] == '\n' && last[1] == '\0'));
 }
 
 bool has_content_of(const FoundFile& found, const Identity& identity) {

@@ -29,8 +29,14 @@ struct FoundFile {
   FileInfo info;
   // The content of a file that exists only in memory, in place of `file`. Its folder owns it.
   std::optional<std::string_view> text = std::nullopt;
+  // The same for the content of an archive. Its ArchiveReader owns it.
+  ByteSource* packed = nullptr;
 
-  Bytes bytes() const { return text ? Bytes(*text) : Bytes(file.get()); }
+  Bytes bytes() const {
+    if (packed != nullptr) return Bytes(*packed);
+    return text ? Bytes(*text) : Bytes(file.get());
+  }
+  int64_t text_size() const { return size_of_text(bytes(), info.size); }
 };
 
 // Tells whether `name` is a rotated name of `original`: app.log.1, app.log-20240131, app-2.log,
@@ -96,13 +102,15 @@ std::vector<FoundFile> find_between(const RotationContext& around, int64_t after
 bool begin_alike(Bytes left, Bytes right, int64_t size);
 // Tells whether a file was created late enough to be a copy of the other one.
 bool may_be_copy_of(const FileInfo& copy, const FileInfo& original);
-// Tells whether the other file, which is as large as this one, begins with everything in `part`. If
-// so, `part` is an incomplete copy.
-bool is_beginning_of(const FoundFile& part, Bytes whole, int64_t whole_size);
+// Tells whether the other file begins with all the text of `part`.
+bool is_beginning_of(const FoundFile& part, Bytes whole);
 
 // Tells whether the file contains everything that was read from another one. A short text is only
 // proof if nothing contradicts it, because files may begin in the same way.
 bool has_content_of(const FoundFile& found, const Identity& identity);
+
+// Tells whether a newline stands before the offset.
+bool ends_line_at(const FoundFile& file, int64_t offset);
 
 // The folder that a path leads to.
 std::string folder_of(const std::string& path);

@@ -15,7 +15,7 @@ using Kind = Finding::Kind;
 // name is new.
 bool is_rotated_away(const KnownFile& file, Folder& folder) {
   const auto there = folder.find_renamed(file.identity);
-  if (!there) return false;
+  if (!there) return folder.find_archive_of(file).has_value();
   const std::string name = there->path.substr(there->path.rfind('/') + 1);
   std::vector<std::string> originals = folder.own_names();
   for (const std::string& own : folder.own_names())
@@ -33,12 +33,12 @@ Kind compare_with_last(const ReadHistory& history, const FoundFile& found, WaitM
   // lines if there are only a few.
   const bool is_replaced = last.links == 0 && !history.was_missing;
   if (!is_replaced && !last.is_distinctive()) return Kind::new_content;
-  if (last.links > 0 && is_rotated_away(last, folder)) return Kind::new_content;
+  if (is_rotated_away(last, folder)) return Kind::new_content;
   if (is_continued_by(last, found)) return Kind::copy;
-  const int64_t size = found.info.size;
+  const int64_t size = found.text_size();
   if (!last.is_distinctive() || size >= last.position) return Kind::new_content;
   const Head head = last.identity.head;
-  const bool may_become_copy = last.bytes ? is_beginning_of(found, *last.bytes, last.position)
+  const bool may_become_copy = last.bytes ? is_beginning_of(found, *last.bytes)
                                           : size < head.size() || head.matches(found.bytes());
   if (!may_become_copy) return Kind::new_content;
   if (wait_mode == WaitMode::wait) return Kind::unfinished_copy;
@@ -75,16 +75,35 @@ bool add_rewritten(const ReadHistory& history, const KnownFile& file,
   return true;
 }
 
-std::optional<FoundFile> find_copy_of(const KnownFile& file, Inode except, int64_t since_ns,
-                                      Folder& folder) {
-  return folder.find_copy({.size_min = file.position, .except = except, .since_ns = since_ns},
-                          [&](const FoundFile& other) { return file.is_content_of(other); });
-}
-
-std::optional<FoundFile> find_in_archives(const ReadHistory& history, const KnownFile& file,
-                                          Folder& folder) {
-  if (history.is_compressed || file.is_untouched()) return std::nullopt;
-  return folder.unpack_rest(file);
+// Finds the copy or archive in which one of the history's files goes on. If only a header was read,
+// all files of the log fit. It is then the oldest one that is no other known file.
+std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& file,
+                                   CopyWanted wanted, Folder& folder,
+                                   const FileFilter& is_wanted = {}) {
+  ReadHistory others = history;
+  others.files.erase(others.files.begin() + (&file - history.files.data()));
+  const auto is_it = [&](const FoundFile& found) {
+    return !others.is_reading(found) && known_part(others, found) < found.text_size() &&
+           (!is_wanted || is_wanted(found));
+  };
+  const bool has_time =
+      file.position < header_bytes_max && file.first_change_ns() <= folder.now_ns();
+  const auto is_copy = [&](const FoundFile& found) {
+    const bool is_older =
+        has_time && std::max(found.info.born_ns, found.info.modified_ns) < file.first_change_ns();
+    return !is_older && file.is_content_of(found) && is_it(found);
+  };
+  wanted.size_min = std::max(file.position, file.identity.print.end());
+  auto copy = folder.find_copy(wanted, is_copy);
+  // A copy may lack lines that were read but not delivered.
+  if (!copy && std::exchange(wanted.size_min, file.position) > file.position)
+    copy = folder.find_copy(wanted, is_copy);
+  if (history.is_compressed || file.is_untouched()) return copy;
+  // Older files are compressed first.
+  auto unpacked = folder.unpack_rest(file, [&](const FoundFile& found) {
+    return !(copy && is_beginning_of(found, copy->bytes())) && is_it(found);
+  });
+  return unpacked ? std::move(unpacked) : std::move(copy);
 }
 
 // Tells whether it may be a copy of the file. A new file with the inode of a removed one may begin
@@ -109,36 +128,18 @@ bool is_still_at_path(const ReadHistory& history, const FoundFile& at_path, Fold
   return history.is_compressed || at_path.info.size >= last.position;
 }
 
-// Tells whether all that was read is a header, with which the file under the path begins too. A
-// rotated file or an archive then has it as well, and goes on differently.
-bool shares_only_header(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
-  const KnownFile& last = history.last();
-  if (last.is_untouched() || history.is_compressed || !has_content_of(at_path, last.identity) ||
-      folder.changed_ns().value_or(0) < last.seen_ns)
-    return false;
-  if (is_other_file(at_path.info, last.identity) && folder.find_renamed(last.identity))
-    return false;
-  const int64_t since = std::max(last.seen_ns, last.modified_ns);
-  auto rest = find_copy_of(last, at_path.info.inode, since, folder);
-  if (!rest || rest->info.modified_ns <= since) rest = folder.unpack_rest(last);
-  if (!rest || rest->info.modified_ns <= since || history.knows(*rest)) return false;
-  const int64_t size = rest->info.size;
-  return size > last.position && is_clearly_rotated(name_before_compression(rest->path), folder) &&
-         Print::of_file(rest->bytes(), size) != Print::of_file(at_path.bytes(), size);
-}
-
 }  // namespace
 
-Finding after_truncation(const ReadHistory& history, const FoundFile& at_path, WaitMode wait_mode,
+Finding after_truncation(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
                          Folder& folder) {
-  const KnownFile& last = history.last();
+  KnownFile& last = history.files.back();
   const FileInfo& now = at_path.info;
   Window window = window_after_truncation(last, now, now.modified_ns, folder);
-  Finding finding{.kind = Kind::new_content,
-                  .rest = find_copy_of(last, now.inode, window.after_ns, folder)};
+  Finding finding{
+      .kind = Kind::new_content,
+      .rest = find_rest(history, last, {.except = now.inode, .since_ns = window.after_ns}, folder)};
   std::optional<FoundFile>& copy = finding.rest;
   if (!copy && wait_mode == WaitMode::wait) return {};
-  if (!copy) copy = find_in_archives(history, last, folder);
   if (folder.is_cut_short()) return {};
   finding.has_copies = copy || !folder.find_between(window.begun_ns, no_time_limit).empty() ||
                        folder.has_archives(window.begun_ns);
@@ -146,8 +147,8 @@ Finding after_truncation(const ReadHistory& history, const FoundFile& at_path, W
   // folder's last change there may be a copy of what was read.
   window.begun_ns = window.after_ns = copy ? copy->info.born_ns : window.after_ns + 1;
   window.written_ns = std::max(window.written_ns, window.after_ns);
-  const auto taken = copy ? std::span<const FoundFile>(&*copy, 1) : std::span<const FoundFile>();
-  finding.unread = find_all_unread(history, window, &at_path, taken, folder);
+  if (copy) assume_open_in(last, *copy);
+  finding.unread = find_all_unread(history, window, &at_path, {}, folder);
   if (folder.is_cut_short()) return {};
   finding.begun_ns = copy ? now.modified_ns : std::max(now.modified_ns, window.after_ns);
   // Copies since then have what the file has now. If it is truncated before that is read, they are
@@ -173,8 +174,7 @@ Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMod
 Finding after_restart(ReadHistory history, const FoundFile* at_path,
                       std::vector<FoundFile> rewritten, Folder& folder) {
   KnownFile& last = history.files.back();
-  const bool is_begun_alike = at_path != nullptr && (has_begun_alike(history, *at_path, folder) ||
-                                                     shares_only_header(history, *at_path, folder));
+  const bool is_begun_alike = at_path != nullptr && has_begun_alike(history, *at_path, folder);
   if (folder.is_cut_short()) return {};
   if (at_path != nullptr && !is_begun_alike && is_still_at_path(history, *at_path, folder))
     return {.kind = Kind::same_file};
@@ -187,14 +187,13 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
   // Copies that had been made when the file was last seen have been read with it.
   if (is_truncated) window.begun_ns = ++window.after_ns;
   std::optional<FoundFile>& rest = finding.rest;
-  if (!is_begun_alike) rest = folder.find_renamed(last.identity);
+  if (!is_begun_alike || !is_truncated) rest = folder.find_renamed(last.identity);
   if (!rest && !last.is_untouched()) {
     // The file may have been truncated, written to and then moved away, so it is older than its
     // copy. If it is gone, the file that replaced it may be in the same situation, and its inode is
     // unknown.
-    const bool is_there = add_rewritten(history, last, rewritten, folder) || is_begun_alike;
-    rest = find_copy_of(last, inode, window.after_ns, folder);
-    if (!rest) rest = find_in_archives(history, last, folder);
+    const bool is_there = add_rewritten(history, last, rewritten, folder) || is_truncated;
+    rest = find_rest(history, last, {.except = inode, .since_ns = window.after_ns}, folder);
     if (folder.is_cut_short()) return {};
     if (rest && is_there) {
       window.after_ns = rest->info.born_ns;
@@ -220,11 +219,7 @@ std::optional<FoundFile> find_rotated_file(const ReadHistory& history, const Kno
   if (there || file.is_untouched()) return there;
   // If it was truncated since, the rest is in a copy.
   add_rewritten(history, file, rewritten, folder);
-  there = folder.find_copy({.size_min = file.position}, [&](const FoundFile& other) {
-    return !history.is_reading(other) && file.is_content_of(other);
-  });
-  if (there) return there;
-  return find_in_archives(history, file, folder);
+  return find_rest(history, file, {.since_ns = file.first_change_ns()}, folder);
 }
 
 std::optional<FoundFile> find_continuation(const ReadHistory& history, const KnownFile& file,
@@ -232,8 +227,12 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
   if (file.has_ended || file.is_handed_over || file.links > 0 || history.is_compressed)
     return std::nullopt;
   return folder.find_copy(
-      {.size_min = file.position, .except = at_path},
-      [&](const FoundFile& copy) { return !history.knows(copy) && is_continued_by(file, copy); });
+      {.size_min = file.position, .except = at_path}, [&](const FoundFile& copy) {
+        // What hasn't been read yet must not be left behind.
+        return !history.knows(copy) && is_continued_by(file, copy) &&
+               (!file.bytes ||
+                begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
+      });
 }
 
 std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownFile& file,
@@ -242,27 +241,29 @@ std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownF
   const Head head = file.identity.head;
   std::erase_if(copies, [&](const FoundFile& copy) {
     const FileInfo& info = copy.info;
-    if (info.inode == file.identity.inode || history.knows(copy) || info.size > file.position)
-      return true;
+    if (info.inode == file.identity.inode || history.knows(copy)) return true;
+    const int64_t size = copy.text_size();
+    if (size > file.position) return true;
     // For a short one, the time has to decide: a file that was made before anything was read may be
     // a copy of earlier content.
-    return info.size >= head.size() ? !head.matches(copy.bytes())
-                                    : info.born_ns < file.first_read_ns;
+    return size >= head.size() ? !head.matches(copy.bytes()) : info.born_ns < file.first_read_ns;
   });
   return copies;
 }
 
 bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folder& folder) {
   const KnownFile& last = history.last();
-  if (last.is_untouched() || last.is_distinctive() || !is_same_file(at_path, last.identity))
+  if (last.position >= header_bytes_max || history.is_compressed ||
+      folder.changed_ns().value_or(0) < last.seen_ns || last.is_untouched() ||
+      !last.is_content_of(at_path))
     return false;
-  const auto changed = folder.changed_ns();
-  if (!changed || *changed < last.seen_ns) return false;
-  const std::vector<Unread> unread =
-      find_unread(history, window_after(last, *changed, folder), &at_path, folder);
-  return std::ranges::any_of(unread, [&](const Unread& other) {
-    return other.file.info.size > last.position && last.is_content_of(other.file);
-  });
+  const auto goes_on_differently = [&](const FoundFile& other) {
+    return other.info.changed_ns >= last.seen_ns &&
+           is_clearly_rotated(name_before_compression(other.path), folder) &&
+           other.text_size() > last.position && !is_beginning_of(other, at_path.bytes());
+  };
+  return find_rest(history, last, {.except = at_path.info.inode}, folder, goes_on_differently)
+      .has_value();
 }
 
 bool is_continued_by(const KnownFile& file, const FoundFile& found) {

@@ -38,7 +38,7 @@ enum class WaitMode : unsigned char { wait, none };
 
 // The last file, which is `at_path` now, no longer has what was read of it. With WaitMode::wait,
 // the answer is `unknown` as long as there is no copy.
-Finding after_truncation(const ReadHistory& history, const FoundFile& at_path, WaitMode wait_mode,
+Finding after_truncation(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
                          Folder& folder);
 // Another file than the last one is under the path. With WaitMode::none, no copy is unfinished.
 Finding after_replacement(ReadHistory history, const FoundFile& at_path, WaitMode wait_mode,
@@ -60,8 +60,8 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
 std::vector<FoundFile> find_read_copies(const ReadHistory& history, const KnownFile& file,
                                         int64_t before_ns, Folder& folder);
 
-// Tells whether the last file was truncated and got the same first lines again. There is then a
-// copy that begins with them as well but continues differently.
+// Tells whether all that was read is a header, with which the file under the path begins again. A
+// rotated file then has it as well, and goes on differently.
 bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folder& folder);
 // Tells whether the found file continues where the other one stopped.
 bool is_continued_by(const KnownFile& file, const FoundFile& found);

@@ -95,11 +95,10 @@ class MemoryFolder final : public Folder {
   bool is_being_written(const FoundFile&) override { return false; }
   void report_neighbour(const FoundFile&) override {}
   std::optional<std::string> find_archive_of(const KnownFile&) override { return std::nullopt; }
-  std::optional<FoundFile> unpack_rest(const KnownFile&) override { return std::nullopt; }
-  std::vector<Unread> unpack_unread(const ReadHistory&, const Window&, std::span<const Bytes>,
-                                    const std::function<bool(const FoundFile&)>&) override {
-    return {};
+  std::optional<FoundFile> unpack_rest(const KnownFile&, const FileFilter&) override {
+    return std::nullopt;
   }
+  std::vector<Unread> unpack_unread(const Window&, const UnreadPart&) override { return {}; }
   std::optional<int64_t> changed_ns() override { return changed_; }
   int64_t now_ns() override { return now_; }
   bool is_cut_short() const override { return is_hindered; }
@@ -210,6 +209,12 @@ constexpr Rotation rotations[] = {
     {"truncating, and the same first line again", "write log a",
      "write log b; cp log log.1; truncate log; write log ac", "new, rest in log.1",
      "new, rest in log.1"},
+    {"truncating twice, and the same long header each time", "write log A",
+     "write log b; cp log log.2; truncate log; write log Ac; cp log log.1; truncate log; write log "
+     "A",
+     "new, rest in log.2, unread log.1", "new, rest in log.2, unread log.1"},
+    {"a neighbour has the same long header", "write log A", "write log-2 Ax; write log b",
+     "same file", "same file"},
     {"deleting", "write log A", "rm log; write log b", "new", "new"},
     {"an editor replaces it", "write log A", "cp log draft; write draft b; mv draft log", "copy",
      "same file"},
@@ -230,8 +235,8 @@ std::string found_while_running(KnownFile last, MemoryFolder& folder) {
   const auto at_path = folder.at("log");
   const auto itself =
       folder.find_renamed({.inode = last.identity.inode, .born_ns = last.identity.born_ns});
-  if (itself &&
-      (!is_same_file(*itself, last.identity) || has_begun_alike(history, *itself, folder)))
+  if (itself && (!is_same_file(*itself, last.identity) ||
+                 (itself->path == "log" && has_begun_alike(history, *itself, folder))))
     return told(after_truncation(history, *itself, WaitMode::none, folder));
   if (!at_path) return "missing";
   if (last.is(*at_path)) return "same file";

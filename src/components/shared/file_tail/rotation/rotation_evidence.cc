@@ -24,6 +24,12 @@ bool is_clearly_rotated(std::string_view name, const Folder& folder) {
   });
 }
 
+bool has_small_counter(std::string_view name, const Folder& folder) {
+  return std::ranges::any_of(folder.own_names(), [&](const std::string& own) {
+    return is_rotated_name(own, name) && name.size() <= own.size() + std::string_view("-99").size();
+  });
+}
+
 bool RotationEvidence::admits(const FoundFile& file) {
   if (was_under_path(file)) return true;
   folder_.report_neighbour(file);
@@ -38,9 +44,10 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
   const bool is_renamed = last && last->renamed;
 
   // Two files are never under the path at once, and this one hasn't changed since the last one
-  // left. Late lines change the last one too, but only programs like logrotate allow them.
-  const bool shows_departure =
-      is_renamed && !last_.is_untouched() && (!is_clear || shows_rename(*last->renamed));
+  // left. Late lines change the last one too, but only programs like logrotate allow them. If
+  // nothing was read of the last one, it may have been copied and truncated before it left.
+  const bool shows_departure = is_renamed && !last_.is_untouched() &&
+                               (!is_clear || (last_.position > 0 && shows_rename(*last->renamed)));
   if (shows_departure && !shows_rename(info) &&
       info.changed_ns + file_time_grain_ns < std::min(last->renamed->changed_ns, before_ns_))
     return false;
@@ -49,6 +56,11 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
       info.modified_ns - file_time_grain_ns > before_ns_ || folder_.is_being_written(file);
   const bool has_scheme = last && have_same_scheme(name, last->name);
   if (!is_clear) return !is_alive && (last ? has_scheme : shows_rename(info));
+  // A dated file that was never renamed, and is still being written, is a log of its own.
+  const auto is_behind = [&](const std::string& own) { return name.starts_with(own); };
+  if (!last && is_alive && !shows_rename(info) &&
+      std::ranges::none_of(folder_.own_names(), is_behind))
+    return false;
   // Two programs may rotate one log, each with its own names.
   return !last || has_scheme || (!is_alive && shows_rename(info)) || is_outside_of_scheme(name) ||
          is_outside_of_scheme(last->name);
@@ -59,11 +71,7 @@ bool RotationEvidence::admits_archive(const FoundFile& archive) {
   const std::string_view name = name_before_compression(archive.path);
   if (is_clearly_rotated(name, folder_)) return true;
   // Without the last file, a small counter has to do: a live log is not compressed under its name.
-  const auto is_counted = [&](const std::string& own) {
-    return name.size() <= own.size() + std::string_view("-99").size();
-  };
-  if (place() ? have_same_scheme(name, place()->name)
-              : std::ranges::any_of(folder_.own_names(), is_counted))
+  if (place() ? have_same_scheme(name, place()->name) : has_small_counter(name, folder_))
     return true;
   folder_.report_neighbour(archive);
   return false;

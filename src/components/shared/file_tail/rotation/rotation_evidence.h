@@ -13,6 +13,8 @@ namespace alloy::file_tail {
 
 // Applies is_clearly_rotated_name() to the names of the target.
 bool is_clearly_rotated(std::string_view name, const Folder& folder);
+// Tells whether a rotated name has at most two digits, unlike one with a port.
+bool has_small_counter(std::string_view name, const Folder& folder);
 
 class RotationEvidence {
  public:

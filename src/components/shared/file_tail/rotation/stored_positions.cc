@@ -15,6 +15,7 @@ Result<StoredPositions> StoredPositions::open(const std::string& folder,
   TRY(opened.positions, legacy.empty() ? PositionsFile::open(path, stored)
                                        : PositionsFile::open(path, stored, legacy));
   TRY(opened.marks, ReadMarks::open(folder + "/read_marks", opened.positions->text_hash()));
+  if (const auto saved = inspect(path)) opened.marks->note_positions_time(saved->modified_ns);
   return opened;
 }
 

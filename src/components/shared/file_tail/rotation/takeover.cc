@@ -5,41 +5,31 @@
 #include <utility>
 
 #include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/rotation_detector.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {
 namespace {
 
-// Tells whether the file is an unfinished copy of another target's file, which will be truncated
-// afterwards. That target reads the rest and reports how much of the copy has been read.
-bool is_copy_of_target(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
-  using Copying = TargetState::Copying;
-  const std::string folder = folder_of(turn.key.path);
-  for (const std::string& name : original_names(turn.key.path.substr(folder.size()))) {
-    const auto original = turn.environment.find_target({folder + name, turn.key.labels});
-    if (original == nullptr || original.get() == &turn.tail) continue;
-    const Copying copying = original->is_copied_to(found);
-    if (copying == Copying::no) continue;
-    turn.environment.wake(original);
-    const bool is_certain =
-        copying == Copying::in_progress && found.info.size >= int64_t{Head::size_max};
-    if (is_certain || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now())) return true;
-  }
-  return false;
+std::shared_ptr<Tail> find_log(const Turn& turn) {
+  for (const std::string& path : original_paths(turn.key.path))
+    if (auto log = turn.environment.find_target({path, turn.key.labels})) return log;
+  return nullptr;
+}
+
+// Tells whether the file is a copy of what the log still has, and may truncate next.
+bool is_copy_of_log(const FoundFile& found, const Tail& log) {
+  const auto file = open_file(log.key().path);
+  if (!file) return false;
+  const auto info = inspect(file->get());
+  return info && info->inode != found.info.inode && may_be_copy_of(found.info, *info) &&
+         is_beginning_of(found, file->get());
 }
 
 // Tells whether an archive that begins like the file was made of it before its last lines came.
-bool is_earlier_state(const FoundFile& found, ArchiveReader& archive, ReadMark mark,
-                      const ReadMarks& marks) {
-  const std::string folder = found.path.substr(0, found.path.rfind('/') + 1);
-  const auto is_its_log = [&](const std::string& name) {
-    return marks.has_path(mark, folder + name);
-  };
-  return mark.head().size() == int64_t{Head::size_max} &&
-         found.info.modified_ns >= mark.begun_ns() &&
-         found.info.modified_ns <= mark.modified_ns() &&
-         std::ranges::any_of(original_names(name_before_compression(found.path)), is_its_log) &&
-         !archive.has_more_than(mark.print().end() - 1);
+bool is_earlier_state(const FileInfo& content, ReadMark mark) {
+  return mark.head().size() == int64_t{Head::size_max} && content.modified_ns >= mark.begun_ns() &&
+         content.modified_ns <= mark.modified_ns() && content.size < mark.print().end();
 }
 
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
@@ -55,29 +45,37 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
 
   ArchiveReader archive({{found.path, Descriptor(::dup(found.file.get())), found.info},
                          turn.settings->read.compression});
-  Takeover takeover;
-  for (const ReadMark mark : turn.marks().find_beginning(archive.beginning())) {
-    const Identity content = mark.identity();
+  const std::vector<ReadMark> marks = turn.marks().find_beginning(archive.beginning());
+  const std::shared_ptr<Tail> log = find_log(turn);
+  const bool may_grow = is_written == true || age < GrowthWatch::wait_max;
+  if (marks.empty()) return {.has_to_wait = archive.has_failed() && may_grow};
+  if (is_written == true && log != nullptr) return {.has_to_wait = true};
+  const FoundFile content = archive.content(turn.environment.is_stopped);
+  if ((archive.has_failed() && may_grow) || turn.environment.is_stopped())
+    return {.has_to_wait = true};
+  const std::string plain_path = folder_of(found.path) += name_before_compression(found.path);
+  int64_t read = 0;
+  for (const ReadMark mark : marks) {
     if (mark.is_only_known()) continue;
-    if (is_written == true && content.head.size() == int64_t{Head::size_max})
-      return {.has_to_wait = true};
-    if (!archive.has_content_of(content) && !is_earlier_state(found, archive, mark, turn.marks()))
+    const bool is_of_log = log != nullptr && turn.marks().has_path(mark, log->key().path);
+    const bool is_related = is_of_log || turn.marks().has_path(mark, plain_path);
+    const int64_t end = mark.print().end();
+    // Logs may begin with the same header, and the name says that this one is another.
+    const int64_t part_min = log != nullptr ? header_bytes_max : int64_t{Head::size_max};
+    if (!is_related && end < std::min(content.info.size, part_min)) continue;
+    if (!has_content_of(content, mark.identity()) &&
+        !(is_of_log && is_earlier_state(content.info, mark)))
       continue;
-    // Files may begin with the same few lines, so these only count if they are all there is.
-    const int64_t end = content.print.end();
-    const bool is_it = end >= int64_t{Head::size_max} || !archive.has_more_than(end);
-    if (!open_files.has(mark)) {
-      if (is_it) takeover.content_read = std::max(takeover.content_read, mark.offset());
-      continue;
-    }
-    if (is_it) growth.original = mark;
-    if (is_it || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
-      return {.has_to_wait = true};
+    const bool is_open = open_files.has(mark);
+    const bool is_current = is_of_log && log->current() == mark && log->is_at_path(mark.inode());
+    if (mark.offset() >= content.info.size || (!is_open && end >= int64_t{Head::size_max}))
+      read = std::max(read, mark.offset());
+    else if (is_open && (!is_current || is_copy_of_log(content, *log)))
+      growth.original = mark;
   }
-  takeover.has_to_wait =
-      archive.has_failed() && (is_written == true || age < GrowthWatch::wait_max);
-  if (takeover.has_to_wait) takeover.content_read = 0;
-  return takeover;
+  if (growth.original && read < content.info.size) return {.has_to_wait = true};
+  growth.original.reset();
+  return {.content_read = read};
 }
 
 }  // namespace
@@ -89,9 +87,47 @@ bool GrowthWatch::is_growing(const FileInfo& file, Duration timeout, SteadyTime 
   return now - watched_->grown_at < timeout && now - watched_->found_at < wait_max;
 }
 
+bool GrowthWatch::is_seen_by(const TargetState& log, const FileInfo& file) {
+  if (!asked_ || asked_->log != &log || asked_->look > log.last_look() ||
+      asked_->file.inode != file.inode ||
+      (file.is_birth_known && asked_->file.born_ns != file.born_ns))
+    asked_ = {.log = &log, .file = file, .look = log.last_look()};
+  return log.last_complete_look() > asked_->look;
+}
+
+bool is_past_of_a_target(const Turn& turn) {
+  const std::shared_ptr<Tail> log = find_log(turn);
+  return log != nullptr &&
+         is_clearly_rotated_name(name_in(log->key().path), name_before_compression(turn.key.path));
+}
+
+bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
+  const std::shared_ptr<Tail> log = find_log(turn);
+  if (log == nullptr) return false;
+  // db-5433.log has been truncated, which is no business of db.log.
+  const std::optional<ReadMark> own = turn.state.current();
+  if (own && !is_other_file(found.info, own->identity()) && !is_past_of_a_target(turn))
+    return false;
+  // The log ignores an archive until the file that it is made of has gone.
+  const bool is_unfinished =
+      turn.is_compressed()
+          ? inspect(folder_of(found.path) += name_before_compression(found.path)).has_value()
+          : is_copy_of_log(found, *log);
+  const bool is_certain = !turn.is_compressed() && found.info.size >= int64_t{Head::size_max};
+  if (is_unfinished &&
+      (is_certain || growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))) {
+    growth.forget_look();
+    return true;
+  }
+  if (found.info.changed_ns < turn.marks().new_since_ns() || growth.is_seen_by(*log, found.info))
+    return false;
+  turn.environment.wake(log);
+  return true;
+}
+
 Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth) {
   const Inode inode = found.info.inode;
-  if (is_copy_of_target(found, turn, growth)) return {.has_to_wait = true};
+  if (awaits_its_log(found, turn, growth)) return {.has_to_wait = true};
   if (const auto other = turn.environment.open_files.find_other(found, turn.tail)) {
     // Links to a file are files of their own; but one that is renamed may have got there only now.
     if (other->is_at_path(inode) && turn.state.is_at_path(inode)) return {};

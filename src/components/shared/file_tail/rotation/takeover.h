@@ -17,6 +17,10 @@ class GrowthWatch {
   bool is_growing(const FileInfo& file, Duration timeout, SteadyTime now);
   void reset() { watched_.reset(); }
 
+  // Tells whether the log has had a complete look since the file was first asked about.
+  bool is_seen_by(const TargetState& log, const FileInfo& file);
+  void forget_look() { asked_.reset(); }
+
   // The plain file that has the content of the watched archive, and is still being read.
   std::optional<ReadMark> original;
 
@@ -28,6 +32,12 @@ class GrowthWatch {
     SteadyTime grown_at;
   };
   std::optional<Watched> watched_;
+  struct Asked {
+    const TargetState* log;
+    FileInfo file;
+    uint64_t look;
+  };
+  std::optional<Asked> asked_;
 };
 
 struct Takeover {
@@ -35,6 +45,12 @@ struct Takeover {
   std::optional<ReadMark> read = std::nullopt;  // It has been read up to this mark.
   int64_t content_read = 0;  // So much of an archive was read before it was compressed.
 };
+
+// Tells whether the path is clearly a rotated name of another target with the same labels.
+bool is_past_of_a_target(const Turn& turn);
+// Tells whether a file with a rotated name has to wait for the target of its log, which knows best
+// what has been read of it. Blocks.
+bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth);
 
 // The caller holds OpenFiles::lock_taking() until it has added the file. Blocks.
 Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, GrowthWatch& growth);

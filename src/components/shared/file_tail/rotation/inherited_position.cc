@@ -1,0 +1,100 @@
+#include "components/shared/file_tail/rotation/inherited_position.h"
+
+#include <algorithm>
+
+#include "components/shared/file_tail/rotation/archives.h"
+#include "components/shared/file_tail/rotation/rotation_evidence.h"
+#include "components/shared/file_tail/start_position.h"
+
+namespace alloy::file_tail {
+namespace {
+
+struct Inherited {
+  int64_t offset = 0;
+  int64_t saved_ns = 0;
+  bool is_replaced = false;  // The file that was under the path then has left it.
+};
+
+KnownFile read_up_to(const FoundFile& file, int64_t offset, int64_t modified_ns) {
+  const bool is_plain = file.packed == nullptr;
+  return {.identity = {.inode = is_plain ? file.info.inode : Inode(),
+                       .head = Head::of_file(file.bytes(), offset),
+                       .born_ns = is_plain ? file.info.born_ns : 0,
+                       .print = Print::of_file(file.bytes(), offset)},
+          .modified_ns = modified_ns,
+          .position = offset};
+}
+
+// It is the file itself under another name, or else the first copy or archive that fits.
+std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskFolder& folder) {
+  const int64_t offset = position.offset;
+  const int64_t saved = position.saved_ns;
+  const auto is_other = [&](const FoundFile& file) {
+    return !is_clearly_rotated(name_before_compression(file.path), folder);
+  };
+  std::vector<Archive> archives = find_archives(folder.around(), no_time_limit, saved);
+  std::erase_if(archives, [&](const Archive& each) { return is_other(each.file); });
+  // Older files are compressed first, so all archives come before a plain file.
+  const int64_t packed =
+      std::max(saved, archives.empty() ? 0 : archives.back().file.info.modified_ns);
+  std::vector<FoundFile> older = folder.find_between(0, saved);
+  std::erase_if(older, is_other);
+  if (position.is_replaced && !older.empty() && older.back().info.changed_ns > saved &&
+      ends_line_at(older.back(), offset))
+    return read_up_to(older.back(), offset, packed);
+  for (Archive& archive : archives) {
+    ArchiveReader reader(std::move(archive));
+    const FoundFile content = reader.content(turn.environment.is_stopped);
+    if ((content.info.modified_ns > saved || content.info.size == offset) &&
+        ends_line_at(content, offset))
+      return read_up_to(content, offset, content.info.modified_ns);
+  }
+  if (position.is_replaced) return std::nullopt;
+  for (const FoundFile& copy : folder.find_between(saved + 1, no_time_limit))
+    if (!is_other(copy) && ends_line_at(copy, offset)) return read_up_to(copy, offset, packed);
+  return std::nullopt;
+}
+
+// A log is also younger than its position if both were copied, as to a new disk.
+bool is_same_log(const FoundFile& file, int64_t offset, int64_t saved_ns) {
+  if (file.info.born_ns < saved_ns + second_ns) return true;
+  const auto folder = inspect(folder_of(file.path));
+  const bool is_copy =
+      file.info.modified_ns < file.info.born_ns || (folder && folder->born_ns > saved_ns);
+  return is_copy && ends_line_at(file, offset);
+}
+
+}  // namespace
+
+bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& folder) {
+  const int64_t offset = stored_position(turn);
+  const int64_t saved = turn.marks().inherited_ns();
+  if (offset == 0 || saved == 0 || turn.is_compressed()) return false;
+  // A file that has come from another target's path has a mark already.
+  if (at_path != nullptr && (!at_path->info.is_birth_known ||
+                             turn.environment.open_files.find_other(*at_path, turn.tail)))
+    return false;
+  const int64_t born = at_path != nullptr ? at_path->info.born_ns : no_time_limit;
+  folder.find_paths();
+  const auto owner = find_owner({offset, saved, born > saved}, turn, folder);
+  turn.is_hindered = turn.environment.is_stopped();
+  if (turn.is_hindered || (!owner && (at_path == nullptr || is_same_log(*at_path, offset, saved))))
+    return false;
+  KnownFile file = owner.value_or(KnownFile{.modified_ns = saved});
+  if (born <= saved) {
+    file.identity.inode = at_path->info.inode;
+    file.identity.born_ns = born;
+  }
+  const int64_t published = published_position(turn.environment.positions, turn.key);
+  auto mark = turn.marks().add(turn.key, file.identity.inode, file.identity.head, file.position,
+                               {.begun_ns = saved,
+                                .born_ns = file.identity.born_ns,
+                                .publishing = published,
+                                .published = published});
+  if (!mark) return false;
+  mark->set_print(file.identity.print);
+  mark->set_modified_ns(file.modified_ns);
+  return true;
+}
+
+}  // namespace alloy::file_tail

@@ -1,0 +1,96 @@
+// This part of PathFollower goes on where an earlier run has stopped.
+#include <algorithm>
+
+#include "components/shared/file_tail/rotation/path_follower.h"
+
+namespace alloy::file_tail {
+
+void PathFollower::resume(std::optional<FoundFile> found) {
+  // A kill may have come while files were put in front of the one under the path.
+  for (size_t i = 0; found && i + 1 < files_.size(); ++i) {
+    if (!files_[i].is_untouched() || !files_[i].known().is(*found)) continue;
+    if (files_.last().inode() == found->info.inode)
+      files_.finish(files_[i]);
+    else
+      files_.make_last(i);
+    break;
+  }
+  std::vector<FoundFile> rewritten;
+  Copies copies;
+  resume_rotated(rewritten, copies);
+  if (turn_.is_hindered) return;
+  Finding finding =
+      after_restart(files_.history(), found ? &*found : nullptr, std::move(rewritten), folder_);
+  if (finding.kind == Finding::Kind::new_content) {
+    resume_new_content(std::move(finding), std::move(found), copies);
+  } else if (finding.kind == Finding::Kind::same_file) {
+    LogFile& last = files_.last();
+    const FileInfo info = found->info;
+    // If that fails, it will be tried again.
+    const bool is_open = files_.open(last, *std::move(found));
+    // A file of which nothing was read has no copy and may have been replaced.
+    if (is_open && last.is_untouched())
+      add_unseen();
+    else if (is_open)
+      copies.emplace_back(&last, info);
+  }
+  if (turn_.is_hindered) return;
+  // This comes last, when what the originals have now has marks of its own. Until then, after a
+  // kill, the marks still lead to the originals, and from them to the copies.
+  for (const auto& [file, copy] : copies) {
+    ReadMark mark = file->mark();
+    if (mark.inode() == copy.inode && !is_other_file(copy, mark.identity())) continue;
+    // It is identified by the inode of the copy from now on, so it can't be older than that.
+    mark.set_begun_ns(std::max(mark.begun_ns(), copy.born_ns));
+    files_.set_inode(*file, copy);
+  }
+}
+
+// Resumes the files that an earlier run had not finished when another file replaced them.
+void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& copies) {
+  if (files_.size() < 2) return;
+  folder_.keep_listing();
+  for (size_t i = 0; i + 1 < files_.size();) {
+    const ReadHistory history = files_.history();
+    auto there = find_rotated_file(history, history.files[i], rewritten, folder_);
+    if (turn_.is_hindered) break;
+    if (there && resume_in(files_[i], *std::move(there), copies))
+      ++i;
+    else
+      files_.drop(files_[i], "a rotated file is gone before it was read to its end");
+  }
+  folder_.drop_listing();
+}
+
+bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
+  const FileInfo info = found.info;
+  if (!files_.open(file, std::move(found))) return false;
+  file.learn_beginning();  // It may be compressed before it is read.
+  copies.emplace_back(&file, info);
+  return true;
+}
+
+void PathFollower::resume_new_content(Finding finding, std::optional<FoundFile> found,
+                                      Copies& copies) {
+  LogFile& last = files_.last();
+  const bool is_gone = !finding.rest;
+  if (finding.rest) resume_in(last, *std::move(finding.rest), copies);
+  for (FoundFile& anew : finding.rewritten) {
+    const int64_t begun = anew.info.modified_ns;
+    files_.add(std::move(anew), 0, begun);
+  }
+  files_.add_all(std::move(finding.unread));
+  // Not before: until the others have marks, only this one leads to them.
+  if (is_gone) {
+    folder_.count_unknown_archives(last.known());
+    mark_copies_as_read(last, finding.copies_read_until_ns);
+    files_.drop(last, "the file is gone before it was read to its end");
+  }
+  if (!found) return;
+  const Inode at_path = found->info.inode;
+  begin_next(*std::move(found), finding.begun_ns);
+  const bool is_begun = !files_.empty() && files_.last().inode() == at_path;
+  if (is_begun && finding.seen_ns) files_.last().mark().set_seen_ns(*finding.seen_ns);
+}
+
+}  // namespace alloy::file_tail
