@@ -3,6 +3,7 @@ line must arrive; only those that were on their way at a kill may arrive twice."
 import collections
 import gzip
 import itertools
+import os
 import pathlib
 import random
 import shutil
@@ -107,6 +108,18 @@ class LogFiles(Story):
 
     def test_a_rotation_that_leaves_no_new_file_is_finished(self):
         self.check_rotation_while_stopped("one", lambda log: log.rename(f"{log}.1"), [])
+
+    def test_a_known_file_is_read_to_its_end_although_it_has_become_too_old(self):
+        log = self.folder / "logs/a.log"
+        log.write_text("one\n")
+        config = CONFIG.format(folder=self.folder, pattern="*.log", url=self.sink.url)
+        alloy = self.enter(Alloy(self.folder, config.replace("file_match {", 'file_match {\nignore_older_than = "1h"')))
+        eventually(lambda: "one" in self.sink.lines)
+        self.assertEqual(alloy.stop(), 0)
+        log.write_text("one\ntwo\n")
+        os.utime(log, (1e9, 1e9))
+        alloy.start()
+        eventually(lambda: self.sink.lines == {"one": 1, "two": 1})
 
     def test_a_long_header_hides_no_copy(self):
         header = "h" * 1500

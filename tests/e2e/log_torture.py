@@ -10,6 +10,7 @@ import os
 import pathlib
 import random
 import re
+import signal
 import subprocess
 import threading
 import time
@@ -17,6 +18,8 @@ import time
 from http_targets import Quiet, Server, sink
 
 LINE = re.compile(r"file (\d+) line (\d+) (x*)\Z")
+# Each file of some logs begins with one of these.
+HEADERS = ("time,level,text", "column," * 200)
 
 
 def line_of(index, number):
@@ -30,7 +33,7 @@ def zstd_frame(data):
 
 
 COMPRESSIONS = {".gz": gzip.compress, ".bz2": bz2.compress, ".zst": zstd_frame}
-Arrival = collections.namedtuple("Arrival", "time body answered")
+Arrival = collections.namedtuple("Arrival", "time body")
 
 
 class TortureSink(Server):
@@ -41,6 +44,7 @@ class TortureSink(Server):
         self.requests = []
         self.strange = []  # The lines that no writer has written.
         self.labels = [set() for _ in range(files)]  # The labels under which each file has arrived.
+        self.headers = collections.defaultdict(list)  # {number of a file: [number of a request]}
         self.mode = "ok"
         self.lock = threading.Lock()
         outer = self
@@ -51,15 +55,12 @@ class TortureSink(Server):
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
                 mode = outer.mode
-                if mode == "slow":
-                    time.sleep(0.3)
                 if mode.isdigit():
                     return self.answer(int(mode), b"not now")
-                if mode != "reset":
-                    outer.take(body, answered=mode != "silent")
-                if mode in ("reset", "silent"):
+                if mode == "reset":
                     self.close_connection = True
                     return self.connection.close()
+                outer.take(body)
                 self.send_response(204)
                 self.end_headers()
 
@@ -71,11 +72,11 @@ class TortureSink(Server):
     def url(self):
         return f"http://{self.address}/loki/api/v1/push"
 
-    def take(self, body, answered):
+    def take(self, body):
         streams = sink.decode_push_request(body)
         with self.lock:
             request = len(self.requests)
-            self.requests.append(Arrival(time.monotonic(), hashlib.md5(body).digest(), answered))
+            self.requests.append(Arrival(time.monotonic(), hashlib.md5(body).digest()))
             for labels, lines in streams:
                 for line in lines:
                     match = LINE.match(line)
@@ -83,16 +84,19 @@ class TortureSink(Server):
                     if known:
                         self.labels[int(match[1])].add(labels)
                         self.arrivals[int(match[1])].setdefault(int(match[2]), []).append(request)
+                    elif line in HEADERS:
+                        self.headers[int(re.search(r"/(?:logs|all)/(\d+)", labels)[1])].append(request)
                     else:
-                        self.strange.append(line)
+                        self.strange.append((labels, line[:100]))
 
 
 class TortureWriter:
     """Writes numbered lines to one file and treats it as real programs treat log files.
 
-    A careful writer destroys no line before the sink has it. A reckless one does, and those lines are excused."""
+    It destroys no line before the sink has it."""
 
     KEPT = 30  # The rotated files beside the file.
+    habits = None
 
     def __init__(self, folder, index, seed, sink, name=None):
         self.path = pathlib.Path(folder) / (name or f"{index}.log")
@@ -101,13 +105,13 @@ class TortureWriter:
         self.random = random.Random(seed * 1000 + index)
         self.arrivals = sink.arrivals[index]
         self.written_at = []
-        self.excused = set()
+        self.headers = 0
+        self.header_arrivals = sink.headers[index]
         self.again = []  # The lines that arrived twice without a reason, and when.
         self.events = []
         # Whether rotated files are named by a date instead of a number.
         self.has_dates = index % 3 == 2
         self.rotations = 0
-        self.is_reckless = False
         self.path.touch()
 
     def actions(self):
@@ -122,7 +126,7 @@ class TortureWriter:
     def act(self):
         actions = self.actions()
         action = self.random.choices(list(actions), list(actions.values()))[0]
-        if action.__name__.startswith("rotate") and not self.is_reckless and not self.may_rotate():
+        if action.__name__.startswith("rotate") and not self.may_rotate():
             action = self.append
         before = len(self.written_at)
         action()
@@ -163,23 +167,9 @@ class TortureWriter:
             time.sleep(self.random.random() * 0.01)
             file.write(text[11:])
 
-    def excuse(self, path):
-        """Excuses the lines of a file that is about to be deleted and that haven't arrived yet."""
-        for match in re.finditer(r"^file \d+ line (\d+) x*$", path.read_text(), re.M):
-            if int(match[1]) not in self.arrivals:
-                self.excused.add(int(match[1]))
-
     def has_arrived(self):
         numbers = re.findall(r"^file \d+ line (\d+) x*$", self.path.read_text(), re.M)
         return all(int(number) in self.arrivals for number in numbers)
-
-    def may_destroy(self):
-        """Allows the deletion mostly of files that have arrived, so that enough lines are left to
-        check."""
-        if not self.has_arrived() and (not self.is_reckless or self.random.random() < 0.9):
-            return False
-        self.excuse(self.path)
-        return True
 
     def aside(self):
         """Returns the name for the rotated file, and frees it."""
@@ -187,7 +177,6 @@ class TortureWriter:
         if self.has_dates:
             old = self.path.with_name(f"{self.path.name}-2024{self.rotations - self.KEPT:06}")
             if old.exists():
-                self.excuse(old)
                 old.unlink()
             return self.path.with_name(f"{self.path.name}-2024{self.rotations:06}")
         for i in range(self.KEPT, 0, -1):
@@ -195,7 +184,6 @@ class TortureWriter:
             if not old.exists():
                 continue
             if i == self.KEPT:
-                self.excuse(old)
                 old.unlink()
             else:
                 old.rename(self.path.with_name(f"{self.path.name}.{i + 1}"))
@@ -219,13 +207,6 @@ class TortureWriter:
 
     def rotate_by_copy(self):
         self.aside().write_bytes(self.path.read_bytes())
-        if self.is_reckless and self.random.random() < 0.5:
-            # These lines are in no copy: this kind of rotation loses lines that nobody has read
-            # yet.
-            late = len(self.written_at)
-            self.append()
-            time.sleep(self.random.choice((0, 0.01, 0.2)) * self.random.random())
-            self.excused.update(range(late, len(self.written_at)))
         os.truncate(self.path, 0)
         if self.random.random() < 0.5:
             self.append()
@@ -237,14 +218,14 @@ class TortureWriter:
         new.rename(self.path)
 
     def replace_with_new(self):
-        if not self.may_destroy():
+        if not self.has_arrived():
             return self.append()
         new = self.path.with_name(self.path.name + ".tmp~")
         new.write_text(self.make_lines(self.random.randrange(1, 30)))
         new.rename(self.path)
 
     def delete_and_create(self):
-        if not self.may_destroy():
+        if not self.has_arrived():
             return self.append()
         self.path.unlink()
         if self.random.random() < 0.3:
@@ -252,15 +233,15 @@ class TortureWriter:
         self.append()
 
     def truncate(self):
-        if not self.may_destroy():
+        if not self.has_arrived():
             return self.append()
         os.truncate(self.path, 0)
         if self.random.random() < 0.7:
             self.append()
 
     def missing(self):
-        return [n for n in range(len(self.written_at))
-                if n not in self.arrivals and not (self.is_reckless and n in self.excused)]
+        lines = [n for n in range(len(self.written_at)) if n not in self.arrivals]
+        return lines + ["header"] * (self.headers - len(self.header_arrivals))
 
 
 class LogrotateWriter(TortureWriter):
@@ -281,7 +262,8 @@ class LogrotateWriter(TortureWriter):
         folder.mkdir()
         super().__init__(folder, index, seed, sink)
         self.kind = kind
-        self.is_copied = "copytruncate" in self.CONFIGURATIONS[kind]
+        # Otherwise, logrotate itself destroys what is written while it runs.
+        self.may_write_late = "copied" not in kind and "at once" not in kind
         self.rotated_at = 0
         self.config = folder / "logrotate.conf"
         self.config.write_text(f"{self.path} {{\nrotate {self.KEPT}\nmissingok\n"
@@ -289,54 +271,19 @@ class LogrotateWriter(TortureWriter):
         self.config.chmod(0o644)
 
     def actions(self):
-        return {self.append: 70, self.append_in_halves: 8, self.rotate: 10, self.rotate_late: 4}
-
-    def kept(self):
-        """Returns the numbers of the lines that are in any of the files."""
-        numbers = set()
-        for folder in (self.path.parent, self.path.parent / "old"):
-            for path in folder.glob(f"{self.path.name}*"):
-                text = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
-                numbers.update(map(int, re.findall(rb"^file \d+ line (\d+) x*$", text, re.M)))
-        return numbers
+        return {self.append: 70, self.append_in_halves: 8, self.rotate: 14}
 
     def rotate(self):
-        """Runs logrotate while lines are written. Lines that logrotate loses are excused."""
         if time.time() - self.rotated_at < 1.1 and self.kind == "with dates":
             return self.append()  # Otherwise, two rotated files would have the same name.
-        before = self.kept()
-        first = len(self.written_at)
         command = ["logrotate", "--force", "--state", self.path.parent / "state", self.config]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as logrotate:
-            while self.is_reckless and logrotate.poll() is None:
-                with open(self.path, "a") as file:
-                    file.write(self.make_lines(1))
-                time.sleep(self.random.random() * 0.002)
-            output = logrotate.stdout.read().decode()
-        assert logrotate.returncode == 0 or "already exists" in output, output
-        with open(self.path, "a"):
-            pass  # If a new file has appeared meanwhile, logrotate fails and leaves no file.
+        with open(self.path, "a", 1) as file, subprocess.Popen(command) as logrotate:
+            late = self.random.choice((0, 0, 1, 30))
+            while self.may_write_late and (logrotate.poll() is None or (late := late - 1) >= 0):
+                file.write(self.make_lines(1))
+                time.sleep(self.random.random() * 0.004)
+        assert logrotate.returncode == 0
         self.rotated_at = time.time()
-        # logrotate deletes the oldest file and, after a failure, replaces others.
-        self.excuse_lost(before.union(range(first, len(self.written_at))))
-
-    def excuse_lost(self, numbers):
-        """Excuses the lines that are in no file any more, because logrotate or a writer to a
-        compressed file lost them."""
-        self.excused |= numbers - self.kept()
-
-    def rotate_late(self):
-        """Rotates the file while its writer keeps the old one open for a while."""
-        if self.is_copied or ("at once" in self.kind and not self.is_reckless):
-            return self.rotate()
-        first = len(self.written_at)
-        with open(self.path, "a") as file:
-            self.rotate()
-            for _ in range(self.random.randrange(1, 4)):
-                file.write(self.make_lines(self.random.randrange(1, 5)))
-                file.flush()
-                time.sleep(self.random.random() * 0.05)
-        self.excuse_lost(set(range(first, len(self.written_at))))
 
 
 class KubeletWriter(TortureWriter):
@@ -369,9 +316,9 @@ class KubeletWriter(TortureWriter):
 class Tormentor:
     """Stops or kills alloy, starts it again, and makes the sink fail, until it is told to stop."""
 
-    def __init__(self, alloy, sink, seed, is_reckless=True, sink_modes=None):
-        # A sink that takes a request without answering in time makes copies that nobody can avoid.
-        self.sink_modes = sink_modes or ("503", "500", "429", "reset", *(("silent", "slow") if is_reckless else ()))
+    def __init__(self, alloy, sink, seed, sink_modes=("503", "500", "429", "reset"), configs=None):
+        self.sink_modes = sink_modes
+        self.configs = configs  # If there are any, alloy is also frozen for a while and reloaded.
         self.alloy = alloy
         self.sink = sink
         self.random = random.Random(seed)
@@ -404,6 +351,12 @@ class Tormentor:
     def end_alloy(self, chance):
         if self.stopping.wait(chance.uniform(0.2, 5)):
             return
+        if self.configs and chance.random() < 0.7:
+            self.alloy.child.send_signal(signal.SIGSTOP)
+            time.sleep(chance.random())
+            self.alloy.child.send_signal(signal.SIGCONT)
+            assert self.alloy.reload(next(self.configs))[0] == 200
+            time.sleep(chance.random())
         begin = time.monotonic()
         is_kill = chance.random() < 0.65
         if is_kill:

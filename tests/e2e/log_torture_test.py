@@ -1,8 +1,7 @@
-"""Writes, rotates, truncates, removes and replaces fifty log files while alloy is killed, stopped
+"""Writes, rotates, truncates, removes and replaces log files while alloy is killed, stopped, frozen, reloaded
 and started again and the sink fails. Each line must arrive, under the labels of its own file; only
 those that were on their way at a kill may arrive twice. No line of a neighbour that is no target may
-arrive. A further run has writers that destroy unread lines and a sink that swallows its answers, and
-excuses what these cause.
+arrive.
 
 ALLOY_TORTURE_SECONDS says for how long (15 by default, so that it runs with every change; 600 for
 the whole thing), ALLOY_TORTURE_SEED which chances, ALLOY_TORTURE_KEEP where to leave the folder of a
@@ -15,6 +14,7 @@ import shutil
 import time
 import unittest
 
+from log_habits import STEP_SECONDS, HabitWriter, stepping
 from log_torture import COMPRESSIONS, KubeletWriter, LogrotateWriter, TortureSink, TortureWriter, Tormentor
 from peers import Alloy, Story, eventually
 
@@ -22,21 +22,31 @@ SECONDS = float(os.environ.get("ALLOY_TORTURE_SECONDS", "15"))
 SEED = int(os.environ.get("ALLOY_TORTURE_SEED", "1"))
 KEEP = os.environ.get("ALLOY_TORTURE_KEEP")
 FILES = 50
+FILES_WITH_HABITS = 100
 # An acknowledgement may take this long to reach the positions file; a kill before that repeats
 # lines.
 ON_ITS_WAY = 1.0
 # Lines count as lost if nothing has arrived for this long, even on a busy machine.
 PATIENCE = 60
-# A stop that takes longer than this leaves the rest to the next run.
-DRAIN_TIME = 5.0
 
+TARGETS = """[
+    {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
+    {{"__path__" = "{folder}/logs/*/*.log", "__path_exclude__" = "{folder}/logs/*/*-8443.log", "job" = "logrotate"}},
+    {{"__path__" = "{folder}/all/**/*.log*", "__path_exclude__" = "{folder}/all/**/*{{-8443.log,.9100}}", "job" = "all"}},
+  ]"""
+FILE_MATCH = """
+local.file_match "files" {{
+  path_targets = """ + TARGETS + """
+}}
+
+loki.source.file "files" {{
+  targets    = local.file_match.files.targets
+  forward_to = [loki.write.sink.receiver]
+}}
+"""
 SOURCE_FILE = """
 loki.source.file "files" {{
-  targets = [
-    {{"__path__" = "{folder}/logs/*.log", "__path_exclude__" = "{folder}/logs/*-8443.log", "job" = "torture"}},
-    {{"__path__" = "{folder}/logs/*/*.log", "job" = "logrotate"}},
-    {{"__path__" = "{folder}/all/**/*.log*", "__path_exclude__" = "{folder}/all/*{{-8443.log,.9100}}", "job" = "all"}},
-  ]
+  targets    = """ + TARGETS + """
   forward_to = [loki.write.sink.receiver]
 
   file_match {{
@@ -48,7 +58,7 @@ loki.source.file "files" {{
 FILELOG = """
 otelcol.receiver.filelog "files" {{
   include                       = ["{folder}/logs/*.log", "{folder}/logs/*/*.log", "{folder}/all/**/*.log*"]
-  exclude                       = ["{folder}/*/*-8443.log", "{folder}/all/*.9100"]
+  exclude                       = ["{folder}/**/*-8443.log", "{folder}/all/*.9100"]
   compression                   = "auto"
   start_at                      = "beginning"
   include_file_path             = true
@@ -65,6 +75,31 @@ otelcol.receiver.filelog "files" {{
 otelcol.exporter.loki "sink" {{
   forward_to = [loki.write.sink.receiver]
 }}
+"""
+# It refuses all lines from its first check on, so that the reader falls behind.
+REFUSER = """
+otelcol.receiver.loki "full" {
+  output { logs = [otelcol.processor.memory_limiter.full.input] }
+}
+
+otelcol.processor.memory_limiter "full" {
+  check_interval = "100ms"
+  limit          = "2MiB"
+  output { logs = [otelcol.processor.attributes.raw.input] }
+}
+
+otelcol.processor.attributes "raw" {
+  action {
+    key    = "loki.format"
+    value  = "raw"
+    action = "upsert"
+  }
+  output { logs = [otelcol.exporter.loki.early.input] }
+}
+
+otelcol.exporter.loki "early" {
+  forward_to = [loki.write.sink.receiver]
+}
 """
 WRITER = """
 logging {{
@@ -90,26 +125,34 @@ class LogTorture(Story):
     def test_filelog_sends_each_line_once(self):
         self.torture(FILELOG, "otelcol_fileconsumer_open_files")
 
-    def test_reckless_writers_only_lose_what_they_destroy(self):
-        self.torture(SOURCE_FILE, "loki_source_file_files_active_total", is_reckless=True)
+    def test_local_file_match_makes_no_difference(self):
+        self.torture(FILE_MATCH, "loki_source_file_files_active_total")
 
-    def torture(self, source, files_metric, is_reckless=False):
-        self.is_reckless = is_reckless
-        sink = self.enter(TortureSink(FILES))
+    def torture(self, source, files_metric):
+        sink = self.enter(TortureSink(FILES + FILES_WITH_HABITS))
         writers = self.make_writers(sink)
-        for writer in writers:
-            writer.is_reckless = is_reckless
-        config = (source + WRITER).format(folder=self.folder, url=sink.url, level="debug" if KEEP else "info")
+        with_habits = [HabitWriter(self.folder, FILES + i, SEED, sink) for i in range(FILES_WITH_HABITS)]
+        if source != FILELOG:
+            self.inherit([writer for writer in with_habits if writer.habits.is_inherited])
+        config = (source + WRITER).format(folder=self.folder, url=sink.url, level="debug" if KEEP else "info") + REFUSER
         alloy = self.enter(Alloy(self.folder, config, ["--stability.level=public-preview"]))
         # alloy doesn't read files that were rotated before it first saw the log.
-        eventually(lambda: alloy.metric_sum(files_metric) == FILES, 60, "all files to be followed")
-        with Tormentor(alloy, sink, SEED, is_reckless) as tormentor:
+        eventually(lambda: alloy.metric_sum(files_metric) >= FILES, 60, "all files to be followed")
+        for writer in writers:
+            writer.append()
+        eventually(lambda: not any(writer.missing() for writer in writers), 60, "the first lines")
+        refused = (config.replace("[otelcol.exporter.loki.sink", "[otelcol.processor.memory_limiter.full") if source == FILELOG
+                   else config.replace("[loki.write.sink", "[otelcol.receiver.loki.full", 1))
+        configs = itertools.cycle((refused, config.replace("*-8443", "*-844[3]"), config))
+        with Tormentor(alloy, sink, SEED, configs=configs) as tormentor, stepping(with_habits):
             end = time.monotonic() + SECONDS
             while time.monotonic() < end and tormentor.error is None:
                 tormentor.random.choice(writers).act()
                 time.sleep(0.004)
         if tormentor.error is not None:
             raise tormentor.error
+        self.assertEqual(alloy.reload(config)[0], 200)
+        writers += with_habits
         self.settle(writers, sink)
         self.assertEqual(alloy.stop(60), 0)  # Nothing can arrive from now on.
         self.addCleanup(self.keep_if_failed)
@@ -121,10 +164,26 @@ class LogTorture(Story):
         self.assertEqual(sink.strange, [])
         for writer in writers:
             # Rotated files that are targets have their own names.
-            end = "" if self.folder / "all" in writer.target.parents else '"'
+            name = f'{writer.target}"'
+            if self.folder / "all" in writer.target.parents:
+                name = f"{writer.target.parent}/" if writer.habits else writer.target
             for labels in sink.labels[writer.index]:
-                self.assertIn(f'filename="{writer.target}{end}', labels)
+                self.assertIn(f'filename="{name}', labels)
         self.assertEqual(repeated["without a reason"], 0)
+
+    def inherit(self, writers):
+        """Leaves positions as Grafana Alloy does, and lets the logs go on without a reader."""
+        jobs = {"with rotated files": "all", "by a link": "torture"}
+        positions = self.folder / "storage/loki.source.file.files/positions.yml"
+        positions.parent.mkdir(parents=True)
+        text = "".join(f"""  ? path: {writer.target}\n    labels: '{{job="{jobs.get(writer.habits.reach, "logrotate")}"}}'\n"""
+                       f'  : "{writer.inherit()}"\n' for writer in writers)
+        positions.write_text("positions:\n" + text)
+        for step in range(12):
+            time.sleep(STEP_SECONDS)
+            for writer in writers:
+                if step < writer.index % 12:
+                    writer.act()
 
     def make_writers(self, sink):
         """Makes the writers. logrotate rotates a fifth of the files. A tenth each has rotated files
@@ -137,7 +196,7 @@ class LogTorture(Story):
         endings = itertools.cycle(COMPRESSIONS)
 
         def make(i):
-            if i % 10 == 5 and not self.is_reckless:
+            if i % 10 == 5:
                 return LogrotateWriter(self.folder / "all", i, SEED, sink, next(matched_kinds))
             if i % 5 == 4:
                 return LogrotateWriter(logs, i, SEED, sink, next(kinds))
@@ -150,8 +209,10 @@ class LogTorture(Story):
 
     def settle(self, writers, sink):
         """Waits until everything has arrived, or nothing has arrived for a while."""
+        began = time.monotonic()
+
         def is_over():
-            quiet = time.monotonic() - sink.requests[-1].time > PATIENCE
+            quiet = time.monotonic() - max(began, sink.requests[-1].time) > PATIENCE
             return quiet or not any(writer.missing() for writer in writers)
         eventually(is_over, 5 * PATIENCE, "the lines to arrive")
 
@@ -166,11 +227,18 @@ class LogTorture(Story):
                     if why == "without a reason":
                         writer.again.append((number, sink.requests[first].time, sink.requests[second].time))
                     kinds[why] += 1
+        # Headers have no numbers, so only their count shows copies. Each of two readers may be at one at a kill.
+        resent = {number for writer in writers for requests in writer.arrivals.values() for number in requests[1:]}
+        firsts = {}
+        resent.update(n for n, request in enumerate(sink.requests) if firsts.setdefault(request.body, n) != n)
+        extra = +collections.Counter({writer.index: sum(n not in resent for n in writer.header_arrivals) - writer.headers
+                                      for writer in writers})
+        if sum(extra.values()) > 2 * len(tormentor.kills):
+            print("files with repeated headers:", extra)
+            kinds["without a reason"] += sum(extra.values())
         return kinds
 
     def why(self, written_at, first, second, tormentor):
-        if not first.answered and first.body == second.body:
-            return "sent again, as the sink had not answered"
         for begin, _, _ in tormentor.kills:
             if not written_at <= begin <= second.time:
                 continue
@@ -178,19 +246,15 @@ class LogTorture(Story):
                 return "request on its way at a kill"
             if first.time >= begin - ON_ITS_WAY:
                 return "read again after a kill"
-        for begin, ended, _ in tormentor.stops if self.is_reckless else ():
-            if first.body == second.body and ended - begin >= DRAIN_TIME and begin <= first.time < ended:
-                return "request on its way when a stop ran out of time"
         return "without a reason"
 
     def report(self, writers, sink, tormentor, repeated):
         lines = sum(len(writer.written_at) for writer in writers)
-        excused = sum(len(w.excused - w.arrivals.keys()) for w in writers)
-        actions = collections.Counter(event[1] for writer in writers for event in writer.events)
+        actions = collections.Counter(event[1].split()[0] for writer in writers for event in writer.events)
         print(f"seed {SEED}: {lines} lines, {len(sink.requests)} requests taken, "
               f"{len(tormentor.kills)} kills, {len(tormentor.stops)} stops; "
               f"missing {sum(len(w.missing()) for w in writers)}, "
-              f"destroyed by the writers {excused}, strange {len(sink.strange)}; "
+              f"strange {len(sink.strange)}; "
               f"repeated {dict(repeated)}; actions {dict(actions)}", flush=True)
 
     def explain(self, writer, tormentor):
@@ -198,13 +262,15 @@ class LogTorture(Story):
         missing = writer.missing()
         if missing:
             print(f"file {writer.index}: {len(missing)} missing, {missing[0]} to {missing[-1]}")
-            self.print_events(writer, tormentor, missing[0])
+            self.print_events(writer, tormentor, 0 if missing[0] == "header" else missing[0])
         if writer.again:
             print(f"file {writer.index}: {len(writer.again)} again, first and last (line, first time, "
                   f"second time): {writer.again[0]}, {writer.again[-1]}")
             self.print_events(writer, tormentor, writer.again[0][0])
 
     def print_events(self, writer, tormentor, number):
+        if writer.habits:
+            print(" ", writer.habits._replace(header=len(writer.habits.header)))
         touched = [i for i, event in enumerate(writer.events) if event[3] >= number]
         around = writer.events[max(0, touched[0] - 10):touched[0] + 25]
         begin, end = around[0][0], around[-1][0]
@@ -215,7 +281,7 @@ class LogTorture(Story):
 
     def keep_if_failed(self):
         if KEEP and self.has_failed():
-            shutil.copytree(self.folder, KEEP, dirs_exist_ok=True)
+            shutil.copytree(self.folder, KEEP, symlinks=True, dirs_exist_ok=True)
 
 
 if __name__ == "__main__":

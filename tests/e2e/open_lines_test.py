@@ -1,4 +1,7 @@
-"""Tests that a line which waits for its end neither repeats its neighbours after a kill nor outlasts its file."""
+"""Tests that a line which waits for its end neither repeats its neighbours after a kill nor outlasts its file, and
+that neither a stop nor a reload splits it."""
+import itertools
+import time
 import unittest
 
 import filelog_test
@@ -6,6 +9,7 @@ import log_files_test
 from log_sink import LogSink
 from peers import Alloy, Story, eventually
 
+PART_TIMEOUT = 5
 STAGES = log_files_test.CONFIG.replace("loki.write.sink.receiver", "loki.process.join.receiver") + """
 loki.process "join" {{
   forward_to = [loki.write.sink.receiver]
@@ -32,18 +36,21 @@ class OpenLines(Story):
     def test_operators(self):
         self.check(OPERATORS)
 
+    def start(self, config):
+        self.log = self.folder / "logs/0.log"
+        self.log.parent.mkdir()
+        self.sink = self.enter(LogSink())
+        return self.enter(Alloy(self.folder, config.format(folder=self.folder, pattern="*.log", url=self.sink.url),
+                                ["--stability.level=public-preview"]))
+
+    def write(self, *lines):
+        with open(self.log, "a") as file:
+            file.write("".join(f"2026-01-01T00:00:00Z {line}\n" for line in lines))
+        eventually(lambda: lines[-1].split()[-1] in self.sink.lines, what=lines[-1])
+
     def check(self, config):
-        log = self.folder / "logs/0.log"
-        log.parent.mkdir()
-        sink = self.enter(LogSink())
-
-        def write(*lines):
-            with open(log, "a") as file:
-                file.write("".join(f"2026-01-01T00:00:00Z {line}\n" for line in lines))
-            eventually(lambda: lines[-1].split()[-1] in sink.lines, what=lines[-1])
-
-        alloy = self.enter(Alloy(self.folder, config.format(folder=self.folder, pattern="*.log", url=sink.url),
-                                 ["--stability.level=public-preview"]))
+        alloy = self.start(config)
+        write, log, sink = self.write, self.log, self.sink
         write("stdout F 1", "stderr P pan", "stdout F 2", "stderr P ic", "stderr F ", "stdout F 3")
         for number in (4, 5):
             write(f"stderr F at {number}", f"stdout F {number}")
@@ -58,6 +65,37 @@ class OpenLines(Story):
         self.assertEqual(alloy.stop(), 0)
         self.assertEqual({line: count for line, count in sink.lines.items() if not line.startswith("late")},
                          dict.fromkeys([*"123456", block], 1))
+
+    def test_a_stop_and_a_reload_keep_the_parts_of_stages(self):
+        self.check_parts(STAGES)
+
+    def test_a_stop_and_a_reload_keep_the_parts_of_operators(self):
+        self.check_parts(OPERATORS)
+
+    def check_parts(self, config):
+        alloy = self.start(config)
+        numbers = itertools.count(2)
+
+        def restart():
+            self.assertEqual(alloy.stop(), 0)
+            alloy.start()
+
+        def reload():
+            self.assertEqual(alloy.reload(first_text.replace("1h", f"{next(numbers)}h"))[0], 200)
+
+        def line_around(event):
+            """Returns nothing if the machine was so slow that the first part may have timed out."""
+            number, began = next(numbers), time.monotonic()
+            self.write(f"stderr P panic {number}", f"stdout F before-{number}")
+            event()
+            self.write("stderr F : no database", f"stdout F after-{number}")
+            return time.monotonic() - began < PART_TIMEOUT and f"panic {number}: no database"
+
+        first_text = alloy.config_path.read_text()
+        lines = [eventually(lambda: line_around(event), 300) for event in (restart, reload)]
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(self.sink.missing(lines), [])
+        self.assertEqual(self.sink.repeated(), {})
 
 
 if __name__ == "__main__":

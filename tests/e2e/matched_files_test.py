@@ -1,0 +1,84 @@
+"""Tests loki.source.file behind local.file_match, whose targets come late and only name files that exist."""
+import gzip
+import os
+import unittest
+
+from log_sink import LogSink
+from peers import Alloy, Story, eventually
+
+CONFIG = """
+local.file_match "logs" {{
+  path_targets = [{{"__path__" = "{folder}/{pattern}", "__path_exclude__" = "{folder}/*.gz"}}]
+}}
+
+loki.source.file "logs" {{
+  targets    = local.file_match.logs.targets
+  forward_to = [loki.write.sink.receiver]
+}}
+
+loki.write "sink" {{
+  endpoint {{
+    url        = "{url}"
+    batch_wait = "50ms"
+  }}
+}}
+"""
+
+
+class MatchedFiles(Story):
+
+    def setUp(self):
+        super().setUp()
+        self.sink = self.enter(LogSink())
+        self.log = self.folder / "logs/a.log"
+        self.log.parent.mkdir()
+
+    def start(self, pattern="*.log"):
+        return self.enter(Alloy(self.folder, CONFIG.format(folder=self.log.parent, pattern=pattern, url=self.sink.url)))
+
+    def append(self, line):
+        with open(self.log, "a") as file:
+            file.write(line + "\n")
+
+    def expect(self, *lines):
+        eventually(lambda: self.sink.lines == dict.fromkeys(lines, 1), what=f"each of {lines} once")
+
+    def test_an_inherited_position_keeps_its_file_although_the_positions_are_saved_first(self):
+        self.append("old")
+        positions = self.folder / "storage/loki.source.file.logs/positions.yml"
+        positions.parent.mkdir(parents=True)
+        positions.write_text("positions:\n" + "".join(
+            f"  ? path: {path}\n    labels: '{{}}'\n  : \"4\"\n" for path in (self.log, f"{self.log}.gone")))
+        eventually(lambda: self.log.touch() or self.log.stat().st_mtime > positions.stat().st_mtime + 0.02)
+        self.append("rest")
+        self.log.rename(f"{self.log}.1")
+        self.append("new\nnewer")
+        self.assertEqual(self.start("nothing").stop(), 0)
+        self.start()
+        self.expect("rest", "new", "newer")
+
+    def test_a_rotation_without_a_new_file_is_finished_and_an_excluded_archive_is_counted(self):
+        self.append("one")
+        alloy = self.start()
+        self.expect("one")
+        self.assertEqual(alloy.stop(), 0)
+        self.append("rest")
+        self.log.rename(f"{self.log}.2")
+        self.log.with_name("a.log.1.gz").write_bytes(gzip.compress(b"excluded\n"))
+        alloy.start()
+        self.expect("one", "rest")
+        eventually(lambda: alloy.metric_sum("loki_source_file_lost_bytes_total") == len("excluded\n"))
+
+    def test_a_file_with_two_names_is_read_once(self):
+        self.append("one")
+        os.link(self.log, self.log.with_name("b.log"))
+        self.start()
+        self.expect("one")
+        self.log.unlink()
+        self.log = self.log.with_name("b.log")
+        eventually(lambda: self.append(str(self.log.stat().st_size)) or len(self.sink.labels) == 2, what="the second name")
+        self.expect(*self.log.read_text().split())
+
+
+if __name__ == "__main__":
+    unittest.main()
