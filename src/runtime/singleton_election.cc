@@ -1,21 +1,14 @@
 #include "runtime/singleton_election.h"
 
 #include <algorithm>
-#include <array>
 #include <numeric>
 
+#include "component/combining.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 
 namespace alloy::runtime {
 namespace {
-
-// These make one result of all that they get, so two nodes would each have a part of it.
-constexpr auto combining_components = std::to_array<std::string_view>(
-    {"otelcol.connector.count", "otelcol.connector.servicegraph",
-     "otelcol.connector.signaltometrics", "otelcol.connector.spanmetrics",
-     "otelcol.processor.deltatocumulative", "otelcol.processor.tail_sampling",
-     "prometheus.aggregate", "prometheus.budget"});
 
 // A custom component or a foreach may contain anything.
 bool may_hold_singleton(const Member& member) {
@@ -33,8 +26,7 @@ std::map<uint32_t, std::vector<uint32_t>> find_bound_members(const Structure& st
   for (const uint32_t index : structure.order) {
     const Member& member = structure.members[index];
     holds[index] = may_hold_singleton(member);
-    binds[index] =
-        holds[index] || std::ranges::count(combining_components, member.node->name()) > 0;
+    binds[index] = holds[index] || combines_its_input(member.node->name());
     for (const uint32_t used : structure.graph.dependencies(index))
       if (binds[used]) binds[index] = true;
   }
