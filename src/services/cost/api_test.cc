@@ -206,8 +206,15 @@ TEST_CASE_FIXTURE(CostFixture,
         "sum(1 / rate(a_total[5m]))", "sum(rate(a_total[1m]))",
         "sum(rate(a_total[5m]) * on (pod) b)", "sum by ($x) (rate(a_total[5m]))",
         "sum(rate(a_total{$filter}[5m]))", "count({__name__=~'a_.*'})", "{pod='1'}", "a_${kind}",
-        "a_total{code='unseen'} > 0", "label_values(a_total, pod)"})
+        "sum(rate(a_total[60]))", "sum(rate(a_total[1m:10s]))", "a_total{code='unseen'} > 0",
+        "label_values(a_total, pod)"})
     CHECK_MESSAGE(breaks(rule, query), query);
+  scrape("g", "123");
+  for (const char* query : {"sum(delta(g[5m]))", "sum(deriv(g[5m]))", "sum(rate(g[5m]))"})
+    CHECK_MESSAGE(breaks("match=g&without=pod", query), query);
+  CHECK_FALSE(breaks("match=g&without=pod", "histogram_count(sum(rate(g[5m])))"));
+  CHECK(ask("cost/try", rule, "alert: A\nexpr: b\nnote: '{{ query \"g\" }}'")
+            .contains("is a template with a query"));
 }
 
 TEST_CASE_FIXTURE(CostFixture,
@@ -217,6 +224,7 @@ TEST_CASE_FIXTURE(CostFixture,
   const char* query = "sum by (http_route) (rate(http_duration_seconds_count[5m]))";
   CHECK(breaks("match=http.duration&without=http.route", query));
   CHECK_FALSE(breaks("match=http.duration&without=user.id", query));
+  CHECK(breaks(R"(match={"user.id"="1"}&action=drop)", "absent(target_info)"));
 }
 
 TEST_CASE_FIXTURE(CostFixture, "a stage breaks the queries of its streams") {

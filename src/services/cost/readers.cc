@@ -118,7 +118,10 @@ void Readers::add_branch(const Branch& branch) {
              each.operation == LogSelector::Operation::equal && each.value != "up" &&
              own.accepts_name(each.value);
     };
-    if ((std::ranges::any_of(branch.metrics, reads) ||
+    // Backends make this metric of each resource that has any other.
+    const bool reads_resource =
+        branch.family == otlp_family && !has_own_name && use.accepts_name("target_info");
+    if ((reads_resource || std::ranges::any_of(branch.metrics, reads) ||
          std::ranges::any_of(use.matchers, names_unsent)) &&
         has_room_for_reader())
       found_.insert(&use);

@@ -21,9 +21,10 @@ constexpr size_t query_bytes_max = 64 << 10;
 // A range must cover two results of prometheus.aggregate, and the time that they are behind.
 constexpr Duration range_min = 5min;
 constexpr std::array<std::string_view, 3> rate_functions = {"rate", "irate", "increase"};
-// The sum of their results is their result for the sum. The first is a plain parenthesis.
-constexpr std::array<std::string_view, 7> linear_functions = {
-    "", "delta", "deriv", "avg_over_time", "last_over_time", "histogram_count", "histogram_sum"};
+// The sum of their results is their result for the sum, also when series come and go. The first is
+// a plain parenthesis.
+constexpr std::array<std::string_view, 5> linear_functions = {"", "avg_over_time", "last_over_time",
+                                                              "histogram_count", "histogram_sum"};
 
 // Returns the length of $name, ${name:format} or [[name]] at the front, or 0.
 size_t variable_size(std::string_view text) {
@@ -85,6 +86,8 @@ Result<Use> use_of(const QueryToken& selector) {
       use.has_name = true;
       const Label name{metric_name_label, written.value};
       use.has_counter_name = has_counter_name({&name, 1});
+      use.has_gauge_name = !use.has_counter_name && written.operation == "=" &&
+                           !written.value.contains(variable_word);
       for (size_t at = 0; (at = written.value.find(variable_word, at)) != std::string::npos;) {
         written.value.replace(at, variable_word.size(), ".*");
         written.operation = "=~";
@@ -191,8 +194,11 @@ Result<> UseFinder::add_selector(const QueryToken& token) {
                            (!frames_.back().has_operand && !is_parameter);
     return {};
   }
-  if (range != nullptr)
-    use.has_short_range = parse_duration(trim(range->text, "[] ")).value_or(range_min) < range_min;
+  if (range != nullptr) {
+    std::string length(trim(range->text.substr(0, range->text.find(':')), "[] "));
+    if (!length.empty() && ascii::is_digit(length.back())) length += 's';
+    use.has_short_range = parse_duration(length).value_or(range_min) < range_min;
+  }
   add_operand(uses_.size());
   uses_.push_back(std::move(use));
   return {};
@@ -206,6 +212,11 @@ void UseFinder::close() {
   Use& use = uses_[*frame.use];
   const bool is_rate = contains(rate_functions, frame.function);
   const bool is_absent = frame.function.starts_with("absent");
+  const auto is_for_histograms = [](const Frame& outer) {
+    return outer.function.starts_with("histogram_");
+  };
+  if (is_rate && use.reads_values && has_time_for(frames_.size()))
+    use.reads_increase = std::ranges::none_of(frames_, is_for_histograms);
   if (is_rate || is_absent) use.reads_values = false;
   if (is_absent || frame.function == "sum")
     use.sum = grouping_of(frame.list != nullptr ? frame.list : grouping_at(place_ + 1));
@@ -260,6 +271,8 @@ std::optional<std::string> Use::objection(std::string_view label) const {
 
 std::optional<std::string> Use::objection_to_totals() const {
   if (reads_values && has_counter_name) return "reads a counter's value, but totals begin at zero";
+  if (reads_increase && has_gauge_name)
+    return R"(reads it as a counter, so the rule needs type = "counter")";
   if (has_short_range) return "has a range below 5m, too short for a result per minute";
   return std::nullopt;
 }

@@ -44,6 +44,8 @@ struct Use {
   bool reads_values = true;          // Otherwise, only their increase or presence matters.
   bool has_short_range = false;
   bool has_counter_name = false;
+  bool has_gauge_name = false;
+  bool reads_increase = false;  // Of numbers, not of native histograms.
 };
 
 // All of it charges the budget of the thread.

@@ -118,6 +118,9 @@ void QueryFinder::walk(const YamlNode& node, Owner owner) {
         give_up(query, added.error().message());
     } else if (member.key == "libraryPanel" && node.find("targets") == nullptr) {
       give_up(query_at(value, owner), "its queries are in a library panel");
+    } else if (owner.kind == "alert" && value.text.contains("{{") &&
+               (value.text.contains("query \"") || value.text.contains("| query"))) {
+      give_up(query_at(value, owner), quote_abridged(member.key) + " is a template with a query");
     } else if (value.text.contains("expr:") || value.text.contains("\"expr\"")) {
       give_up(query_at(value, owner), quote_abridged(member.key) + " is a file of its own");
     } else {
