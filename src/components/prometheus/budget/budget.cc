@@ -318,12 +318,12 @@ class Budget final : public AwaitingComponentWith<Arguments, Exports> {
 };
 
 Task<> Budget::run(StopToken stop) {
-  SteadyTime next_review = clock().steady() + review_interval;
+  SteadyTime next_review = clock().steady() + std::min(review_interval, stale_after_ / 8);
   SteadyTime next_save{};
   while (co_await clock().sleep(1s, stop) == Wake::elapsed) {
     const SteadyTime now = clock().steady();
     if (now >= next_review) {
-      next_review = now + review_interval;
+      next_review = now + std::min(review_interval, stale_after_ / 8);
       limiter_->release_idle(now - stale_after_);
       log_overflows();
     }
