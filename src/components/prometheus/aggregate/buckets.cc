@@ -185,6 +185,8 @@ bool is_valid_side(const Side& side, int64_t index_min, int64_t index_max) {
 }  // namespace
 
 std::optional<Buckets> Buckets::from(const NativeHistogram& histogram) {
+  // Custom buckets have no lower resolution.
+  if (histogram.custom_bounds.size() >= buckets_max) return std::nullopt;
   const bool is_float = histogram.is_float;
   auto positive = read_side(histogram.positive_spans, histogram.positive_deltas,
                             histogram.positive_counts, is_float);

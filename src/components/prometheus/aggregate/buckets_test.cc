@@ -49,6 +49,16 @@ TEST_CASE("buckets are merged in their order, and a sum of very many gets a lowe
   }
 }
 
+TEST_CASE("a histogram with too many custom buckets is refused") {
+  NativeHistogram native;
+  native.schema = NativeHistogram::custom_buckets_schema;
+  for (size_t i = 1; i < Buckets::buckets_max; ++i)
+    native.custom_bounds.push_back(static_cast<double>(i));
+  CHECK(Buckets::from(native).has_value());
+  native.custom_bounds.push_back(1e9);
+  CHECK_FALSE(Buckets::from(native).has_value());
+}
+
 TEST_CASE("a histogram that has become coarser hasn't been reset") {
   Buckets before = with_buckets({{-1, 1}, {0, 1}, {1, 1}});
   before.schema = 1;

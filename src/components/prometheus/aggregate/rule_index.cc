@@ -35,8 +35,29 @@ void RuleIndex::add(size_t position) {
   }
 }
 
-std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
+std::vector<size_t> RuleIndex::unlisted_for(std::string_view name) const {
+  constexpr size_t tried_directly_max = 4;
+  constexpr size_t remembered_bytes_max = 8 << 20;
+  if (unlisted_.size() <= tried_directly_max) return unlisted_;
+  if (const auto known = by_name_.find(name); known != by_name_.end()) return known->second;
   std::vector<size_t> positions = unlisted_;
+  std::erase_if(positions, [&](size_t position) {
+    return std::ranges::any_of(rules_[position]->selector.matchers(), [&](const auto& matcher) {
+      return matcher.label == metric_name_label && !matcher.accepts(name);
+    });
+  });
+  if (by_name_bytes_ > remembered_bytes_max) {
+    by_name_.clear();
+    by_name_bytes_ = 0;
+  }
+  by_name_bytes_ += 128 + name.size() + positions.size() * sizeof(size_t);
+  by_name_.emplace(name, positions);
+  return positions;
+}
+
+std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
+  std::vector<size_t> positions = unlisted_for(value_of(labels, metric_name_label));
+  const size_t unlisted = positions.size();
   for (const Label& label : labels) {
     const auto listed = by_label_.find(label.name);
     if (listed == by_label_.end()) continue;
@@ -47,7 +68,7 @@ std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
         positions.insert(positions.end(), found->second.begin(), found->second.end());
     }
   }
-  if (positions.size() > unlisted_.size()) std::ranges::sort(positions);
+  if (positions.size() > unlisted) std::ranges::sort(positions);
   return positions;
 }
 

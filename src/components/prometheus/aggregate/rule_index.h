@@ -11,7 +11,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Each rule is listed under the texts that one of its labels must begin with.
+// Each rule is listed under the texts that one of its labels must begin with. Not thread-safe.
 class RuleIndex {
  public:
   RuleIndex() = default;
@@ -31,11 +31,15 @@ class RuleIndex {
   };
 
   void add(size_t position);
+  std::vector<size_t> unlisted_for(std::string_view name) const;
 
   std::vector<RulePointer> rules_;
   std::unordered_map<uint64_t, size_t> by_key_;
   std::map<std::string, Beginnings, std::less<>> by_label_;
   std::vector<size_t> unlisted_;
+  // Remembers which of those accept a metric's name.
+  mutable std::map<std::string, std::vector<size_t>, std::less<>> by_name_;
+  mutable size_t by_name_bytes_ = 0;
 };
 
 }  // namespace alloy::prometheus::aggregate

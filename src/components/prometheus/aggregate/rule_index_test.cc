@@ -44,6 +44,17 @@ TEST_CASE("a series tries only a few of many rules") {
   }
 }
 
+TEST_CASE("rules without a literal beginning are sorted out by the name of the metric") {
+  std::vector<RulePointer> rules(30'000);
+  for (size_t i = 0; i < rules.size(); ++i)
+    rules[i] = rule_matching(fmt::format(R"({{__name__=~".*_x{}"}})", i));
+  const RuleIndex index(rules);
+  for (const char* pod : {"a", "b"}) {
+    const std::vector<Label> labels = {{"__name__", "m_x29000"}, {"pod", pod}};
+    CHECK(index.candidates(labels) == std::vector<size_t>{29'000});
+  }
+}
+
 TEST_CASE("a rule takes up only if it names it") {
   const std::vector<Label> up = {{"__name__", "up"}, {"job", "app"}};
   for (const char* match : {R"({job="app"})", R"({__name__=~".+"})", R"({__name__!~"backup"})"})
