@@ -196,17 +196,20 @@ class Sources(Story):
 
     def test_remote_write_brings_types(self):
         port = free_port()
-        self.start(RECEIVE % port)
+        alloy = self.start(RECEIVE % port)
         url = f"http://127.0.0.1:{port}/api/v1/metrics/write"
 
-        def sums(name, gauges=()):
-            write(url, [({"__name__": name, "pod": "a"}, [(time.time_ns() // 10**6, 2)])], gauges)
-            return self.sink.values(name)
+        def sums(name, gauges=(), job="shop"):
+            write(url, [({"__name__": name, "pod": "a", "job": job}, [(time.time_ns() // 10**6, 2)])], gauges)
+            return self.sink.values(name, job=job)
         self.assertEqual(set(eventually(lambda: sums("idle_count", ["idle_count"]), 120, "a sum")), {2})
         # Prometheus sends the types once a minute, in requests of their own.
         self.assertEqual(set(eventually(lambda: sums("busy_count"), 120, "a guess")), {0})
         write(url, [], ["busy_count"])
         eventually(lambda: sums("busy_count")[-1] == 2, 120, "the gauge")
+        alloy.stop()
+        alloy.start()
+        self.assertEqual(set(eventually(lambda: sums("busy_count", job="new"), 120, "a sum by the stored type")), {2})
 
     def test_sums_across_instances_leave_as_otlp(self):
         metrics = {}
@@ -344,6 +347,32 @@ class Restarts(Story):
 
     def test_a_singleton_that_returns_doesnt_bring_back_its_totals(self):
         self.check_restarts("lifecycle { singleton = true }")
+
+    def test_a_renamed_component_is_no_second_writer(self):
+        pages = self.enter(Pages(lambda _: f"c_total {self.value}\n"))
+        more = "clustering { enabled = true }"
+        config = SCRAPE % (pages.targets("a"), "prometheus.aggregate.a", more) + AGGREGATE % more
+        renamed = config.replace("aggregate.a", "aggregate.b").replace('aggregate "a"', 'aggregate "b"')
+        first = self.node("first", config)
+        self.wait_for_totals(1)
+        self.value = LIFE
+        self.wait_for_totals(1, lambda value: value == LIFE)
+        first.reload(renamed + WRITER % self.sink.write_url)
+        eventually((first.storage / "prometheus.aggregate.a" / "unowned").exists, 60, "the folder to be left")
+        first.reload(config + WRITER % self.sink.write_url)
+        self.wait_for_totals(1, lambda value: value == 0)
+        second = self.node("second", renamed, f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        eventually(lambda: all("the same rules under another name" in node.log() for node in (first, second)), 60, "both to wait")
+        first.reload(renamed + WRITER % self.sink.write_url)
+        self.wait_for_totals(1)
+
+    def test_a_new_node_that_fails_to_join_sends_nothing(self):
+        pages = self.enter(Pages(lambda _: "c_total 1\n"))
+        config = SCRAPE % (pages.targets("a"), "prometheus.aggregate.a", "") + AGGREGATE % "clustering { enabled = true }"
+        lost = self.node("lost", config, f"--cluster.join-addresses=127.0.0.1:{free_port()}")
+        eventually(lambda: lost.metric_sum("alloy_prometheus_aggregate_dropped_samples_total"), 60, "samples to be dropped")
+        self.assertIn("the other nodes are missing", lost.log())
+        self.assertEqual(self.totals(), [])
 
     def test_known_series_keep_their_places_in_a_budget(self):
         floods = []

@@ -8,13 +8,12 @@
 #include <vector>
 
 #include "base/error.h"
+#include "services/unowned_mark.h"
 
 namespace alloy::app {
 
 // `alloy tools storage send` works in folders below this one.
 inline constexpr std::string_view sending_folder = "sending";
-// A running program leaves this file in the folders that none of its components uses.
-inline constexpr std::string_view unowned_mark = "unowned";
 
 // Returns the paths relative to the storage folder, sorted. They equal the components' global ids,
 // with "refused/" before those of refused requests.

@@ -79,7 +79,9 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   // A node that says goodbye is still on its side of a split.
   if (has_begun_) participants.insert(options_.node_name);
   losses_.follow(std::move(participants), bystanders, clock_.steady());
-  view->is_cut_off = losses_.is_cut_off();
+  // The addresses that don't answer may belong to a cluster that this node has never seen.
+  view->is_cut_off = losses_.is_cut_off() ||
+                     (options_.is_enabled && has_begun_ && !has_had_peers_ && !has_reached_all_);
   if (singletons_) add_singletons(*view);
   for (size_t i = 1; i < timeline.size(); ++i)
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});

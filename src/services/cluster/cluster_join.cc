@@ -42,7 +42,8 @@ Task<Result<std::vector<Address>>> ClusterService::find_peers(StopToken stop) {
 
 Task<> ClusterService::join_once(bool is_first, StopToken stop) {
   std::vector<Address> addresses;
-  if (auto found = co_await find_peers(stop))
+  auto found = co_await find_peers(stop);
+  if (found)
     addresses = std::move(*found);
   else if (stop.stop_requested())
     co_return;
@@ -70,6 +71,7 @@ Task<> ClusterService::join_once(bool is_first, StopToken stop) {
                                      {"min_cluster_size", options_.minimum_size},
                                      {"peers", peers}});
   }
+  if (found && addresses.empty() && !std::exchange(has_reached_all_, true)) update_view();
   if (addresses.empty()) co_return;
   CallbackEvent done;
   const auto result = std::make_shared<Result<size_t>>();
@@ -80,6 +82,7 @@ Task<> ClusterService::join_once(bool is_first, StopToken stop) {
   // Nodes that don't answer must not hold up the end of the program, which ends the attempt, too.
   if (co_await done.event->wait(stop) == Wake::stopped) co_return;
   wake();
+  if (result->value_or(0) == texts.size() && !std::exchange(has_reached_all_, true)) update_view();
   if (*result) co_return;
   const std::string problem = "failed to join memberlist: " + result->error().message();
   if (is_first)

@@ -160,6 +160,7 @@ class ClusterService final : public Cluster {
   bool has_begun_ = false;             // We take part, or have: before that nothing is ours.
   bool are_peers_logged_ = true;
   bool has_had_peers_ = false;
+  bool has_reached_all_ = false;  // In some attempt to join, no address has failed.
   cluster::Losses losses_;
   std::unique_ptr<SingletonExchange> singletons_;  // Null without clustering.
   std::string singleton_claimant_;

@@ -59,7 +59,12 @@ Task<Result<>> HttpClusterCalls::post(std::string node, std::string id, std::str
   if (peer == peers.end()) {
     co_return fail(fmt::format("{} is no node of the cluster", node), ErrorKind::not_found);
   }
-  CO_TRY(const int status, co_await post_to(peer->address, std::move(id), std::move(message)));
+  const auto answer = co_await post_to(peer->address, std::move(id), std::move(message));
+  // A firewall can refuse connections too, so that doesn't show that the node lacks the component.
+  if (!answer && answer.error().kind() == ErrorKind::not_found)
+    co_return fail(answer.error().message(), ErrorKind::stopped);
+  if (!answer) co_return std::unexpected(answer.error());
+  const int status = *answer;
   if (status == 200) co_return Result<>();
   co_return fail(fmt::format("{} answers with status {}", node, status),
                  status == 404 ? ErrorKind::not_found : ErrorKind::failed);

@@ -1,5 +1,6 @@
 // Records of prometheus.aggregate from a damaged file or another node: whatever is accepted can be
 // counted, sent and written again.
+#include "components/prometheus/aggregate/copies.h"
 #include "components/prometheus/aggregate/results.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -7,6 +8,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace alloy::prometheus::aggregate;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   (void)SeriesSelector::parse(text);
+  if (const auto part = CopyPart::decode(text))
+    ASSERT(CopyPart::decode(part->encode()).has_value());
 
   SeriesStore store;
   constexpr int64_t now_ms = 1'000'000;

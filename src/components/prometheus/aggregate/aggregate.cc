@@ -44,9 +44,9 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   }
 
  private:
-  std::string find_doubts();
+  std::string find_doubts(std::span<const std::string> about_results);
   Task<> restore();
-  Task<> send(Aggregator::Closed closed);
+  Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
 
   const std::shared_ptr<Aggregator> aggregator_;
@@ -55,6 +55,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool is_restored_ = false;
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
+  std::set<uint64_t> saved_names_;
   std::string last_doubts_;
   std::string last_problem_;
 };
@@ -70,8 +71,10 @@ Aggregate::Aggregate(Options options)
 
 Task<Result<>> Aggregate::update(Arguments arguments) {
   std::vector<RulePointer> rules;
+  uint64_t rules_key = 0;
   for (const RuleArguments& written : arguments.rules) {
     CO_TRY(Rule rule, Rule::create(written));
+    rules_key += rule.key;
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
   hidden_rule_.clear();
@@ -87,7 +90,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
           : is_singleton(options().host) ? Sharing::Mode::singleton
                                          : Sharing::Mode::off;
   if (!std::exchange(is_restored_, true)) co_await restore();
-  if (sharing_) sharing_->configure(mode_, arguments.stale_after);
+  if (sharing_) sharing_->configure(mode_, arguments, rules_key);
   set_exports({.receiver = aggregator_});
   co_return Result<>();
 }
@@ -96,13 +99,16 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
 // stored total for an increase of that size, whereas a zero is only a reset.
 Task<> Aggregate::restore() {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [this] {
+    saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path), read_state(options().data_path));
   });
+  aggregator_->restore_misleading_names(saved_names_);
   if (was_shared) {
     logger().info("the totals come from the other nodes, or begin at zero again");
-    if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember_peers();
+    if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
     aggregator_->restore(*state);
+    if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);
   } else {
     logger().warn("the totals begin at zero again", {{"err", state.error().message()}});
   }
@@ -114,13 +120,13 @@ Task<> Aggregate::run(StopToken stop) {
   while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
          Wake::elapsed) {
     if (sharing_) sharing_->notice_pause();
-    if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed));
+    if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   aggregator_->stop_taking();
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
   if (!sharing_ || sharing_->is_last_writer()) {
-    co_await send(aggregator_->close_at_stop());
+    co_await send(aggregator_->close_at_stop(), stop);
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
@@ -129,10 +135,13 @@ Task<> Aggregate::run(StopToken stop) {
 
 // The totals are saved before they are sent. After a crash, they therefore never go on from less
 // than the backend has seen.
-Task<> Aggregate::send(Aggregator::Closed closed) {
+Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
+  bool may_send = true;
+  if (sharing_ && sharing_->is_replaceable() && !closed.state.empty())
+    may_send = co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
   const Result<> saved = co_await save(std::move(closed.state));
-  const Result<> sent = aggregator_->send(closed.results);
-  const std::string doubts = find_doubts();
+  const Result<> sent = may_send ? aggregator_->send(closed.results) : Result<>();
+  const std::string doubts = find_doubts(closed.doubts);
 
   std::string problem = sharing_ ? sharing_->take_problem() : "";
   if (!closed.problem.empty()) problem = std::move(closed.problem);
@@ -145,7 +154,7 @@ Task<> Aggregate::send(Aggregator::Closed closed) {
 
 // Returns what is probably a mistake, as the end of a sentence. It may be meant, so the component
 // stays healthy.
-std::string Aggregate::find_doubts() {
+std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
   constexpr size_t logged_guesses_max = 1000;
   const std::vector<GuessedType> guesses = aggregator_->guessed_types();
   for (const GuessedType& guess : guesses) {
@@ -162,6 +171,7 @@ std::string Aggregate::find_doubts() {
     doubts += "; " + doubt;
     if (!last_doubts_.contains(doubt)) logger().warn(doubt);
   };
+  for (const std::string& doubt : about_results) warn(doubt);
   if (sharing_ && mode_ == Sharing::Mode::off && sharing_->has_other_members() &&
       aggregator_->has_shared_targets()) {
     warn(
@@ -181,10 +191,17 @@ std::string Aggregate::find_doubts() {
 }
 
 Task<Result<>> Aggregate::save(std::string records) {
+  // A node that has failed to join has learnt neither that it has peers nor that it is alone.
+  if (sharing_ && sharing_->is_stranded()) co_return Result<>();
   const bool is_shared = sharing_ && sharing_->is_replaceable();
-  co_return co_await run_blocking(options().executor.blocking(), [&] {
+  co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
-    return is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records));
+    TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records)));
+    if (auto names = aggregator_->misleading_names(); names != saved_names_) {
+      TRY(write_misleading_names(folder, names));
+      saved_names_ = std::move(names);
+    }
+    return {};
   });
 }
 

@@ -80,6 +80,10 @@ void Aggregator::configure(std::vector<RulePointer> rules, const Arguments& argu
     rules_problem_.clear();
     summed_replica_label_.clear();
     rules_changed_ms_ = now_ms_;
+    added_rules_.clear();
+    const bool is_reload = inputs_max_ != 0;
+    for (const RulePointer& rule : rules)
+      if (is_reload && !table_.rules().with_key(rule->key)) added_rules_.insert(rule->key);
     table_.set_rules(std::move(rules));
   }
   table_.set_timing({.interval_ms = milliseconds_of(arguments.interval),
@@ -180,9 +184,13 @@ void Aggregator::count_known_starts(const MetricBatch& batch) {
 void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) {
   if (start.created_ms <= 0 || start.created_ms >= start.sample_timestamp_ms) return;
   const Place place = find(*start.series);
+  // What it counted before its rule was added has been sent in another way.
+  if (place.input == 0 || (start.created_ms < rules_changed_ms_ &&
+                           added_rules_.contains(table_.group_of(place.input).head.rule_key)))
+    return;
   const Reading zero{
       .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
-  if (place.input != 0) count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
+  count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 
 // A counter that joins others of its name in a scrape was zero at the scrape before.
@@ -227,16 +235,16 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, Passed& passed) {
   size_t absorbed = 0;
   bool has_matched = false;
   for (const Sample& sample : batch.samples) {
-    const Place place = find(*sample.series);
     if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    const Place place = find(*sample.series);
     place.is_passed ? passed.samples.push_back(sample) : static_cast<void>(++absorbed);
     has_matched = has_matched || place.is_matched;
     if (place.is_matched)
       count_sample(*sample.series, place, reading(sample.timestamp_ms, sample.value), nullptr);
   }
   for (const HistogramSample& sample : batch.histograms) {
-    const Place place = find(*sample.series);
     if (!former_places_.empty()) end_former_place(*sample.series, sample.timestamp_ms, passed);
+    const Place place = find(*sample.series);
     place.is_passed ? passed.histograms.push_back(sample) : static_cast<void>(++absorbed);
     if (!place.is_matched) continue;
     has_matched = true;
@@ -258,8 +266,17 @@ void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed&
   const Place former = std::exchange(former_places_[series.slot()], {});
   if (former.generation != series.generation()) return;
   const Place place = find(series);
+  const auto is_own_result = [&](Place one) {
+    mutex_.assume_held();
+    return one.input != 0 && table_.group_of(one.input).result.get() == &series;
+  };
+  // The result's first sample may have the same time.
   if (former.is_passed && !place.is_passed)
-    passed.samples.push_back({&series, time_ms, stale_marker()});
+    passed.samples.push_back({&series, time_ms - (is_own_result(place) ? 1 : 0), stale_marker()});
+  // Right after its own total, the value of a counter would be a spike.
+  if (!place.is_matched &&
+      (former.is_muted() || (is_own_result(former) && table_.group_of(former.input).is_total())))
+    places_[series.slot()].is_passed = 0;
   if (former.input != 0 && former.input != place.input &&
       table_.input(former.input).slot == series.slot())
     count_or_keep(former.input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true},
@@ -310,6 +327,7 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   if (input == IdTable::none)
     input = table_.add_input(id, number, static_cast<uint32_t>(now_ms_ / 1000));
   table_.input(input).slot = series.slot();
+  if (group.result.get() == &series) group.is_own_input = true;
   if (replica != 0 && series.slot() >= replica_places_.size())
     replica_places_.resize(store_.slots());
   if (series.slot() < replica_places_.size()) replica_places_[series.slot()] = {id, replica};
@@ -386,6 +404,7 @@ void Aggregator::refuse(size_t samples) {
 void Aggregator::restore(std::string_view records) {
   const MutexLock lock(mutex_);
   begin_batch();
+  is_restored_ = !records.empty();
   const auto result = read_records(records, [this](const Record& record, std::string_view) {
     mutex_.assume_held();
     if (record.progress) table_.adopt(record, now_ms_, SIZE_MAX);
@@ -436,6 +455,7 @@ std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::Owne
   const MutexLock lock(mutex_);
   begin_batch();
   table_.place_groups(std::move(is_here), now_ms_);
+  closed_ms_ = 0;  // The next closing renews the copies on the other nodes.
   std::string leaving;
   table_.write(is_leaving, now_ms_, leaving);
   table_.give_up(is_leaving);

@@ -31,10 +31,11 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
     Results results;
     std::string state;
     std::string problem;  // Says what is wrong with the results, or is empty.
+    std::vector<std::string> doubts = {};
   };
   // Is called each second. Returns something at least once per interval, and seldom more often.
   std::optional<Closed> close_intervals();
-  // Doesn't wait for any input.
+  // Doesn't wait for any input, unless the disk has shown that it keeps the open intervals.
   Closed close_at_stop();
   Result<> send(Results& results);
   std::string state();
@@ -44,6 +45,8 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   // Returns a label that a rule adds up over although it usually marks replicas, or an empty text.
   std::string summed_replica_label();
   std::vector<RuleView> rule_views();
+  std::set<uint64_t> misleading_names();
+  void restore_misleading_names(std::set<uint64_t> names);
   void set_mixed_cluster(bool is_mixed);
 
   // Adopts the totals from disk, however many they are. The records must be well-formed.
@@ -70,6 +73,9 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
     InputNumber input : 30 = 0;  // 0 for a matched series means that there was no room.
     uint32_t is_matched : 1 = 0;
     uint32_t is_passed : 1 = 0;
+
+    // This lasts as long as the former places are kept.
+    bool is_muted() const { return !is_matched && !is_passed; }
   };
   // The replicas of a series share an input, so that can't tell which slots lead to it.
   struct ReplicaPlace {
@@ -139,6 +145,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
   // The places by the former rules. Each is ended by the next sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
+  std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // The keys of the last change.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
@@ -151,6 +158,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   std::vector<RuleView> views_ GUARDED_BY(mutex_);
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
+  bool is_restored_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_targets_ GUARDED_BY(mutex_) = false;

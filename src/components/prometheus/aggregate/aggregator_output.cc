@@ -22,6 +22,37 @@ bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_m
          (2 * closings.ready >= groups || 2 * since_last_ms >= interval_ms);
 }
 
+std::vector<std::string> doubts_about(Table& table, const Closings& closings) {
+  std::vector<std::string> doubts;
+  const std::span<const Group> groups = table.groups();
+  const auto name_first = [&](std::string_view text, const auto& is_doubted) {
+    const auto found = std::ranges::find_if(
+        groups, [&](const Group& group) { return group.result && is_doubted(group); });
+    if (found != groups.end())
+      doubts.push_back(
+          fmt::format("{} {}", table.store().label(*found->result, metric_name_label), text));
+  };
+  const Timing& timing = table.timing();
+  name_first(
+      "has samples that came after their interval was sent, so its rate is off: raise max_delay",
+      [&](const Group& group) {
+        const Progress& progress = group.progress;
+        // The first samples of a new series are often a little late.
+        return !progress.late.is_zero() &&
+               progress.late_until_ms - 4 * timing.interval_ms > progress.sent_ms;
+      });
+  name_first(
+      "has a counter that its rule doesn't change, and will jump when the rule is removed: "
+      "don't match that series, or give the rule a prefix",
+      [](const Group& group) { return group.is_own_input && group.is_total(); });
+  name_first(
+      "is sent late, because it waits for a series whose last sample is far behind the clock",
+      [&](const Group& group) {
+        return closings.groups[static_cast<size_t>(&group - groups.data())].is_held_back;
+      });
+  return doubts;
+}
+
 }  // namespace
 
 std::optional<Aggregator::Closed> Aggregator::close_intervals() {
@@ -51,7 +82,8 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
 Aggregator::Closed Aggregator::close_at_stop() {
   const MutexLock lock(mutex_);
   begin_batch();
-  return close_with(Closings(table_, now_ms_, Closings::Occasion::stop));
+  using enum Closings::Occasion;
+  return close_with(Closings(table_, now_ms_, is_restored_ ? usual : stop));
 }
 
 Aggregator::Closed Aggregator::close_with(const Closings& closings) {
@@ -73,12 +105,14 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
     problem = "new series are dropped, because max_series or the memory limit is reached";
   table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000),
                      has_refused ? Table::Room::lacking : Table::Room::enough);
-  if (now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms)
+  if (!former_places_.empty() && now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) {
     former_places_ = std::vector<Place>();
+    std::ranges::replace_if(places_, &Place::is_muted, Place());
+  }
   inputs_.set(static_cast<double>(table_.inputs_count()));
   results_.set(static_cast<double>(table_.groups_count()));
   lag_.set(static_cast<double>(closings.lag_ms) / 1000);
-  return {std::move(results), write_state(), std::move(problem)};
+  return {std::move(results), write_state(), std::move(problem), doubts_about(table_, closings)};
 }
 
 // Tells whether a sample of the series has passed since the last call.
@@ -141,6 +175,16 @@ std::string Aggregator::write_state() {
 std::vector<GuessedType> Aggregator::guessed_types() {
   const MutexLock lock(mutex_);
   return find_guessed_types(table_.groups(), store_);
+}
+
+std::set<uint64_t> Aggregator::misleading_names() {
+  const MutexLock lock(mutex_);
+  return table_.misleading_names();
+}
+
+void Aggregator::restore_misleading_names(std::set<uint64_t> names) {
+  const MutexLock lock(mutex_);
+  table_.misleading_names() = std::move(names);
 }
 
 std::string Aggregator::summed_replica_label() {

@@ -11,8 +11,10 @@ struct InputSummary {
   int64_t newest_ms = never;
   uint32_t arrived_s = 0;  // When the last sample arrived.
   uint32_t step_ms = 0;    // The longest one.
-  bool has_live = false;   // Some input hasn't ended.
+  uint32_t awaited = 0;
+  bool has_live = false;  // Some input hasn't ended.
   bool has_histogram = false;
+  bool has_laggard = false;
 
   bool is_waiting() const { return complete_ms != INT64_MAX; }
 };
@@ -39,8 +41,11 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
     summary.newest_ms = std::max(summary.newest_ms, reading.time_ms);
     summary.arrived_s = std::max(summary.arrived_s, reading.arrived_s);
     summary.step_ms = std::max(summary.step_ms, uint32_t{reading.step_ms});
-    if (is_awaited(reading, group, table.timing(), now_s))
+    if (is_awaited(reading, group, table.timing(), now_s)) {
       summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
+      ++summary.awaited;
+      if (table.is_lagging(reading)) summary.has_laggard = true;
+    }
     if (reading.has_ended) continue;
     summary.has_live = true;
     if (group.form != Group::Form::number && !summary.has_histogram)
@@ -50,22 +55,37 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
 }
 
 // The parts of a classic histogram may arrive in different requests, but are closed together.
-void join_parts(std::span<const Group> groups, std::vector<InputSummary>& summaries) {
-  std::unordered_map<uint64_t, InputSummary> wholes;
-  std::vector<std::pair<InputSummary*, const InputSummary*>> parts;
+// While a series has only some of its parts, they wait for the others as for an overdue sample.
+void join_parts(Table& table, std::vector<InputSummary>& summaries, uint32_t now_s) {
+  struct Whole : InputSummary {
+    bool is_uneven = false;
+  };
+  const std::span<Group> groups = table.groups();
+  std::unordered_map<uint64_t, Whole> wholes;
+  std::vector<std::pair<size_t, const Whole*>> parts;
   for (size_t i = 1; i < groups.size(); ++i) {
-    InputSummary& part = summaries[i];
+    const InputSummary& part = summaries[i];
     if (!groups[i].is_part || !groups[i].is_total() || !part.is_waiting()) continue;
-    InputSummary& whole = wholes[groups[i].head.owner_key];
+    Whole& whole = wholes[groups[i].head.owner_key];
     whole.complete_ms = std::min(whole.complete_ms, part.complete_ms);
     whole.newest_ms = std::max(whole.newest_ms, part.newest_ms);
     whole.arrived_s = std::max(whole.arrived_s, part.arrived_s);
-    parts.emplace_back(&part, &whole);
+    if (whole.awaited != 0 && whole.awaited != part.awaited) whole.is_uneven = true;
+    whole.awaited = part.awaited;
+    parts.emplace_back(i, &whole);
   }
-  for (const auto& [part, whole] : parts) {
-    part->complete_ms = whole->complete_ms;
-    part->newest_ms = whole->newest_ms;
-    part->arrived_s = whole->arrived_s;
+  for (const auto& [i, whole] : parts) {
+    Group& group = groups[i];
+    InputSummary& part = summaries[i];
+    part.complete_ms = whole->complete_ms;
+    part.newest_ms = whole->newest_ms;
+    part.arrived_s = whole->arrived_s;
+    if (!whole->is_uneven) group.uneven_s = 0;
+    if (whole->is_uneven && group.uneven_s == 0) group.uneven_s = now_s;
+    if (whole->is_uneven && now_s - group.uneven_s < table.timing().delay_max_ms / 1000)
+      part.complete_ms =
+          std::min(part.complete_ms,
+                   std::max({group.progress.sent_ms, group.progress.began_ms, int64_t{0}}));
   }
 }
 
@@ -85,11 +105,12 @@ class Closer {
     group.is_total() ? close_total(progress, inputs, closing) : close_gauge(group, inputs, closing);
     if (closing.last_ms < closing.from_ms) closing.last_ms = never;
     if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && progress.late.is_zero()) {
-      // An early marker leaves room for the points of inputs that return.
-      const int64_t end_ms = inputs.newest_ms == never
-                                 ? timing_.end_until(now_ms_)
-                                 : timing_.end_from(std::max(group.ended_ms, inputs.newest_ms + 1));
-      if (end_ms <= now_ms_) closing.marker_ms = end_ms;
+      // An early marker leaves room for the backlog of a sender that returns, but a backend refuses
+      // one from long ago.
+      constexpr int64_t age_max_ms = 20 * 60'000;
+      const int64_t end_ms = std::max({group.ended_ms, inputs.newest_ms + 1, now_ms_ - age_max_ms});
+      if (inputs.newest_ms == never || timing_.end_from(end_ms) <= now_ms_)
+        closing.marker_ms = end_ms;
     }
     closing.is_ready = closing.is_ready || closing.last_ms != never ||
                        (closing.marker_ms != never && progress.is_open);
@@ -152,7 +173,7 @@ bool is_awaited(const Reading& reading, const Group& group, const Timing& timing
 Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     : groups(table.groups().size()) {
   auto summaries = summarize_inputs(table, static_cast<uint32_t>(now_ms / 1000));
-  join_parts(table.groups(), summaries);
+  join_parts(table, summaries, static_cast<uint32_t>(now_ms / 1000));
   const Closer closer(table.timing(), now_ms, occasion);
   for (size_t i = 1; i < groups.size(); ++i) {
     Group& group = table.groups()[i];
@@ -163,6 +184,7 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     groups[i] = closer.close(group, inputs);
     ready += groups[i].is_ready ? 1U : 0U;
     ++here;
+    groups[i].is_held_back = inputs.has_laggard;
     const int64_t due_ms = table.timing().end_until(now_ms);
     if (!inputs.is_waiting() || groups[i].until_ms >= due_ms) continue;
     ++waiting;

@@ -17,6 +17,7 @@ struct Closing {
   int64_t last_ms = never;    // The time of a point with everything that was counted.
   int64_t marker_ms = never;  // The result has ended, and gets a marker then or after its points.
   bool is_ready = false;      // At least one of these is news.
+  bool is_held_back = false;  // An input keeps arriving, but much later than `max_delay`.
 };
 
 struct Closings {

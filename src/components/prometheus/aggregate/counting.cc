@@ -16,6 +16,15 @@ bool looks_like_start(const Reading& last, const Buckets* histogram, const Readi
          sample.time_ms - last.time_ms > waited_ms + tolerance_ms;
 }
 
+// A sender's clock may always be ahead, but a series that leaps there would end all open intervals.
+bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timing) {
+  const auto lead_ms = [](const Reading& one) {
+    return one.time_ms - (one.arrived_s + 1LL) * 1000;
+  };
+  return last.time_ms != never && !last.is_start &&
+         lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
+}
+
 // A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
 uint32_t step_after(const Reading& last, const Reading& sample) {
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
@@ -33,6 +42,7 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   Reading& last = inputs_[number].reading;
   // What a series has counted while it was sent in another way mustn't count again.
   if (last.has_ended && last.arrived_s == 0 && sample.time_ms > last.time_ms) last = {};
+  if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
   if (replica == 0) return count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
@@ -111,6 +121,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
         last.time_ms < owned_since_ms_ - timing_.delay_max_ms)
       return Counted::yes;
+    // A counter that was only hidden for a while looks new to its scrape.
+    if (const uint64_t id = inputs_[number].id; sample.step_ms != 0 && !forgotten_.empty()) {
+      const Forgotten& known = forgotten_[id % forgotten_.size()];
+      if (known.id == id && known.value <= sample.value) return Counted::yes;
+    }
     span.closed_ms = owned_since_ms_;
   }
   const Buckets* before = histogram_of(number);
@@ -128,6 +143,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     if (is_reset) ++group_of(number).resets;
     increase.value = std::max(is_reset ? sample.value : sample.value - last.value, 0.0);
     if (std::isinf(increase.value)) return Counted::invalid;
+    // The `_sum` of negative observations falls, which a total can't show.
+    if (is_reset && sample.value < 0) {
+      group_of(number).progress.spread({}, span, timing_);
+      return Counted::invalid;
+    }
   }
   return group_of(number).progress.spread(std::move(increase), span, timing_);
 }

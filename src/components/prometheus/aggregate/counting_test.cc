@@ -124,6 +124,90 @@ TEST_CASE("samples that are held back for 20 seconds count where they were taken
   CHECK(std::ranges::count(bench.backend->histories.at("g"), 100, &TimedValue::value) == 1);
 }
 
+TEST_CASE("one sample that leaps ahead of the clock doesn't silence a result") {
+  Bench bench(1s);
+  bench.pass(30, [&](int second) {
+    bench.push({{"c_total,pod=a", 10 * second}, {"g,pod=a", 5}});
+    bench.push_at(bench.now_ms() + (second == 5 ? 500'000 : 0),
+                  {{"c_total,pod=b", 10 * second}, {"g,pod=b", 5}});
+  });
+  check_each_rate(bench.backend->histories.at("c_total"), 20);
+  CHECK(std::ranges::count(bench.backend->histories.at("g"), 10, &TimedValue::value) == 29);
+}
+
+TEST_CASE("a histogram waits for the other buckets of a new series") {
+  Bench bench(1s);
+  int sent = 10;
+  bench.pass(40, [&](int second) {
+    bench.push({{"h_bucket,le=1,pod=a", second}, {"h_bucket,le=2,pod=a", second}});
+    if (second >= 10) bench.push({{"h_bucket,le=1,pod=b", second}});
+    for (; second >= 20 && sent <= second; ++sent)
+      bench.push_at(bench.now_ms() - int64_t{second - sent} * 1000,
+                    {{"h_bucket,le=2,pod=b", sent}});
+  });
+  const auto rates = rates_of(bench.backend->histories.at("h_bucket,le=1"));
+  CHECK(rates == rates_of(bench.backend->histories.at("h_bucket,le=2")));
+  CHECK(rates.back() == 2);
+}
+
+TEST_CASE("a stop leaves incomplete intervals on a disk that has proved to last") {
+  Bench bench(1s);
+  bench.pass(90, [&](int second) {
+    if (second == 0) bench.push({{"c_total,pod=3", 0}});
+    if (second % 3 == 0) bench.push({{fmt::format("c_total,pod={}", second % 6), 10 * second}});
+    if (second == 40) bench.send(bench.aggregator->close_at_stop());
+    if (second == 20 || second == 40) bench.start();
+  });
+  check_each_rate(bench.backend->histories.at("c_total"), 20);
+}
+
+TEST_CASE("a counter doesn't follow at once on a total with the same labels") {
+  Bench bench(1s);
+  bench.pass(400, [&, kept = sample_text::series_named(bench.store, "c_total")](int second) {
+    bench.selector = second >= 10 && second < 20 ? "c_total" : "other";
+    bench.configure();
+    bench.push({{"c_total", 1e6 + second}});
+  });
+  const History& history = bench.backend->histories.at("c_total");
+  const auto raw =
+      std::ranges::find_if(history, [](auto point) { return point.value >= 1e6 + 10; });
+  REQUIRE(raw != history.end());
+  CHECK(raw->value > 1e6 + 320);
+}
+
+TEST_CASE("a backlog that comes after a result has ended goes behind its marker") {
+  Bench bench(1s);
+  int sent = 0;
+  bench.pass(400, [&](int second) {
+    for (; sent <= second && (second < 10 || second > 380); ++sent)
+      bench.push_at(bench.now_ms() - int64_t{second - sent} * 1000,
+                    {{"c_total,pod=a", 10 * sent}, {"g,pod=a", 5}});
+  });
+  CHECK(std::ranges::count(rates_of(bench.backend->histories.at("c_total")), 10) >= 395);
+  CHECK(std::ranges::count(bench.backend->histories.at("g"), 5, &TimedValue::value) >= 395);
+}
+
+TEST_CASE("a start time doesn't count again what has been sent") {
+  Bench bench(1s);
+  const SeriesRef series = sample_text::series_named(bench.store, "c_total,pod=a");
+  const int64_t began_ms = bench.now_ms();
+  bool hides = false;
+  SUBCASE("raw, before the rule was added") { hides = false; }
+  SUBCASE("before the counter was hidden for a long time") { hides = true; }
+  bench.pass(400, [&](int second) {
+    bench.selector = !hides && second < 5 ? "other" : "c_total";
+    bench.configure();
+    if (hides && second > 10 && second < 380) return;
+    const Sample sample{series.get(), bench.now_ms(), 900};
+    const CreatedTimestamp start{series.get(), began_ms + (second < 380 ? 0 : 379'000),
+                                 bench.now_ms()};
+    const BatchTargetScope scope(
+        nullptr, nullptr, {.starts = {&start, 1}, .reports = {&sample, 1}, .scrape_interval = 1s});
+    REQUIRE(bench.aggregator->receive({.samples = {&sample, 1}}).has_value());
+  });
+  CHECK(std::ranges::max(rates_of(bench.backend->histories.at("c_total"))) == 0);
+}
+
 TEST_CASE("a slow scrape is divided evenly, also if each bucket has one observation") {
   Bench bench(2s);
   bench.pass(60, [&](int second) {

@@ -102,6 +102,7 @@ struct Progress {
   int64_t written_ms = never;
   bool is_open = false;       // Values were sent, and no staleness marker after them.
   bool must_restart = false;  // It isn't known which total the backend has.
+  bool is_copy = false;       // It comes from copies.h, and gives way to what an owner hands over.
   Amount sent;                // The last total.
   // Increases of intervals that were already closed. They are added bit by bit until
   // `late_until_ms`, because all at once they would be a spike.

@@ -30,6 +30,7 @@ enum RecordField : uint8_t {
   replica_input_field,  // Older releases would mix the replicas, and see resets.
   contest_field,
   shared_field,
+  copy_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -184,6 +185,9 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case shared_field:
       record.head.is_shared = true;
       return true;
+    case copy_field:
+      if (record.progress) record.progress->is_copy = true;
+      return true;
     case contest_field:
       record.is_contested = true;
       return true;
@@ -237,6 +241,7 @@ void RecordWriter::add_progress(const Progress& progress, int64_t written_ms) {
       write_buckets(field_, histogram != nullptr && histogram->is_valid() ? *histogram : Buckets());
   }
   protobuf::append_bytes_field(record_, progress_field, field_);
+  if (progress.is_copy) protobuf::append_varint_field(record_, copy_field, 1);
   if (progress.zero_ms != 0)
     protobuf::append_varint_field(record_, zero_time_field, zigzag(progress.zero_ms));
 }
@@ -281,6 +286,15 @@ void RecordWriter::add_contest() { protobuf::append_varint_field(record_, contes
 void RecordWriter::end(std::string& out) {
   append_varint(out, record_.size());
   out += record_;
+}
+
+std::string marked_as_copy(std::string_view record) {
+  ProtobufReader in(record);
+  std::string fields(in.take(in.varint()));
+  protobuf::append_varint_field(fields, copy_field, 1);
+  std::string marked;
+  append_varint(marked, fields.size());
+  return marked + fields;
 }
 
 Result<> read_records(std::string_view records,

@@ -75,6 +75,9 @@ class RecordWriter {
   std::string field_;
 };
 
+// Takes and returns one record with its size.
+std::string marked_as_copy(std::string_view record);
+
 // Calls `visit` for each record, and for its bytes including the size. The record is reused. Fails
 // at the first one that is malformed.
 Result<> read_records(std::string_view records,

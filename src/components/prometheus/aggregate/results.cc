@@ -107,7 +107,6 @@ void Results::end_family(const SeriesStore& store) {
 void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms) {
   Group& group = subject.group;
   Progress& progress = group.progress;
-  const Timing& timing = subject.table.timing();
   const int64_t sent_before_ms = progress.sent_ms;
   add_intervals(subject, closing);
   if (closing.last_ms > progress.sent_ms) {
@@ -116,7 +115,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
     add_point(subject, closing.last_ms, progress.take_until(INT64_MAX), values);
   }
   if (closing.marker_ms == never || !progress.is_open) return;
-  const int64_t marker_ms = std::max(closing.marker_ms, timing.end_from(progress.sent_ms + 1));
+  const int64_t marker_ms = std::max(closing.marker_ms, progress.sent_ms + 1);
   if (marker_ms > now_ms) return;
   // Floats may be sent before histograms, so a float marker waits until those have left.
   if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
@@ -206,12 +205,15 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
       (is_native ? !total.histogram || is_worse_than(*total.histogram, *increase.histogram)
                  : is_too_large(total.value, increase.value));
   if (is_new || restarts) {
+    // A clear fall shows the reset by itself, and a zero would make irate() 0 for an interval.
+    const bool falls =
+        !is_new && !is_native && progress.is_open && increase.value < total.value / 2;
     total = {};
     if (is_native) total.histogram = std::make_unique<Buckets>(increase.histogram->emptied());
     const int64_t zero_ms = std::max(progress.sent_ms + 1, progress.began_ms);
     progress.zero_ms = std::max(zero_ms, int64_t{0});
     if (!is_new) ++subject.group.restarts;
-    if (zero_ms >= 0 && zero_ms < time_ms) add_sample(zero_ms);
+    if (!falls && zero_ms >= 0 && zero_ms < time_ms) add_sample(zero_ms);
   }
   total.add(increase);
   add_sample(time_ms);

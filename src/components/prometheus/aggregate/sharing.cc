@@ -13,6 +13,7 @@ constexpr Duration pause_max = 10s;
 // A node that is cut off stays silent for two of the default intervals at which nodes join again.
 constexpr Duration silence_time = 2min;
 constexpr std::string_view handover_suffix = "/handover";
+constexpr std::string_view copy_suffix = "/copy";
 constexpr size_t message_bytes_usual = 4 << 20;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -23,7 +24,7 @@ class Messages {
   void add(const Record& record, std::string_view bytes) {
     const size_t size = texts_.empty() ? 0 : texts_.back().size();
     const bool is_full = (size > message_bytes_usual && record.head.owner_key != last_key_) ||
-                         size + bytes.size() > ClusterCalls::message_bytes_max;
+                         size + bytes.size() > ClusterCalls::message_bytes_max / 2;
     if (texts_.empty() || is_full) texts_.emplace_back();
     texts_.back() += bytes;
     last_key_ = record.head.owner_key;
@@ -54,6 +55,11 @@ struct Sharing::Round {
   std::set<std::string> nodes_with_totals = {};
 };
 
+struct Sharing::Deposit {
+  CopyPart head;
+  std::map<std::string, std::deque<std::string>> unsent = {};  // The key is the node.
+};
+
 Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls,
                  Aggregator& aggregator)
     : component_(component),
@@ -65,8 +71,10 @@ Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls
       dropped_(dropped_counter(component.metrics, "owner_unreachable")),
       awake_(component.clock.wall()) {}
 
-void Sharing::configure(Mode mode, Duration stale_after) {
-  stale_after_ = stale_after;
+void Sharing::configure(Mode mode, const Arguments& arguments, uint64_t rules_key) {
+  stale_after_ = arguments.stale_after;
+  copy_lifetime_ = arguments.interval + silence_time;
+  twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
   if (std::exchange(mode_, mode) == mode) return;
   if (mode == Mode::off) workers_ = {};
   workers_.take_all_for_workers(mode == Mode::singleton);
@@ -77,6 +85,7 @@ void Sharing::configure(Mode mode, Duration stale_after) {
 Task<> Sharing::run(StopToken stop) {
   awake_ = component_.clock.wall();
   std::vector<Cluster::Subscription> serving;
+  Cluster::Subscription as_twin;
   TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
   while (true) {
     // The other nodes see from this whether they may give us results.
@@ -88,7 +97,12 @@ Task<> Sharing::run(StopToken stop) {
       serving.push_back(
           calls_.serve(id + std::string(handover_suffix),
                        [this](std::string_view node) { return confirm_handover(node); }));
+      serving.push_back(calls_.serve(id + std::string(copy_suffix),
+                                     [this](std::string_view text) { return take_copy(text); }));
     }
+    // The rules may have changed, or another component may have served this id and ended.
+    as_twin = serving.empty() ? Cluster::Subscription()
+                              : calls_.serve(twin_id_, [](std::string_view) { return Result<>(); });
     if (co_await component_.clock.sleep(round_interval, stop) == Wake::stopped) break;
     notice_pause();
     follow_cluster();
@@ -102,8 +116,20 @@ void Sharing::notice_pause() {
   const WallTime now = component_.clock.wall();
   if (now - std::exchange(awake_, now) <= pause_max || mode_ == Mode::off || !workers_.has_peers())
     return;
-  component_.logger.warn("the program was paused, so its totals begin again");
+  return_from_absence();
+}
+
+void Sharing::forget_totals() {
   aggregator_.begin_again(node_label_);
+  life_ = std::max(life_ + 1, now_ms());
+  const MutexLock lock(mutex_);
+  copies_.drop_all(now_ms());
+}
+
+void Sharing::return_from_absence() {
+  component_.logger.warn("this node was paused or cut off, so it gives up its totals");
+  forget_totals();
+  waiting_.clear();
   if (mode_ == Mode::singleton) held_until_ = component_.clock.steady() + pause_max;
   owners_ = {};
   follow_cluster();
@@ -112,7 +138,7 @@ void Sharing::notice_pause() {
 void Sharing::follow_cluster() {
   const auto view = cluster_.view();
   if (mode_ != Mode::off) workers_.follow(*view, component_.clock);
-  aggregator_.set_mixed_cluster(workers_.is_mixed());
+  aggregator_.set_mixed_cluster(workers_.has_answer(Workers::Answer::lacks_component));
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
   const bool has_changed = mode_ == Mode::clustered &&
                            owners_.follow(workers_.ring(), view->self, component_.clock.steady());
@@ -126,7 +152,7 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     cut_off_since_ = cut_off_since_ ? std::nullopt : std::optional(now);
     node_label_.clear();
     cut_off_nodes_ = view.ring.names();
-    aggregator_.begin_again("");
+    forget_totals();
     owners_ = {};  // Others have had its results meanwhile, and have to hand them over.
     // It takes the nodes a moment to find out that both of them run the singleton.
     if (mode_ == Mode::singleton && !cut_off_since_) held_until_ = now + Owners::handover_time;
@@ -135,15 +161,97 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     return !std::ranges::binary_search(view.ring.names(), name);
   });
   // Totals move among the nodes of one side, so those use the same label.
-  const std::string& side = view.ring.names().empty() ? view.self : view.ring.names().front();
+  const std::vector<std::string>& workers = workers_.ring().names();
+  const std::string& side = workers.empty() ? view.self : workers.front();
   if (cut_off_since_ && node_label_ != side && now - *cut_off_since_ >= silence_time) {
     component_.logger.warn(
         "the other nodes are still missing, so results get the label alloy_node");
     node_label_ = side;
-    aggregator_.begin_again(side);
+    forget_totals();
   }
-  return (cut_off_since_ && node_label_.empty()) || now < held_until_ ||
-         (mode_ == Mode::clustered && !view.is_ready);
+  is_silent_ = cut_off_since_ && node_label_.empty();
+  return is_silent_ || now < held_until_ || (mode_ == Mode::clustered && !view.is_ready);
+}
+
+Task<bool> Sharing::deposit(std::string state, StopToken stop) {
+  const SteadyTime began = component_.clock.steady();
+  const uint64_t adoptions = adoptions_;
+  Deposit deposit = divide_state(std::exchange(state, {}));
+  for (bool may_be_replaced = false; !deposit.unsent.empty();) {
+    const size_t unsent = deposit.unsent.size();
+    TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
+    for (const auto& [node, parts] : deposit.unsent) sending.spawn(send_copy(node, &deposit));
+    co_await sending.join();
+    std::erase_if(deposit.unsent, [](const auto& entry) { return entry.second.empty(); });
+    // A split can heal before this side has noticed it, but after the other side has.
+    if (may_be_replaced && deposit.unsent.size() < unsent && has_other_members())
+      return_from_absence();
+    notice_pause();
+    if (mode_ != Mode::off) workers_.follow(*cluster_.view(), component_.clock);
+    if (life_ != deposit.head.life || workers_.is_cut_off() != cut_off_since_.has_value())
+      co_return false;
+    const std::vector<std::string>& workers = workers_.ring().names();
+    std::erase_if(deposit.unsent, [&](const auto& entry) {
+      return !std::ranges::binary_search(workers, entry.first) ||
+             !std::ranges::binary_search(workers, deposit.head.owner) ||
+             now_ms() >= unsure_until_ms_[entry.first];
+    });
+    const Duration waited = component_.clock.steady() - began;
+    may_be_replaced = mode_ == Mode::singleton && waited > pause_max &&
+                      2 * deposit.unsent.size() >= workers.size();
+    if (waited > healthy_wait_max)
+      component_.host.set_outage("the results wait for a node that doesn't answer" + last_error_);
+    if (!deposit.unsent.empty() &&
+        co_await component_.clock.sleep(round_interval, stop) == Wake::stopped)
+      co_return false;
+  }
+  // Totals that have come back after so long may have been sent further by others.
+  co_return adoptions_ == adoptions || component_.clock.steady() - began <= pause_max;
+}
+
+// Each total is copied to the node that would own it without this one.
+Sharing::Deposit Sharing::divide_state(std::string_view state) {
+  Deposit deposit{{.owner = cluster_.view()->self,
+                   .life = life_,
+                   .written_ms = now_ms(),
+                   .expires_ms = now_ms() + copy_lifetime_ / 1ms}};
+  std::map<std::string, Messages> shares;
+  if (mode_ == Mode::clustered && !cut_off_since_) {
+    if (!heirs_) heirs_ = owners_.without_self();
+    const auto divided = read_records(state, [&](const Record& record, std::string_view bytes) {
+      if (const std::string* heir = heirs_->other_owner(record.head.owner_key))
+        shares[*heir].add(record, marked_as_copy(bytes));
+    });
+    if (!divided) shares.clear();
+  }
+  const auto former = std::exchange(unsure_until_ms_, {});
+  for (const std::string& node : workers_.ring().names()) {
+    if (node == deposit.head.owner) continue;
+    // A node that has missed a copy gets empty ones, or the results would wait for it each time.
+    const auto missed = former.find(node);
+    unsure_until_ms_[node] = missed == former.end() ? deposit.head.expires_ms : missed->second;
+    if (missed == former.end()) deposit.unsent[node] = shares[node].take();
+    if (deposit.unsent[node].empty()) deposit.unsent[node].emplace_back();
+  }
+  return deposit;
+}
+
+// A node that doesn't know the request has no copy that could be out of date.
+Task<> Sharing::send_copy(std::string node, Deposit* deposit) {
+  CopyPart part = deposit->head;
+  for (auto& unsent = deposit->unsent[node]; !unsent.empty(); unsent.pop_front()) {
+    part.records = unsent.front();
+    const auto sent = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
+                                           part.encode());
+    if (sent) continue;
+    if (sent.error().kind() == ErrorKind::not_found) {
+      workers_.ask_again(node);
+      continue;
+    }
+    last_error_ = ": " + node + ": " + sent.error().message();
+    co_return;
+  }
+  unsure_until_ms_.erase(node);
 }
 
 Task<> Sharing::leave() {
@@ -162,13 +270,18 @@ bool Sharing::is_replaceable() const {
 }
 
 std::string Sharing::take_problem() {
-  if (cut_off_since_ && node_label_.empty())
-    problem_ = "no results are sent, because the other nodes are missing and may be sending them";
+  if (is_silent_) {
+    problem_ =
+        workers_.has_answer(Workers::Answer::runs_twin)
+            ? "no results are sent, because other nodes have the same rules under another name"
+            : "no results are sent, because the other nodes are missing and may be sending them";
+  }
   return std::exchange(problem_, {});
 }
 
 Result<> Sharing::take(std::string_view message) {
   if (message.empty()) return {};
+  if (is_silent_) return fail("this node is cut off");
   if (waiting_bytes_ > 2 * waiting_bytes_max) return fail("too much waits here", ErrorKind::full);
   TRY(read_records(message, [](const Record&, std::string_view) {}));
   waiting_bytes_ += message.size();
@@ -183,9 +296,19 @@ Result<> Sharing::confirm_handover(std::string_view node) {
   return {};
 }
 
+Result<> Sharing::take_copy(std::string_view message) {
+  TRY(CopyPart part, CopyPart::decode(message));
+  const MutexLock lock(mutex_);
+  if (part.expires_ms != 0 && !handed_over_.contains(part.owner))
+    return fail("the totals haven't been handed over yet");
+  copies_.take(std::move(part), now_ms(), received_);
+  return {};
+}
+
 // Totals go in front of the samples that continue them.
 void Sharing::set_owners(Owners owners) {
   owners_ = std::move(owners);
+  heirs_.reset();
   waiting_.push_front(aggregator_.place_groups(
       [owners = owners_, is_held = is_held_](uint64_t key) {
         return !is_held && owners.is_settled(key);
@@ -203,16 +326,30 @@ void Sharing::ask_members(TaskGroup& calling) {
 // All releases that have the component take a message without records.
 Task<> Sharing::ask_for_component(std::string node) {
   const auto taken = co_await calls_.send(node, component_.global_id(), "");
+  using enum Workers::Answer;
+  if (taken) workers_.note_answer(node, runs_component);
+  if (!taken && taken.error().kind() == ErrorKind::not_found) {
+    const auto twin = co_await calls_.send(node, twin_id_, "");
+    if (!twin) {
+      workers_.note_answer(node,
+                           twin.error().kind() == ErrorKind::not_found ? lacks_component : none);
+    } else if (const auto again = co_await calls_.send(node, component_.global_id(), ""); !again) {
+      // Otherwise, the component itself has started there between the first two questions.
+      workers_.note_answer(node, again.error().kind() == ErrorKind::not_found ? runs_twin : none);
+    }
+  }
   asked_nodes_.erase(node);
-  if (taken) workers_.note_answer(node, Workers::Answer::runs_component);
-  if (!taken && taken.error().kind() == ErrorKind::not_found)
-    workers_.note_answer(node, Workers::Answer::lacks_component);
 }
 
 // A release that doesn't know the request is given the time of a handover.
 Task<> Sharing::ask_for_handover(std::string node) {
-  const auto confirmed = co_await calls_.send(
-      node, component_.global_id() + std::string(handover_suffix), cluster_.view()->self);
+  // If this node has lost its totals without leaving the ring, that brings their copies back.
+  const CopyPart greeting{.owner = cluster_.view()->self, .life = life_};
+  auto confirmed = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
+                                        greeting.encode());
+  if (confirmed || confirmed.error().kind() == ErrorKind::not_found)
+    confirmed = co_await calls_.send(node, component_.global_id() + std::string(handover_suffix),
+                                     greeting.owner);
   asked_nodes_.erase(node);
   if (confirmed || confirmed.error().kind() == ErrorKind::not_found) {
     owners_.confirm(node);
@@ -224,11 +361,16 @@ Task<> Sharing::ask_for_handover(std::string node) {
 void Sharing::distribute(TaskGroup& sending) {
   {
     const MutexLock lock(mutex_);
+    if (owners_.names().empty()) copies_.drop_all(now_ms());  // Their owners go on without us.
+    copies_.follow(owners_.names(), now_ms(), received_);
+    std::erase_if(handed_over_, [this](const std::string& node) {
+      return !std::ranges::binary_search(owners_.names(), node);
+    });
     std::ranges::move(std::exchange(received_, {}), std::back_inserter(waiting_));
   }
   waiting_.push_back(aggregator_.take_samples_for_others());
 
-  Round round{.now_s = to_unix_milliseconds(component_.clock.wall()) / 1000,
+  Round round{.now_s = now_ms() / 1000,
               .excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max};
   const auto visit = [&](const Record& record, std::string_view bytes) {
     route(record, bytes, round);
@@ -260,6 +402,7 @@ void Sharing::route(const Record& record, std::string_view bytes, Round& round) 
   const std::string* owner = owners_.other_owner(record.head.owner_key);
   if (owner == nullptr && record.progress) {
     round.own_totals += bytes;
+    if (!record.progress->is_copy) ++adoptions_;
     return;
   }
   if (owner == nullptr && !is_held_ && owners_.is_settled(record.head.owner_key)) {

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "components/prometheus/aggregate/aggregator.h"
+#include "components/prometheus/aggregate/copies.h"
 #include "components/prometheus/aggregate/owners.h"
 #include "components/prometheus/aggregate/workers.h"
 #include "services/cluster/cluster_calls.h"
@@ -31,18 +32,21 @@ class Sharing {
   // All arguments outlive it.
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Aggregator& aggregator);
 
-  // Notes that this node had peers before it was restarted.
-  void remember_peers() { workers_.remember_peers(); }
-  void configure(Mode mode, Duration stale_after);
+  void remember(Workers::Past past) { workers_.remember(past); }
+  void configure(Mode mode, const Arguments& arguments, uint64_t rules_key);
   Task<> run(StopToken stop);
   // Gives up the totals if the program has been paused for so long that others may have taken over.
   void notice_pause();
+  // Waits until each other node has its copy of the state, and so has shown that it hasn't taken
+  // over. Returns false if the results that belong to this state must not be sent any more.
+  Task<bool> deposit(std::string state, StopToken stop);
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
 
   // Tells whether another node may go on with the results while this one is away.
   bool is_replaceable() const;
+  bool is_stranded() const { return workers_.is_stranded(); }
   // Tells whether this node may send what it has left when it stops. A successor may have begun at
   // zero, and a total after that zero would be a spike.
   bool is_last_writer() const { return !is_held_ && !is_replaceable(); }
@@ -52,9 +56,16 @@ class Sharing {
 
  private:
   struct Round;
+  struct Deposit;
 
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
+  Result<> take_copy(std::string_view message);
+  Deposit divide_state(std::string_view state);
+  Task<> send_copy(std::string node, Deposit* deposit);
+  void forget_totals();
+  void return_from_absence();
+  int64_t now_ms() const { return to_unix_milliseconds(component_.clock.wall()); }
   void follow_cluster();
   bool follow_isolation(const ClusterView& view);
   void set_owners(Owners owners);
@@ -74,10 +85,17 @@ class Sharing {
 
   Mode mode_ = Mode::off;
   Duration stale_after_{};
+  Duration copy_lifetime_{};
+  std::string twin_id_;  // All components with the same rules answer to this id.
+  int64_t life_ = now_ms();
+  uint64_t adoptions_ = 0;
+  // For each node that hasn't taken its last copy, this says when those that it may have expire.
+  std::map<std::string, int64_t> unsure_until_ms_;
   Workers workers_;
   Owners owners_;
-  WallTime awake_;           // When the program was last seen to run.
-  SteadyTime held_until_{};  // A singleton waits this long after a pause.
+  std::optional<Owners> heirs_;  // The owners without this node.
+  WallTime awake_;               // When the program was last seen to run.
+  SteadyTime held_until_{};      // A singleton waits this long after a pause.
   std::optional<SteadyTime> cut_off_since_;
   bool is_held_ = false;  // No result is counted or sent here.
   std::string node_label_;
@@ -89,9 +107,11 @@ class Sharing {
   std::string last_error_;
   std::string problem_;
   std::atomic<size_t> waiting_bytes_ = 0;
+  std::atomic<bool> is_silent_ = false;  // It is cut off, and has no label of its own yet.
 
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
+  Copies copies_ GUARDED_BY(mutex_);
   // This node takes these for workers, and has none of their totals.
   std::set<std::string, std::less<>> handed_over_ GUARDED_BY(mutex_);
 };

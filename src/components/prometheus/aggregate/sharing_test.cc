@@ -26,10 +26,11 @@ constexpr std::string_view sharing_rule = "rule {\nmatch = \"c_total\"\nby = [\"
 
 struct AggregateNetwork {
   std::mutex mutex;  // Guards everything below, also while a node takes a message.
-  std::map<std::pair<std::string, std::string>, ClusterCalls::Take> takers;
+  std::multimap<std::pair<std::string, std::string>, ClusterCalls::Take> takers;
   std::map<std::string, cluster::Ring> rings;  // Each node has its own view.
   std::map<std::string, cluster::Losses> losses;
   std::set<std::string> unreachable;
+  std::set<std::string> stranded;  // These have failed to join.
   bool loses_answers = false;
   // The backend keeps the first value for each time, and none that is older than its last one.
   std::map<std::string, std::map<int64_t, double>> backend;
@@ -78,18 +79,19 @@ struct AggregateNode final : Cluster, ClusterCalls {
 
   std::shared_ptr<const ClusterView> view() const override {
     const std::lock_guard lock(network.mutex);
-    return std::make_shared<const ClusterView>(
-        ClusterView{.ring = network.rings[name],
-                    .self = name,
-                    .is_cut_off = network.losses[name].is_cut_off()});
+    return std::make_shared<const ClusterView>(ClusterView{
+        .ring = network.rings[name],
+        .self = name,
+        .has_had_peers = !network.stranded.contains(name),
+        .is_cut_off = network.losses[name].is_cut_off() || network.stranded.contains(name)});
   }
   Subscription subscribe(std::function<void()>) override { return {}; }
   Subscription serve(std::string id, Take take) override {
     const std::lock_guard lock(network.mutex);
-    network.takers[{name, id}] = std::move(take);
-    return Subscription([this, id] {
+    const auto place = network.takers.emplace(std::pair(name, id), std::move(take));
+    return Subscription([this, place] {
       const std::lock_guard relock(network.mutex);
-      network.takers.erase({name, id});
+      network.takers.erase(place);
     });
   }
   Task<Result<>> send(std::string node, std::string id, std::string message) override {
@@ -164,7 +166,7 @@ struct Fixture {
     }
   }
 
-  // Each result must be up to date, and must never have risen faster than its inputs.
+  // Each result must be up to date, and must always have risen as fast as its inputs.
   void check_rates() {
     pass(20);
     const std::lock_guard lock(network.mutex);
@@ -176,7 +178,8 @@ struct Fixture {
       for (auto last = points.lower_bound(began_ms + 2000), next = std::next(last);
            next != points.end(); last = next++) {
         const double rise = next->second - (next->second < last->second ? 0 : last->second);
-        REQUIRE(rise * 1000 / static_cast<double>(next->first - last->first) <= 2 * 1.3);
+        REQUIRE(rise * 1000 / static_cast<double>(next->first - last->first) ==
+                doctest::Approx(2).epsilon(0.01));
       }
     }
   }
@@ -300,8 +303,45 @@ TEST_CASE_FIXTURE(Fixture, "a node that finds its peers again is silent until th
   set_members({"a", "b", "c"});
   pass(15);
   set_unreachable({});
+  check_totals();
+}
+
+TEST_CASE_FIXTURE(Fixture, "the totals of a node that fails go on from their copies") {
+  set_unreachable({"c"});
+  nodes.pop_back();
+  SUBCASE("on the other nodes") {
+    pass(70);
+    set_members({"a", "b"});
+  }
+  SUBCASE("on the same node, if it returns before it is missed") {
+    pass(1);
+    nodes.emplace_back(network, "c", age()).pass(0s);
+    set_unreachable({});
+  }
+  check_totals();
+}
+
+TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other side has noticed") {
+  set_unreachable({"c"});
+  pass(25);
+  set_members({"a", "b"});
+  pass(50);
+  CHECK(nodes.back().harness.health().message.contains("the results wait for a node"));
+  set_unreachable({});
+  pass(3);
+  set_members({"a", "b", "c"});
   check_rates();
   CHECK(network.refused == 0);
+}
+
+TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no second writer") {
+  {
+    const std::lock_guard lock(network.mutex);
+    network.stranded = {"d"};
+  }
+  set_members({"d"});
+  nodes.emplace_back(network, "d", age());
+  check_totals();
 }
 
 TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {

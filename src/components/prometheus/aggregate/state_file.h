@@ -2,6 +2,7 @@
 // All functions block.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,5 +21,9 @@ Result<> write_state(const std::string& folder, std::string records);
 // the mark.
 Result<> mark_state_shared(const std::string& folder);
 bool is_state_shared(const std::string& folder);
+
+// See Table::misleading_names(). They are empty if the file is damaged.
+std::set<uint64_t> read_misleading_names(const std::string& folder);
+Result<> write_misleading_names(const std::string& folder, const std::set<uint64_t>& names);
 
 }  // namespace alloy::prometheus::aggregate

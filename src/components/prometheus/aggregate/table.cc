@@ -8,6 +8,8 @@ namespace {
 
 // A larger group takes several records, so that each fits into a message.
 constexpr size_t record_bytes_max = 256 << 10;
+constexpr size_t misleading_names_max = 20'000;
+constexpr size_t forgotten_counters_max = 1 << 16;
 
 template <class Entry>
 uint32_t take_free(std::vector<Entry>& entries, std::vector<uint32_t>& free) {
@@ -50,9 +52,15 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
   }
 }
 
+// A gauge begins anew, because its copy may have series that have ended since.
+bool needs_copy(const Group& group, const Progress& copy) {
+  if (!group.is_total() && !copy.sent.histogram) return false;
+  return !group.has_state || (group.progress.is_copy && copy.sent_ms >= group.progress.sent_ms);
+}
+
 }  // namespace
 
-void Table::declare(Group& group, Kind told, int64_t now_ms) const {
+void Table::declare(Group& group, Kind told, int64_t now_ms) {
   if (told == Kind::unknown) return;
   const auto now_s = static_cast<uint32_t>(now_ms / 1000);
   const auto is_past = [&](int64_t time_s) {
@@ -70,6 +78,12 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) const {
   }
   const bool was_total = group.is_total();
   group.head.declared = told;
+  const Label name{metric_name_label, store_->label(*group.result, metric_name_label)};
+  if (told == guess_kind({&name, 1})) {
+    misleading_names_.erase(stable_hash({&name, 1}));
+  } else if (misleading_names_.size() < misleading_names_max) {
+    misleading_names_.insert(stable_hash({&name, 1}));
+  }
   group.disputed_s = 0;
   if (was_total == group.is_total() || !group.has_state) return;
   Progress& progress = group.progress;
@@ -96,8 +110,10 @@ void Table::set_timing(const Timing& timing, int64_t now_ms) {
 void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   is_here_ = std::move(is_here);
   owned_since_ms_ = placed_ms_ = now_ms;
-  for (Group& group : groups_)
+  for (Group& group : groups_) {
     if (group.result) group.is_here = is_here_(group.head.owner_key);
+    if (group.is_here) group.progress.is_copy = false;
+  }
 }
 
 void Table::set_node_label(std::string name) {
@@ -139,6 +155,9 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
   group.head.owner_key = histogram_hash(result);
   group.guessed = guess_kind(result);
+  const Label name{metric_name_label, value_of(result, metric_name_label)};
+  if (misleading_names_.contains(stable_hash({&name, 1})))
+    group.guessed = guess_kind({&name, 1}) == Kind::gauge ? Kind::counter : Kind::gauge;
   group.head.declared = labelled_kind(result);
   group.is_part = is_histogram_part(result);
   group.is_here = is_here_(group.head.owner_key);
@@ -206,8 +225,15 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   Group& group = groups_[number];
   offer_rule(group, record);
   if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
+  const Progress& theirs = *record.progress;
+  if (theirs.is_copy && !needs_copy(group, theirs)) return true;
+  if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
+    group.progress = {};
   group.has_state = true;
-  join_totals(group.progress, *record.progress, timing_);
+  // The other total goes on from its own readings, also where ours are newer.
+  const bool is_ahead = theirs.sent_ms > group.progress.sent_ms;
+  join_totals(group.progress, theirs, timing_);
+  group.progress.is_copy = theirs.is_copy && !group.is_here;
   // A backend refuses points from long ago, and the rest of their request with them.
   if (now_ms - record.progress->written_ms > timing_.stale_after_ms) {
     group.progress.skip_until(now_ms);
@@ -223,6 +249,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
       --room;
       add_input(input.id, number, 0);
     }
+    if (is_ahead) inputs_[find_input(input.id)].reading.time_ms = never;
     adopt_input(record, input, now_ms);
   }
   return has_all;
@@ -275,6 +302,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
 }
 
 void Table::postpone(uint32_t pause_s, uint32_t now_s) {
+  woke_ms_ = int64_t{now_s} * 1000;
   for (Input& input : inputs_) {
     if (input.reading.arrived_s == 0) continue;
     const uint64_t arrived_s = uint64_t{input.reading.arrived_s} + pause_s;
@@ -307,6 +335,11 @@ void Table::forget_idle(uint32_t now_s, Room room) {
 }
 
 void Table::remove_input(InputNumber number) {
+  if (const Input& input = inputs_[number];
+      input.reading.value > 0 && group_of(number).is_total()) {
+    forgotten_.resize(forgotten_counters_max);
+    forgotten_[input.id % forgotten_.size()] = {input.id, input.reading.value};
+  }
   --group_of(number).inputs;
   input_ids_.erase(inputs_[number].id, number);
   histograms_.erase(number);

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <unordered_map>
 #include <vector>
@@ -76,10 +77,12 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
+  bool is_own_input = false;  // A matched series has the labels of the result.
   // While senders disagree about the type, these say when each side was last heard.
   // Otherwise the second is 0.
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
+  uint32_t uneven_s = 0;  // Since when the parts of its histogram differ in their inputs, or 0.
   uint32_t inputs = 0;
   uint32_t step_ms = 0;  // The longest step of its inputs at the last look.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
@@ -125,7 +128,10 @@ class Table {
   // The same for the rule of a record, which this node needn't have.
   void offer_rule(Group& group, const Record& record);
   // Takes the type that a sender names. It replaces another only when nobody names that any more.
-  void declare(Group& group, Kind told, int64_t now_ms) const;
+  void declare(Group& group, Kind told, int64_t now_ms);
+  // The hashes of the names that suggest another type than their senders have declared. A type may
+  // come a minute after the first samples, and a counter that is taken for a gauge makes a spike.
+  std::set<uint64_t>& misleading_names() { return misleading_names_; }
 
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
@@ -156,12 +162,19 @@ class Table {
     const Reading& reading = input.reading;
     const int64_t age_ms = (int64_t{now_s} - reading.arrived_s) * 1000;
     return age_ms > timing_.lifetime_ms(reading.step_ms) ||
-           (may_lose_targets_ && groups_[input.group].head.is_shared && reading.step_ms != 0 &&
+           (may_lose_targets_ && groups_[input.group].is_here &&
+            groups_[input.group].head.is_shared && reading.step_ms != 0 &&
             age_ms >= reading.step_ms + timing_.delay_max_ms);
   }
   // A target that moves to a node without the component ends here without staleness markers, and is
   // sent raw from there. While that can happen, a series is idle as soon as it is overdue.
   void set_may_lose_targets(bool may_lose) { may_lose_targets_ = may_lose; }
+
+  // Tells whether a sample took much longer than `max_delay` to arrive, by no fault of this node.
+  bool is_lagging(const Reading& reading) const {
+    return !reading.is_first && reading.time_ms > std::max(woke_ms_, owned_since_ms_) &&
+           int64_t{reading.arrived_s} * 1000 - reading.time_ms > 2 * timing_.delay_max_ms;
+  }
 
   const SeriesStore& store() const { return *store_; }
   Input& input(InputNumber number) { return inputs_[number]; }
@@ -194,13 +207,21 @@ class Table {
   // Before this time, another process may have counted the same series.
   int64_t owned_since_ms_;
   int64_t placed_ms_ = 0;  // When the owners in a cluster last changed.
+  int64_t woke_ms_ = 0;
   bool may_lose_targets_ = false;
   std::string node_label_;
+  std::set<uint64_t> misleading_names_;
 
   // Inputs are in the order of their arrival, so a scrape walks through memory in a line.
   std::vector<Input> inputs_ = std::vector<Input>(1);
   std::vector<InputNumber> free_inputs_;
   IdTable input_ids_;
+  // Some of the counters that were forgotten. The index is a part of the id.
+  struct Forgotten {
+    uint64_t id = 0;
+    double value = 0;
+  };
+  std::vector<Forgotten> forgotten_;
   std::unordered_map<InputNumber, Buckets> histograms_;
   std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
 

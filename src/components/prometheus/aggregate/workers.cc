@@ -34,9 +34,10 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   }
   std::erase_if(members_,
                 [&](const auto& member) { return !has_node(members_ring_, member.first); });
-  had_peers_ = had_peers_ && members_.empty() && !view.has_had_peers;
+  if (!members_.empty() || view.has_had_peers) past_ = Past::unknown;
+  is_stranded_ = view.is_cut_off && !view.has_had_peers && past_ == Past::unknown;
   // A side without workers sends no results.
-  is_split_off_ = view.is_cut_off &&
+  is_split_off_ = view.is_cut_off && view.has_had_peers &&
                   (is_split_off_ || are_all_workers_ || clock.steady() < misses_worker_until_);
 }
 
@@ -45,6 +46,11 @@ void Workers::note_answer(const std::string& member, Answer answer) {
   if (found == members_.end() || answer == Answer::none) return;
   found->second.answer = answer;
   found->second.is_worker = answer == Answer::runs_component;
+}
+
+void Workers::ask_again(const std::string& member) {
+  const auto found = members_.find(member);
+  if (found != members_.end() && found->second.is_worker) found->second.answer = Answer::none;
 }
 
 std::vector<std::string> Workers::members_to_ask(SteadyTime now) {
@@ -70,9 +76,9 @@ const cluster::Ring& Workers::ring() {
   return ring_;
 }
 
-bool Workers::is_mixed() const {
-  return std::ranges::any_of(
-      members_, [](const auto& member) { return member.second.answer == Answer::lacks_component; });
+bool Workers::has_answer(Answer answer) const {
+  return std::ranges::any_of(members_,
+                             [&](const auto& member) { return member.second.answer == answer; });
 }
 
 bool Workers::has_peers() const {

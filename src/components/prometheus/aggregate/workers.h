@@ -13,24 +13,31 @@ namespace alloy::prometheus::aggregate {
 // A member of the cluster is a worker if it runs the same component with clustering.
 class Workers {
  public:
-  enum class Answer : uint8_t { none, runs_component, lacks_component };
+  // A twin is a component with the same rules and another name.
+  enum class Answer : uint8_t { none, runs_component, lacks_component, runs_twin };
 
   // Takes the members that take part now.
   void follow(const ClusterView& view, const Clock& clock);
   void note_answer(const std::string& member, Answer answer);
+  void ask_again(const std::string& member);
   // A singleton may run on any member, without being there now.
   void take_all_for_workers(bool are_all) { are_all_workers_ = are_all; }
   // Returns the members whose answer is missing or may have changed.
   std::vector<std::string> members_to_ask(SteadyTime now);
   const cluster::Ring& ring();
 
-  // Notes that this node had peers before it was restarted.
-  void remember_peers() { had_peers_ = true; }
+  // What the disk says about the time before the restart.
+  enum class Past : uint8_t { unknown, alone, with_peers };
+  void remember(Past past) { past_ = past; }
   bool has_peers() const;
   // Tells whether other nodes are likely to go on without this one.
-  bool is_cut_off() const { return is_split_off_ || (members_.empty() && had_peers_); }
-  // Tells whether some member takes its share of the targets without aggregating them.
-  bool is_mixed() const;
+  bool is_cut_off() const {
+    return is_split_off_ || past_ == Past::with_peers || is_stranded_ ||
+           has_answer(Answer::runs_twin);
+  }
+  // Tells whether that is only presumed, because it knows of no peers and has failed to join.
+  bool is_stranded() const { return is_stranded_; }
+  bool has_answer(Answer answer) const;
 
  private:
   struct Member {
@@ -44,7 +51,8 @@ class Workers {
   cluster::Ring ring_;
   std::string self_;
   bool takes_part_ = false;
-  bool had_peers_ = false;
+  Past past_ = Past::unknown;
+  bool is_stranded_ = false;
   bool is_split_off_ = false;
   bool are_all_workers_ = false;
   SteadyTime misses_worker_until_ = SteadyTime::min();

@@ -226,7 +226,8 @@ std::vector<Sharing::Store::Part> Sharing::take_out_for(const std::string& name)
 }
 
 void Sharing::give_up(const std::string& name, const Error& error) {
-  const bool has_no_component = error.kind() == ErrorKind::not_found;
+  const bool has_no_component =
+      error.kind() == ErrorKind::not_found || error.kind() == ErrorKind::stopped;
   component_.logger.debug("spans could not be brought to the node that owns their trace",
                           {{"node", name}, {"err", error}});
   std::vector<TraceKey> keys;

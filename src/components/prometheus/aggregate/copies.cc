@@ -1,0 +1,75 @@
+#include "components/prometheus/aggregate/copies.h"
+
+#include <algorithm>
+
+#include "base/protobuf.h"
+#include "components/prometheus/aggregate/records.h"
+
+namespace alloy::prometheus::aggregate {
+namespace {
+
+// This is enough for the default of max_series.
+constexpr size_t copied_bytes_max = 256 << 20;
+
+}  // namespace
+
+Result<CopyPart> CopyPart::decode(std::string_view message) {
+  ProtobufReader in(message);
+  CopyPart part{.owner = std::string(in.take(in.varint()))};
+  for (int64_t* number : {&part.life, &part.written_ms, &part.expires_ms})
+    *number = static_cast<int64_t>(in.varint());
+  part.records = in.take(in.varint());
+  if (in.is_broken()) return fail("a copy of totals is malformed", ErrorKind::invalid);
+  TRY(read_records(part.records, [](const Record&, std::string_view) {}));
+  return part;
+}
+
+std::string CopyPart::encode() const {
+  std::string message;
+  protobuf::append_varint(message, owner.size());
+  message += owner;
+  for (const int64_t number : {life, written_ms, expires_ms})
+    protobuf::append_varint(message, static_cast<uint64_t>(number));
+  protobuf::append_varint(message, records.size());
+  message += records;
+  return message;
+}
+
+void Copies::take(CopyPart part, int64_t now_ms, std::vector<std::string>& released) {
+  size_t bytes = part.records.size();
+  for (const auto& [owner, copy] : copies_) bytes += copy.records.size();
+  if (auto known = copies_.extract(part.owner)) {
+    CopyPart& copy = known.mapped();
+    // Either a message was overtaken or a clock was set back, so the newer one isn't known.
+    if (part.written_ms < copy.written_ms && part.expires_ms != 0) return;
+    if (part.life != copy.life) {
+      if (now_ms < copy.expires_ms) released.push_back(std::move(copy.records));
+    } else if (part.expires_ms == 0 || part.written_ms == copy.written_ms) {
+      copy.records += part.records;
+      part = std::move(copy);
+    }
+  }
+  if (part.expires_ms == 0 || part.written_ms < dropped_ms_ || bytes > copied_bytes_max) return;
+  CopyPart& place = copies_[part.owner];
+  place = std::move(part);
+}
+
+void Copies::follow(const std::vector<std::string>& owners, int64_t now_ms,
+                    std::vector<std::string>& released) {
+  std::erase_if(copies_, [&](const auto& entry) {
+    if (now_ms >= entry.second.expires_ms) return true;
+    if (std::ranges::binary_search(owners, entry.first)) return false;
+    released.push_back(entry.second.records);
+    return true;
+  });
+  // A newcomer takes over some totals, and goes on with them without replacing these copies.
+  if (!std::ranges::includes(owners_, owners)) copies_.clear();
+  owners_ = owners;
+}
+
+void Copies::drop_all(int64_t now_ms) {
+  copies_.clear();
+  dropped_ms_ = now_ms;
+}
+
+}  // namespace alloy::prometheus::aggregate

@@ -1,0 +1,45 @@
+// The copies of other nodes' totals, with which this node goes on if their owner fails.
+//
+// They are to a cluster what the disk is to a single node. An owner sends no result until each
+// other node has replaced its copy, or the copy has expired, so the backend is never ahead of a
+// copy. Dropping one is always safe: its totals then begin at zero.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+
+namespace alloy::prometheus::aggregate {
+
+// A copy consists of all parts with the same time of writing.
+struct CopyPart {
+  static Result<CopyPart> decode(std::string_view message);
+  std::string encode() const;
+
+  std::string owner;
+  int64_t life = 0;  // It changes whenever the owner has lost its totals.
+  int64_t written_ms = 0;
+  int64_t expires_ms = 0;  // 0 means that this is no part, and only tells the owner's life.
+  std::string records = {};
+};
+
+// Not thread-safe. Released records are appended to `released`.
+class Copies {
+ public:
+  void take(CopyPart part, int64_t now_ms, std::vector<std::string>& released);
+  // Releases the copies of the nodes that own nothing any more. The names are sorted.
+  void follow(const std::vector<std::string>& owners, int64_t now_ms,
+              std::vector<std::string>& released);
+  // Also drops those that are still on their way.
+  void drop_all(int64_t now_ms);
+
+ private:
+  std::map<std::string, CopyPart> copies_;
+  std::vector<std::string> owners_;
+  int64_t dropped_ms_ = 0;
+};
+
+}  // namespace alloy::prometheus::aggregate
