@@ -87,7 +87,7 @@ cost-trial: deps release ## Use the page Cost in a browser, with a million serie
 	@cd tests/e2e && ALLOY_COST_SERIES=1000000 python3 -B -m unittest aggregate_test.CostPage
 
 totals-trial: deps release ## Compare aggregated with raw series in a real Prometheus, through seeded faults (SEED=1)
-	@cd tests/e2e && ALLOY_TOTALS_ROUNDS=3 ALLOY_TOTALS_SEED=$(or $(SEED),1) python3 -B -m unittest totals_trial
+	@cd tests/e2e && ALLOY_TOTALS_ROUNDS=3 ALLOY_TOTALS_SEED=$(or $(SEED),1) python3 -B -m unittest totals_trial_test
 
 fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 	@cmake --preset fuzz

@@ -1,89 +1,107 @@
 """Judges each second of a trial of prometheus.aggregate by what Prometheus answers for the raw series.
 
 Every pod counts at a constant rate and dates its own samples, so a busy machine changes which samples exist, but
-not what they say. A step has one of three verdicts:
+not what they say. Each query must get one of these verdicts at each step, whatever has happened to the nodes:
 
-- `equal`: the result is within TOLERANCE of the raw answer.
-- `bounded`: the raw answer itself is off, because a pod has begun, ended, been reset, or lacks samples in the range.
-  The result lies between the true rates without and with the pods that changed. One that only lacked samples for
-  less than max_delay counts in full.
-- the reason of an upset: the result may be absent or too low. A quantile may be wrong only if pushed buckets came apart and too late.
+- `equal to raw`: the result is within TOLERANCE of the answer for the raw series.
+- `equal to their sum`: PromQL extrapolates a raw series that begins, ends or lacks samples in the range. The result is
+  within TOLERANCE of the answer for one series that has all increases between raw samples, at the times of its points.
+- `absent`: the range has too few points. Each second without a point needs the reason of an upset.
+- `late`: samples of a pod came after their interval was sent. Only the share of that pod may differ: it lies between
+  nothing and a quarter too much. That is allowed after a wait beyond max_delay, for the first samples of a pod in a
+  cluster, and at the first stop of a single node.
 
-No step may exceed the true rate by more than TOLERANCE, plus a quarter of each pod that is being made up for.
-Where a pod changes between raw and aggregated, PromQL extrapolates both, so it may count twice for one range.
+Each point of a gauge must be the sum of its pods. One that begins, ends or fails at that time may count or not.
 """
+import bisect
 import collections
+import itertools
 import json
 import math
 import urllib.parse
 
 from peers import http
+from write_requests import write
 
 RANGE = 4
 MAX_DELAY = 10
-TOLERANCE = 0.02
+TOLERANCE = 0.01
 
-# Each query has the factor by which it exceeds a rate, and says whether only pushed pods have its metric.
-SUMS = {"sum by (job) (rate(%sreq_total[4s]))": (1, False),
-        "sum by (job) (irate(%sreq_total[4s]))": (1, False),
-        "sum by (job) (increase(%sreq_total[4s]))": (RANGE, False),
-        "sum by (job) (histogram_count(rate(%snative[4s])))": (1, True),
-        # A node that stops leaves its raw series without staleness markers.
-        'sum by (job) (%sload unless timestamp(%sload{pod!=""}) < time() - 3)': (1, False)}
-QUANTILES = {"histogram_quantile(0.9, sum by (job, le) (rate(%sclassic_bucket[4s])))": False,
-             "histogram_quantile(0.9, sum by (job) (rate(%snative[4s])))": True}
+# Each query has the factor by which it exceeds a rate.
+QUERIES = {'sum by (job) (rate(%sreq_total{%s}[4s]))': 1,
+           'sum by (job) (irate(%sreq_total{%s}[4s]))': 1,
+           'sum by (job) (increase(%sreq_total{%s}[4s]))': RANGE,
+           'sum by (job) (histogram_count(rate(%snative{%s}[4s])))': 1,
+           'histogram_quantile(0.9, sum by (job, le) (rate(%sclassic_bucket{%s}[4s])))': None,
+           'histogram_quantile(0.9, sum by (job) (rate(%snative{%s}[4s])))': None}
 
 
-def touches(spans, step):
-    return any(begin - 1 <= step <= end + RANGE + 1 for begin, end in spans)
+def touches(spans, first, last):
+    return any(begin - 1 <= last and first <= end + 1 for begin, end in spans)
+
+
+def quantile(rates):
+    """The buckets are (1, 2], (2, 4] and so on."""
+    left = 0.9 * sum(rates)
+    for index, rate in enumerate(rates):
+        if left <= rate:
+            return 2**index * (1 + left / rate)
+        left -= rate
 
 
 class History:
-    """The spans of time in which a pod was other than steady."""
+    """The raw samples of a pod, and the spans of time in which it was other than steady."""
 
-    def __init__(self, pod, samples, passed, stops):
+    def __init__(self, pod, series, passed, trial):
         """`passed` are the times of the samples that were sent without being aggregated."""
-        times = [ms / 1000 for ms, value in samples if value == value]
-        markers = [ms / 1000 for ms, value in samples if value != value]
-        self.pod = pod
-        self.life = [(times[0], max(times + markers) if pod.has_ended and markers else math.inf)]
-        self.changes = [(-math.inf, times[0]), (times[-1], math.inf)]
-        self.gaps = [(marker, marker) for marker in markers]
-        self.catching_up, self.switches = [], []
-        for begin, end in zip(times, times[1:]):
-            if end - begin > 0.55:
-                self.gaps.append((begin, end))
-            if any(begin <= last and first <= end for first, last in pod.changes):
-                self.changes.append((begin, end))
-            if (begin in passed) != (end in passed):
-                self.switches.append((begin, end))
-        self.changes += self.switches + [(at, at) for at in passed]
-        for begin, end in pod.arrivals or zip(times, times[1:]):
-            # No interval waits for the first push of a pod.
-            if end - begin > MAX_DELAY - 3 or (begin, end) in pod.arrivals[:1]:
-                self.catching_up.append((begin - 1, end + 4 * (end - begin + 1)))
-            # A stop closes the intervals until the newest sample of any pod.
-            self.catching_up += [(begin, last + 4 * max(last - begin, 1))
-                                 for first, last in stops if begin <= last and first <= end]
+        self.pod, self.series, self.passed = pod, series, passed
+        self.times = times = [ms / 1000 for ms, value in series["req_total", None] if value == value]
+        steps = list(zip(times, times[1:]))
+        markers = [ms / 1000 for ms, value in series["req_total", None] if value != value]
+        self.end = max(times + markers) if pod.has_ended and markers else math.inf
+        self.unsure = [(times[0], times[0]), (times[-1], self.end), *zip(markers, markers)]
+        self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9 or (begin in passed) != (end in passed)]
+        upsets = [span for _, span in trial.upsets]
+        self.late = []
+        for begin, end in pod.arrivals or steps:
+            if end - begin > MAX_DELAY - 2 and not touches(upsets, begin, begin):
+                self.late.append((begin, end + 4 * (end - begin + 1)))
+            self.late += [(begin, last + 4 * max(last - begin, 1)) for first, last in trial.stops if begin <= last and first <= end]
+        if len(trial.names) > 1:
+            starts = [times[0], *(end for begin, end in steps if begin in passed and end not in passed)]
+            self.late += [(start, start + MAX_DELAY) for start in starts]
 
-    def bounds(self, step, is_gauge):
-        if touches(self.switches, step):
-            return 0, 2 * self.pod.rate
-        if touches(self.catching_up, step):
-            return 0, self.pod.rate * (1 if is_gauge else 1.25)
-        is_unsure = touches(self.changes, step) or (is_gauge and touches(self.gaps, step))
-        return 0 if is_unsure else self.pod.rate, self.pod.rate
+    def rises(self, key, moments):
+        """Returns for each moment how far the value, or each bucket, has risen."""
+        samples = [(ms / 1000, value if key[0] == "native" else [value]) for ms, value in self.series[key] if value == value]
+        times = [at for at, _ in samples]
+        sums = [[0] * len(samples[0][1])]
+        for (begin, before), (end, after) in zip(samples, samples[1:]):
+            counts = begin not in self.passed and end not in self.passed
+            sums.append([total + counts * (new - old * (new >= old)) for total, old, new in zip(sums[-1], before, after)])
+        for moment in moments:
+            place = bisect.bisect(times, moment)
+            if 0 < place < len(times):
+                share = (moment - times[place - 1]) / (times[place] - times[place - 1])
+                yield [old + share * (new - old) for old, new in zip(sums[place - 1], sums[place])]
+            else:
+                yield sums[max(place - 1, 0)]
 
-    def is_steady(self, step):
-        return not touches(self.changes + self.gaps + self.catching_up, step)
+    def shares(self, first, last):
+        """Returns whether it counts in this time, or both 0 and 1."""
+        if touches(self.unsure + self.late, first, last):
+            return [0, 1]
+        return [self.times[0] < last < self.end and self.times[bisect.bisect(self.times, last) - 1] not in self.passed]
 
 
 class Oracle:
     def __init__(self, server, histories, upsets, steps):
-        self.server, self.histories, self.upsets, self.steps = server, histories, upsets, steps
+        self.server, self.upsets, self.steps = server, upsets, steps
+        self.jobs = collections.defaultdict(list)
+        for history in histories:
+            self.jobs[history.pod.job].append(history)
         self.verdicts = collections.Counter()
         self.faults = []
-        self.error_max = 0
 
     def ask(self, query):
         """Returns {(job, step): value}."""
@@ -93,40 +111,59 @@ class Oracle:
         return {(series["metric"]["job"], step): float(value) for series in json.loads(body)["data"]["result"]
                 for step, value in series["values"] if value != "NaN"}
 
-    def places(self, only_pushed):
-        for job in sorted({history.pod.job for history in self.histories}):
-            own = [one for one in self.histories if one.pod.job == job and (one.pod.arrivals or not only_pushed)]
-            for step in self.steps:
-                yield (job, step), [one for one in own if touches(one.life, step)]
+    def fail(self, job, step, text):
+        self.faults.append(f"second {step - self.steps[0]}, {job}: {text}")
 
     def judge(self):
-        for query, (factor, only_pushed) in SUMS.items():
-            results, raw = self.ask(query.replace("%s", "")), self.ask(query.replace("%s", "raw_"))
-            for place, pods in self.places(only_pushed):
-                bounds = [pod.bounds(place[1], "load" in query) for pod in pods]
-                low, high = (factor * sum(bound[side] for bound in bounds) for side in (0, 1))
-                self.check(query.replace("%s", ""), place, pods, results.get(place), raw.get(place), (low, high))
-        for query, only_pushed in QUANTILES.items():
-            results, raw = self.ask(query % ""), self.ask(query % "raw_")
-            for place, pods in self.places(only_pushed):
-                own = [history.pod.quantile(0.9) for history in pods] or [0]
-                self.check(query % "", place, pods, results.get(place), raw.get(place), (min(own), max(own)))
+        results = self.server.query('{job!="", pod=""}[1h]')
+        assert len(results) == sum(len({key for pod in pods for key in pod.series}) for pods in self.jobs.values())
+        write(self.server.write_url, [one for series in results for one in self.check_points(series)])
+        for query, factor in QUERIES.items():
+            answers = [self.ask(query % parts) for parts in (("", 'pod=""'), ("raw_", ""), ("sum_", ""))]
+            for job, step in itertools.product(self.jobs, self.steps):
+                result, raw, summed = (answer.get((job, step)) for answer in answers)
+                pods = [one for one in self.jobs[job] if one.pod.arrivals or "native" not in query]
+                verdict = self.verdict(result, raw, summed) or self.lateness(pods, step, factor, result, summed)
+                self.verdicts[verdict or "wrong"] += 1
+                if not verdict:
+                    self.fail(job, step, f"{query % ('', '')} is {result}; raw {raw}, their sum {summed}")
 
-    def check(self, query, place, pods, result, raw, bounds):
-        job, step = place
-        low, high = bounds
-        verdict = next((reason for reason, span in self.upsets if touches([span], step)), None)
-        if not verdict and not any(pod.bounds(step, "load" in query)[0] for pod in pods):
-            verdict = "no steady input"
-        if "classic" in query and any(pod.pod.arrivals and touches(pod.catching_up, step) for pod in pods):
-            verdict, low, high = "some buckets of a pushed histogram were overdue", 0, math.inf
-        if verdict:
-            # A sum of gauges and a quantile may be absent, but not wrong.
-            low = low if result is not None and ("quantile" in query or "load" in query) else 0
-        elif raw and all(pod.is_steady(step) for pod in pods):
-            verdict, low, high = "equal", raw, raw
-            self.error_max = max(self.error_max, abs((result or 0) / raw - 1))
-        self.verdicts[verdict or "bounded"] += 1
-        if not low * (1 - TOLERANCE) <= (result or 0) <= high * (1 + TOLERANCE):
-            self.faults.append(f"second {step - self.steps[0]}, {job}, {verdict or 'bounded'}: {query} is {result}, "
-                               f"not {low:.5g} to {high:.5g}; raw {raw}")
+    def check_points(self, series):
+        """Yields the series that the result should be, unless it is a gauge."""
+        labels, points = series["metric"], dict(series.get("values") or series["histograms"])
+        job, key = labels["job"], (labels["__name__"], labels.get("le"))
+        pods = [pod for pod in self.jobs[job] if key in pod.series]
+        for step in self.steps:
+            if step not in points:
+                if not touches([span for _, span in self.upsets], step, step):
+                    self.fail(job, step, f"{key} has no point")
+            elif key[0] == "load":
+                sums = {sum(share * one.pod.rate for share, one in zip(shares, pods))
+                        for shares in itertools.product(*(pod.shares(step, step) for pod in pods))}
+                if float(points[step]) not in sums:
+                    self.fail(job, step, f"load is {points[step]}, not in {sums}")
+        if key[0] != "load":
+            totals = [[sum(bucket) for bucket in zip(*rises)] for rises in zip(*(pod.rises(key, points) for pod in pods))]
+            yield ({**labels, "__name__": "sum_" + key[0]},
+                   [(round(at * 1000), list(map(round, total)) if key[0] == "native" else total[0]) for at, total in zip(points, totals)])
+
+    @staticmethod
+    def verdict(result, raw, summed):
+        if result is None:
+            return "absent" if summed is None else None
+        return next((name for name, value in (("equal to raw", raw), ("equal to their sum", summed))
+                     if value is not None and abs(result - value) <= TOLERANCE * value), None)
+
+    @staticmethod
+    def lateness(pods, step, factor, result, summed):
+        late = [pod for pod in pods if touches(pod.late, step - RANGE, step)]
+        if not late or result is None or summed is None:
+            return None
+        if factor:
+            share = factor * sum(one.pod.rate for one in late)
+            ends = [summed - share, summed + share / 4]
+        else:
+            mixes = itertools.product(*([0, 1.25] if pod in late else pod.shares(step - RANGE, step) for pod in pods))
+            ends = [quantile([sum(share * rate for share, rate in zip(mix, bucket))
+                              for bucket in zip(*(one.pod.bucket_rates for one in pods))]) for mix in mixes if any(mix)]
+        return "late" if min(ends) * (1 - TOLERANCE) <= result <= max(ends) * (1 + TOLERANCE) else None

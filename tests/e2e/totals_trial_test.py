@@ -15,6 +15,7 @@ import unittest
 
 from http_targets import Sink
 from peers import Alloy, Prometheus, Story, eventually, free_port, has
+from switchboard import Switchboard
 from totals_oracle import MAX_DELAY, RANGE, History, Oracle
 from totals_test import EXPERIMENTAL, RECEIVE, WRITER, Pages
 from write_requests import write
@@ -65,7 +66,6 @@ class Pod:
         self.rate = sum(self.bucket_rates)
         self.zero = time.time() - 100_000
         self.is_failing = self.is_late = self.has_ended = False
-        self.changes = []  # The spans in which it was reset.
         self.replicas = ["a"]
         self.unsent = []
         self.arrivals = []  # For each push, the time of the sample before it, and when it was taken.
@@ -77,28 +77,22 @@ class Pod:
                 *(({"__name__": "classic_bucket", "le": str(bound)}, count) for bound, count in buckets),
                 ({"__name__": "native"}, counts)]
 
-    def quantile(self, rank):
-        left = rank * self.rate
-        for bound, rate in zip(BOUNDS, self.bucket_rates):
-            if left <= rate:
-                return bound / 2 * (1 + left / rate)
-            left -= rate
-
 
 class Trial(contextlib.ExitStack):
     """Each job has two pods that are scraped, one that is pushed, and one that a pair of replicas pushes."""
 
-    def __init__(self, folder, names):
+    def __init__(self, folder, names, events):
         super().__init__()
         folder.mkdir()
-        self.folder, self.names = folder, names
+        self.folder, self.names, self.events = folder, names, events
         self.chance = random.Random(SEED)
         self.pods, self.upsets, self.stops, self.diary = [], [], [], []
         self.scraped = [self.new_pod(job, self.chance) for job in JOBS * 2]
         self.pushed = [self.new_pod(job, self.chance) for job in JOBS * 2]
         for pod in self.pushed[len(JOBS):]:
             pod.replicas = ["a", "b"]
-        self.pushed_raw, self.nodes = {}, {}
+        self.pushed_raw, self.nodes, self.addresses = {}, {}, {}
+        self.has_restarted = False
         self.port = free_port()
         self.is_over = threading.Event()
 
@@ -108,7 +102,7 @@ class Trial(contextlib.ExitStack):
 
     def page(self, slot):
         pod, now = self.scraped[int(slot)], time.time_ns() // 10**6
-        return None if pod.is_failing else "".join(
+        return None if pod.is_failing or not self.pushed[-1].arrivals else "".join(
             f'{labels["__name__"]}{{pod="{pod.name}",le="{labels.get("le", "")}"}} {value} {now}\n'
             for labels, value in pod.series(now)[:-1])
 
@@ -116,11 +110,13 @@ class Trial(contextlib.ExitStack):
         self.pages = self.enter_context(Pages(self.page))
         self.sink = self.enter_context(Sink())
         self.server = self.enter_context(Prometheus(self.folder, "secret", flags=["--enable-feature=native-histograms"]))
+        self.network = self.enter_context(Switchboard())
         self.pusher = threading.Thread(target=self.push, daemon=True)
         self.callback(self.is_over.set)
         with self.upset("first start"):
             for name in self.names:
                 self.add_node(name)
+            self.wait_for_members(self.nodes.values())
             self.pusher.start()
 
     def config(self, name, passing=""):
@@ -136,9 +132,11 @@ class Trial(contextlib.ExitStack):
         (self.folder / name).mkdir(exist_ok=True)
         node = Alloy(self.folder / name, self.config(name), [EXPERIMENTAL])
         if len(self.names) > 1:
-            join = ",".join(f"127.0.0.1:{other.port}" for other in self.nodes.values())
+            join = ",".join(self.addresses[other] for other in self.nodes)
+            # Behind the switchboard, the port of a node that was killed doesn't refuse connections.
+            self.addresses[name] = self.network.add(node) if Trial.split in self.events else f"127.0.0.1:{node.port}"
             node._argv += ["--cluster.enabled", f"--cluster.node-name={name}", f"--cluster.join-addresses={join}",
-                           f"--cluster.advertise-address=127.0.0.1:{node.port}", "--cluster.rejoin-interval=5s"]
+                           f"--cluster.advertise-address={self.addresses[name]}", "--cluster.rejoin-interval=5s"]
         self.nodes[name] = self.enter_context(node)
 
     def push(self):
@@ -200,10 +198,9 @@ class Trial(contextlib.ExitStack):
         self.scraped[jobs[0]] = self.new_pod(JOBS[jobs[0]], chance)
         for pod in (self.scraped[jobs[1]], self.pushed[jobs[2]]):
             pod.zero = time.time()
-            pod.changes.append((pod.arrivals[-1][0] if pod.arrivals else pod.zero, time.time()))
         failing, late, pair = self.scraped[jobs[3]], self.pushed[jobs[4]], self.pushed[len(JOBS) + jobs[5]]
         failing.is_failing = late.is_late = True
-        length = chance.choice([2, 2, MAX_DELAY] if ROUNDS else [2])
+        length = chance.choice([2, 2, 2, MAX_DELAY * 0.6] if ROUNDS else [2])
         for replica in "ba":
             pair.replicas = [replica]
             time.sleep(length)
@@ -226,8 +223,9 @@ class Trial(contextlib.ExitStack):
         node, others = self.victim()
         began = time.time()
         assert node.stop() == 0
-        if not others:
+        if not others and not self.has_restarted:
             self.stops.append((began, time.time()))
+        self.has_restarted = True
         node.start()
         self.wait_for_members(self.nodes.values())
 
@@ -241,8 +239,16 @@ class Trial(contextlib.ExitStack):
         node, others = self.victim()
         with self.upset("a node was killed"):
             node.kill()
-            self.wait_for_members(others)
+            self.has_restarted = True
+            if self.chance.random() < 0.7:
+                self.wait_for_members(others)
             node.start()
+
+    def split(self):
+        node, others = self.victim()
+        with self.upset("a node was cut off"), self.network.without(node):
+            self.wait_for_members(others)
+            self.settle(2)
 
     def pause(self):
         node, others = self.victim()
@@ -259,23 +265,29 @@ class Trial(contextlib.ExitStack):
         assert self.nodes.pop("stranger").stop() == 0
         self.wait_for_members(self.nodes.values())
 
-    def run(self, events):
+    def run(self):
         with self:
             began = math.ceil(time.time())
             self.start()
             for _ in range(ROUNDS or 1):
-                for event in self.chance.sample(events, len(events)) if ROUNDS else events:
-                    self.settle(4 * RANGE if ROUNDS else 3)
+                for event in self.chance.sample(self.events, len(self.events)) if ROUNDS else self.events:
+                    self.settle(3 * RANGE if ROUNDS else 3)
                     self.diary.append(f"second {time.time() - began:.0f}: {event.__name__}")
                     event(self)
             self.settle(RANGE + 3)
             steps = range(began, int(self.sent_until()) - 1)
             self.settle()
+            eventually(lambda: all(self.has_raw(pod, steps[-1] + 1) for pod in self.scraped), 60, "the raw samples")
             self.is_over.set()
             self.pusher.join()
             oracle = Oracle(self.server, self.write_raw(), self.upsets, steps)
             oracle.judge()
             return oracle
+
+    def has_raw(self, pod, since):
+        with self.sink.lock:
+            return all(any(ms > since * 1000 and value == value for ms, value in samples)
+                       for labels, samples in self.sink.series.items() if ("pod", pod.name) in labels)
 
     def write_raw(self):
         """Prometheus takes the raw series only in order, which a node that returns from a crash doesn't keep."""
@@ -285,26 +297,27 @@ class Trial(contextlib.ExitStack):
         write(self.server.write_url, [({**labels, "__name__": "raw_" + labels["__name__"]}, samples) for labels, samples in raw])
         passed = {series["metric"]["pod"]: {at for at, _ in series["values"]}
                   for series in self.server.query('req_total{pod!=""}[1h]')}
-        return [History(pod, samples, passed.get(pod.name, ()), self.stops) for pod in self.pods for labels, samples in raw
-                if labels["__name__"] == "req_total" and labels["pod"] == pod.name]
+        return [History(pod, own, passed.get(pod.name, ()), self) for pod in self.pods
+                if (own := {(labels["__name__"], labels.get("le")): samples for labels, samples in raw if labels["pod"] == pod.name})]
 
 
 @unittest.skipUnless(has("prometheus", "htpasswd"), "needs prometheus and htpasswd")
 class EveryStep(Story):
     def test_results_agree_with_the_raw_series(self):
-        events = [Trial.trouble_pods, Trial.change_rule, Trial.pause, Trial.restart, Trial.kill]
+        events = [Trial.trouble_pods, Trial.change_rule, Trial.pause, Trial.kill, Trial.restart]
         events += [Trial.restart_amid_trouble] if ROUNDS else []
-        in_cluster = [*events, Trial.mix] if ROUNDS else [Trial.restart, Trial.mix]
-        trials = [Trial(self.folder / "alone", "a"), Trial(self.folder / "cluster", "abc")]
+        trials = [Trial(self.folder / "alone", "a", events),
+                  Trial(self.folder / "cluster", "abc", [*(events if ROUNDS else [Trial.kill, Trial.restart]), Trial.mix])]
+        # The nodes need up to 75 s to notice a split.
+        trials += [Trial(self.folder / "split", "abc", [Trial.split])] if ROUNDS else []
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            oracles = list(pool.map(Trial.run, trials, [events, in_cluster]))
+            oracles = list(pool.map(Trial.run, trials))
         for trial, oracle in zip(trials, oracles):
-            print(f"seed {SEED}, {trial.folder.name}: {dict(oracle.verdicts)}, equal within {oracle.error_max:.2%}", file=sys.stderr)
+            print(f"seed {SEED}, {trial.folder.name}: {dict(oracle.verdicts)}", file=sys.stderr)
             with self.subTest(trial.folder.name):
                 self.assertEqual(len(oracle.faults), 0, "\n".join(["", *trial.diary, *oracle.faults[::1 + len(oracle.faults) // 20]]))
-                # On a busy machine, the short form may have no range in which all scrapes succeed.
-                self.assertGreater(oracle.verdicts["equal"] + oracle.verdicts["bounded"], 100)
-                self.assertGreaterEqual(oracle.verdicts["equal"], 500 * ROUNDS)
+                self.assertGreater(oracle.verdicts["equal to raw"], 100)
+                self.assertLess(oracle.verdicts["late"], oracle.verdicts.total() / 10)
 
 
 if __name__ == "__main__":
