@@ -63,7 +63,8 @@ class History:
         self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9 or (begin in passed) != (end in passed)]
         upsets = [span for _, span in trial.upsets]
         self.late = []
-        for begin, end in pod.arrivals or steps:
+        self.waits = pod.arrivals or steps
+        for begin, end in self.waits:
             if end - begin > MAX_DELAY - 2 and not touches(upsets, begin, begin):
                 self.late.append((begin, end + 4 * (end - begin + 1)))
             self.late += [(begin, last + 4 * max(last - begin, 1)) for first, last in trial.stops if begin <= last and first <= end]
@@ -128,6 +129,14 @@ class Oracle:
                 if not verdict:
                     self.fail(job, step, f"{query % ('', '')} is {result}; raw {raw}, their sum {summed}")
 
+    def check_replaced(self, before):
+        """A query must not see a pod both raw and in the result. A node that stops ends no series, hence `before`."""
+        seen = self.ask('label_replace(load{pod!=""}, "job", "$1", "pod", "(.*)")')
+        for job, step in itertools.product(self.jobs, self.steps):
+            for one in self.jobs[job]:
+                if step < before and (one.pod.name, step) in seen and one.shares(step, step) == [True]:
+                    self.fail(job, step, f"{one.pod.name} counts twice")
+
     def check_points(self, series):
         """Yields the series that the result should be, unless it is a gauge."""
         labels, points = series["metric"], dict(series.get("values") or series["histograms"])
@@ -135,7 +144,9 @@ class Oracle:
         pods = [pod for pod in self.jobs[job] if key in pod.series]
         for step in self.steps:
             if step not in points:
-                if not touches([span for _, span in self.upsets], step, step):
+                # A total only lacks the points that were in the queue of the writer that failed.
+                is_gap = key[0] != "load" and step > min(points) and not any(step - back in points for back in range(MAX_DELAY))
+                if is_gap or not touches([span for _, span in self.upsets], step, step):
                     self.fail(job, step, f"{key} has no point")
             elif key[0] == "load":
                 sums = {sum(share * one.pod.rate for share, one in zip(shares, pods))

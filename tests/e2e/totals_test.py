@@ -358,13 +358,21 @@ class Restarts(Story):
         self.value = LIFE
         self.wait_for_totals(1, lambda value: value == LIFE)
         first.reload(renamed + WRITER % self.sink.write_url)
-        eventually((first.storage / "prometheus.aggregate.a" / "unowned").exists, 60, "the folder to be left")
         first.reload(config + WRITER % self.sink.write_url)
         self.wait_for_totals(1, lambda value: value == 0)
         second = self.node("second", renamed, f"--cluster.join-addresses=127.0.0.1:{first.port}")
         eventually(lambda: all("the same rules under another name" in node.log() for node in (first, second)), 60, "both to wait")
         first.reload(renamed + WRITER % self.sink.write_url)
         self.wait_for_totals(1)
+
+    def test_a_second_component_with_the_same_rules_is_rolled_out(self):
+        pages = self.enter(Pages(lambda _: "c_total 1\n"))
+        one = AGGREGATE % "clustering { enabled = true }"
+        old = self.node("old", one)
+        new = self.node("new", one + one.replace('"a"', '"b"') + SCRAPE % (pages.targets("a"), "prometheus.aggregate.b", ""),
+                        f"--cluster.join-addresses=127.0.0.1:{old.port}")
+        self.wait_for_totals(1)
+        self.assertNotIn("under another name", new.log() + old.log())
 
     def test_a_new_node_that_fails_to_join_sends_nothing(self):
         pages = self.enter(Pages(lambda _: "c_total 1\n"))

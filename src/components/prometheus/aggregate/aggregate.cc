@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/sharing.h"
@@ -45,7 +46,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
 
  private:
   std::string find_doubts(std::span<const std::string> about_results);
-  Task<> restore();
+  Task<> restore(Duration interval);
   Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
 
@@ -53,6 +54,8 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
   Sharing::Mode mode_ = Sharing::Mode::off;
   bool is_restored_ = false;
+  // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
+  SteadyTime relies_on_disk_from_ = SteadyTime::max();
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
   std::set<uint64_t> saved_names_;
@@ -89,7 +92,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered
           : is_singleton(options().host) ? Sharing::Mode::singleton
                                          : Sharing::Mode::off;
-  if (!std::exchange(is_restored_, true)) co_await restore();
+  if (!std::exchange(is_restored_, true)) co_await restore(arguments.interval);
   if (sharing_) sharing_->configure(mode_, arguments, rules_key);
   set_exports({.receiver = aggregator_});
   co_return Result<>();
@@ -97,7 +100,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
 
 // Another node may have gone on with a result meanwhile. The backend would take a return to the
 // stored total for an increase of that size, whereas a zero is only a reset.
-Task<> Aggregate::restore() {
+Task<> Aggregate::restore(Duration interval) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [this] {
     saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path), read_state(options().data_path));
@@ -108,6 +111,8 @@ Task<> Aggregate::restore() {
     if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
     aggregator_->restore(*state);
+    // Otherwise, a program that always runs briefly would never send anything.
+    if (!state->empty()) relies_on_disk_from_ = clock().steady() + interval;
     if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);
   } else {
     logger().warn("the totals begin at zero again", {{"err", state.error().message()}});
@@ -126,7 +131,14 @@ Task<> Aggregate::run(StopToken stop) {
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
   if (!sharing_ || sharing_->is_last_writer()) {
-    co_await send(aggregator_->close_at_stop(), stop);
+    const auto* const program = options().services.find<LoadStop>();
+    const bool is_removed = program != nullptr && !program->token.stop_requested();
+    const bool goes_on = !is_removed && clock().steady() >= relies_on_disk_from_;
+    auto closed =
+        aggregator_->close_at_stop(goes_on ? Closings::Occasion::usual : Closings::Occasion::stop);
+    // A component with another name may go on with the same results.
+    if (is_removed) closed.state.clear();
+    co_await send(std::move(closed), stop);
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
@@ -136,11 +148,15 @@ Task<> Aggregate::run(StopToken stop) {
 // The totals are saved before they are sent. After a crash, they therefore never go on from less
 // than the backend has seen.
 Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
-  bool may_send = true;
-  if (sharing_ && sharing_->is_replaceable() && !closed.state.empty())
-    may_send = co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
+  if (sharing_ && sharing_->is_replaceable() && !closed.state.empty()) {
+    const bool may_send =
+        co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
+    if (!may_send)
+      sharing_->drop_results(closed.results.remove([](const Series&) { return true; }));
+    if (!sharing_->is_replaceable()) closed.state = aggregator_->state();
+  }
   const Result<> saved = co_await save(std::move(closed.state));
-  const Result<> sent = may_send ? aggregator_->send(closed.results) : Result<>();
+  const Result<> sent = aggregator_->send(closed.results);
   const std::string doubts = find_doubts(closed.doubts);
 
   std::string problem = sharing_ ? sharing_->take_problem() : "";

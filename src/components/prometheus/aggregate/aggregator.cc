@@ -275,8 +275,10 @@ void Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed&
     passed.samples.push_back({&series, time_ms - (is_own_result(place) ? 1 : 0), stale_marker()});
   // Right after its own total, the value of a counter would be a spike.
   if (!place.is_matched &&
-      (former.is_muted() || (is_own_result(former) && table_.group_of(former.input).is_total())))
+      (former.is_muted() || (is_own_result(former) && table_.group_of(former.input).is_total()))) {
     places_[series.slot()].is_passed = 0;
+    muted_.push_back(store_.share(series));
+  }
   if (former.input != 0 && former.input != place.input &&
       table_.input(former.input).slot == series.slot())
     count_or_keep(former.input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true},
@@ -404,7 +406,6 @@ void Aggregator::refuse(size_t samples) {
 void Aggregator::restore(std::string_view records) {
   const MutexLock lock(mutex_);
   begin_batch();
-  is_restored_ = !records.empty();
   const auto result = read_records(records, [this](const Record& record, std::string_view) {
     mutex_.assume_held();
     if (record.progress) table_.adopt(record, now_ms_, SIZE_MAX);
@@ -487,6 +488,7 @@ void Aggregator::shut_down() {
   close();
   const MutexLock lock(mutex_);
   table_.clear();
+  muted_.clear();
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -35,8 +35,8 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   };
   // Is called each second. Returns something at least once per interval, and seldom more often.
   std::optional<Closed> close_intervals();
-  // Doesn't wait for any input, unless the disk has shown that it keeps the open intervals.
-  Closed close_at_stop();
+  // By default, it doesn't wait for any input.
+  Closed close_at_stop(Closings::Occasion occasion = Closings::Occasion::stop);
   Result<> send(Results& results);
   std::string state();
   std::vector<GuessedType> guessed_types();
@@ -146,6 +146,7 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   // The places by the former rules. Each is ended by the next sample of its series.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // The keys of the last change.
+  std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Nothing else may keep their slots.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
   // Says when a series with the labels of a result has last passed. The key is its uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
@@ -158,7 +159,6 @@ class Aggregator final : public MetricsRelay, public CountTolerance {
   std::vector<RuleView> views_ GUARDED_BY(mutex_);
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
-  bool is_restored_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_targets_ GUARDED_BY(mutex_) = false;

@@ -79,11 +79,10 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   return close_with(closings);
 }
 
-Aggregator::Closed Aggregator::close_at_stop() {
+Aggregator::Closed Aggregator::close_at_stop(Closings::Occasion occasion) {
   const MutexLock lock(mutex_);
   begin_batch();
-  using enum Closings::Occasion;
-  return close_with(Closings(table_, now_ms_, is_restored_ ? usual : stop));
+  return close_with(Closings(table_, now_ms_, occasion));
 }
 
 Aggregator::Closed Aggregator::close_with(const Closings& closings) {
@@ -92,7 +91,7 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   if (problem.empty()) problem = rules_problem_;
   report_contested();
   for (Group& group : table_.groups()) {
-    group.asks_type = group.is_guessed();
+    group.asks_type = group.is_guessed() || group.is_recalled;
     if (!problem.empty() || group.disputed_s == 0 || !group.rule ||
         group.rule->kind != Kind::unknown)
       continue;
@@ -108,6 +107,7 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   if (!former_places_.empty() && now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) {
     former_places_ = std::vector<Place>();
     std::ranges::replace_if(places_, &Place::is_muted, Place());
+    muted_.clear();
   }
   inputs_.set(static_cast<double>(table_.inputs_count()));
   results_.set(static_cast<double>(table_.groups_count()));

@@ -128,7 +128,10 @@ class Closer {
       closing.until_ms = closing.last_ms = inputs.newest_ms;
     // The inputs may have been forgotten to make room.
     if (inputs.newest_ms == never) closing.until_ms = now_ms_;
-    if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && !progress.late.is_zero()) {
+    // Points with only what came late would close the intervals of series that may still return.
+    const bool may_return = inputs.has_live && inputs.step_ms != 0;
+    if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && !may_return &&
+        !progress.late.is_zero()) {
       const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));
       closing.last_ms = std::max(closing.last_ms, std::min(timing_.end_until(now_ms_), end_ms));
     }

@@ -16,12 +16,15 @@ bool looks_like_start(const Reading& last, const Buckets* histogram, const Readi
          sample.time_ms - last.time_ms > waited_ms + tolerance_ms;
 }
 
-// A sender's clock may always be ahead, but a series that leaps there would end all open intervals.
+// A sender's clock may always be ahead, but after a leap there, the right samples would be late.
+// The leap is believed if no right sample follows in time.
 bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timing) {
   const auto lead_ms = [](const Reading& one) {
     return one.time_ms - (one.arrived_s + 1LL) * 1000;
   };
+  const int64_t waited_ms = (int64_t{sample.arrived_s} - last.arrived_s) * 1000;
   return last.time_ms != never && !last.is_start &&
+         waited_ms < last.step_ms + timing.delay_max_ms &&
          lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
 }
 
@@ -115,7 +118,10 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
 
 Counted Table::count_increase(InputNumber number, const Reading& sample, const Buckets* histogram) {
   const Reading& last = inputs_[number].reading;
-  Progress::Span span{.from_ms = last.time_ms, .to_ms = sample.time_ms, .step_ms = sample.step_ms};
+  Progress::Span span{.from_ms = last.time_ms,
+                      .to_ms = sample.time_ms,
+                      .step_ms = sample.step_ms,
+                      .arrived_ms = int64_t{sample.arrived_s} * 1000};
   if (last.is_start) {
     // The life of an old series isn't news, and the former process may have counted it.
     if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
@@ -159,9 +165,10 @@ void Table::count_value(InputNumber number, const Reading& sample) {
   group.falls += sample.value < last.value ? 1 : 0;
   // After a long silence of all inputs, the first sum must wait until each of them is back.
   const int64_t reach_ms = timing_.reach_ms(sample.step_ms);
-  if (!group.is_total() && sample.time_ms - last.time_ms > reach_ms &&
-      group.progress.sent_ms < sample.time_ms - reach_ms / 2)
-    group.progress.skip_until(sample.time_ms);
+  const int64_t time_ms = std::min(sample.time_ms, (int64_t{sample.arrived_s} + 1) * 1000);
+  if (!group.is_total() && time_ms - last.time_ms > reach_ms &&
+      group.progress.sent_ms < time_ms - reach_ms / 2)
+    group.progress.skip_until(time_ms);
   last.step_ms = sample.step_ms;
   add_last_value(number, 0, sample.time_ms);
 }

@@ -150,20 +150,20 @@ TEST_CASE("a histogram waits for the other buckets of a new series") {
   CHECK(rates.back() == 2);
 }
 
-TEST_CASE("a stop leaves incomplete intervals on a disk that has proved to last") {
+TEST_CASE("a stop can leave incomplete intervals on the disk") {
   Bench bench(1s);
   bench.pass(90, [&](int second) {
     if (second == 0) bench.push({{"c_total,pod=3", 0}});
     if (second % 3 == 0) bench.push({{fmt::format("c_total,pod={}", second % 6), 10 * second}});
-    if (second == 40) bench.send(bench.aggregator->close_at_stop());
-    if (second == 20 || second == 40) bench.start();
+    if (second == 40) bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+    if (second == 40) bench.start();
   });
   check_each_rate(bench.backend->histories.at("c_total"), 20);
 }
 
 TEST_CASE("a counter doesn't follow at once on a total with the same labels") {
   Bench bench(1s);
-  bench.pass(400, [&, kept = sample_text::series_named(bench.store, "c_total")](int second) {
+  bench.pass(400, [&](int second) {
     bench.selector = second >= 10 && second < 20 ? "c_total" : "other";
     bench.configure();
     bench.push({{"c_total", 1e6 + second}});
@@ -177,6 +177,8 @@ TEST_CASE("a counter doesn't follow at once on a total with the same labels") {
 
 TEST_CASE("a backlog that comes after a result has ended goes behind its marker") {
   Bench bench(1s);
+  bench.arguments().stale_after = 1min;
+  bench.configure();
   int sent = 0;
   bench.pass(400, [&](int second) {
     for (; sent <= second && (second < 10 || second > 380); ++sent)
@@ -206,6 +208,45 @@ TEST_CASE("a start time doesn't count again what has been sent") {
     REQUIRE(bench.aggregator->receive({.samples = {&sample, 1}}).has_value());
   });
   CHECK(std::ranges::max(rates_of(bench.backend->histories.at("c_total"))) == 0);
+}
+
+TEST_CASE("a result that makes up for late samples has no points while all its series are silent") {
+  Bench bench(1s);
+  bench.pass(200, [&](int second) {
+    if (second > 80 && second < 150) return;
+    bench.push({{"c_total,pod=a", 10 * second}});
+    if (second < 10 || second > 70) bench.push({{"c_total,pod=b", 10 * second}});
+  });
+  CHECK(std::ranges::min(rates_of(bench.backend->histories.at("c_total"))) == 10);
+}
+
+TEST_CASE("a series whose clock stays ahead counts again, and holds up no other") {
+  Bench bench(1s);
+  bench.pass(600, [&](int second) {
+    bench.push({{"c_total,pod=a", 10 * second}});
+    bench.push_at(bench.now_ms() + (second >= 5 ? 400'000 : 0), {{"c_total,pod=b", 10 * second}});
+  });
+  const History& history = bench.backend->histories.at("c_total");
+  CHECK(history.size() >= 598);
+  CHECK(history.back().value == doctest::Approx(5990 + 1990).epsilon(0.001));
+}
+
+TEST_CASE("a stored total keeps its type, whatever others have declared for its name") {
+  Bench bench(1s);
+  bench.pass(30, [&](int second) {
+    bench.push({{"x_count,job=untyped,pod=a", 1e6 + second}});
+    DeclaredTypes types;
+    types.add("x_count", FamilyType::gauge);
+    const BatchTargetScope scope(nullptr, &types);
+    bench.push({{"x_count,job=typed,pod=a", 5}});
+    if (second != 15) return;
+    const auto names = bench.aggregator->misleading_names();
+    const std::string totals = std::exchange(bench.disk, {});
+    bench.start();
+    bench.aggregator->restore_misleading_names(names);
+    bench.aggregator->restore(totals);
+  });
+  check_each_rate(bench.backend->histories.at("x_count,job=untyped"), 1);
 }
 
 TEST_CASE("a slow scrape is divided evenly, also if each bucket has one observation") {

@@ -80,7 +80,7 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
     from_ms = closed_ms;
   }
   if (const int64_t reach_ms = timing.reach_ms(span.step_ms); span.to_ms - from_ms > reach_ms)
-    skip_until(span.to_ms - reach_ms);
+    skip_until(std::clamp(span.arrived_ms, span.to_ms - future_max_ms, span.to_ms) - reach_ms);
   // An absurd increase spoils only one interval.
   if (increase.value > exact_count_max) from_ms = span.to_ms - 1;
   while (from_ms < span.to_ms) {

@@ -15,6 +15,8 @@ namespace alloy::prometheus::aggregate {
 inline constexpr int64_t never = INT64_MIN;
 // Times lie between 0 and this, so their sums and differences can't overflow.
 inline constexpr int64_t time_max_ms = int64_t{1} << 50;
+// Samples that are dated further ahead of the clock are invalid.
+inline constexpr int64_t future_max_ms = 10 * 60'000;
 // A result has at most this many open intervals. Beyond that, the oldest get no point.
 inline constexpr int64_t windows_max = 4096;
 // Above this, a double can't count in steps of 1.
@@ -78,6 +80,7 @@ struct Progress {
     int64_t to_ms = 0;
     int64_t closed_ms = never;  // Nothing may be counted until this time, as before `sent_ms`.
     int64_t step_ms = 0;
+    int64_t arrived_ms = 0;
   };
 
   // Divides an increase among the intervals of its span.
@@ -102,6 +105,7 @@ struct Progress {
   int64_t written_ms = never;
   bool is_open = false;       // Values were sent, and no staleness marker after them.
   bool must_restart = false;  // It isn't known which total the backend has.
+  bool is_replaced = false;   // The records of `written_ms` were ahead of what was here.
   bool is_copy = false;       // It comes from copies.h, and gives way to what an owner hands over.
   Amount sent;                // The last total.
   // Increases of intervals that were already closed. They are added bit by bit until

@@ -101,8 +101,10 @@ Task<> Sharing::run(StopToken stop) {
                                      [this](std::string_view text) { return take_copy(text); }));
     }
     // The rules may have changed, or another component may have served this id and ended.
-    as_twin = serving.empty() ? Cluster::Subscription()
-                              : calls_.serve(twin_id_, [](std::string_view) { return Result<>(); });
+    as_twin =
+        serving.empty()
+            ? Cluster::Subscription()
+            : calls_.serve(twin_id_, [this](std::string_view node) { return confirm_twin(node); });
     if (co_await component_.clock.sleep(round_interval, stop) == Wake::stopped) break;
     notice_pause();
     follow_cluster();
@@ -197,8 +199,10 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
              now_ms() >= unsure_until_ms_[entry.first];
     });
     const Duration waited = component_.clock.steady() - began;
+    // Of two equal halves, the one with the first name goes on.
+    const bool lacks_first = !workers.empty() && deposit.unsent.contains(workers.front());
     may_be_replaced = mode_ == Mode::singleton && waited > pause_max &&
-                      2 * deposit.unsent.size() >= workers.size();
+                      2 * deposit.unsent.size() + (lacks_first ? 1U : 0U) > workers.size();
     if (waited > healthy_wait_max)
       component_.host.set_outage("the results wait for a node that doesn't answer" + last_error_);
     if (!deposit.unsent.empty() &&
@@ -207,6 +211,11 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
   }
   // Totals that have come back after so long may have been sent further by others.
   co_return adoptions_ == adoptions || component_.clock.steady() - began <= pause_max;
+}
+
+void Sharing::drop_results(size_t samples) {
+  dropped_.add(static_cast<double>(samples));
+  if (samples > 0) problem_ = "results were dropped, because another node may have taken over";
 }
 
 // Each total is copied to the node that would own it without this one.
@@ -296,6 +305,14 @@ Result<> Sharing::confirm_handover(std::string_view node) {
   return {};
 }
 
+// Two components with the same rules on one node are meant to be two, as for two tenants.
+Result<> Sharing::confirm_twin(std::string_view node) {
+  const MutexLock lock(mutex_);
+  if (lacking_.contains(node)) return {};
+  if (handed_over_.contains(node)) doubted_.emplace(node);
+  return fail("that node runs this component too");
+}
+
 Result<> Sharing::take_copy(std::string_view message) {
   TRY(CopyPart part, CopyPart::decode(message));
   const MutexLock lock(mutex_);
@@ -317,6 +334,11 @@ void Sharing::set_owners(Owners owners) {
 }
 
 void Sharing::ask_members(TaskGroup& calling) {
+  {
+    const MutexLock lock(mutex_);
+    for (const std::string& node : std::exchange(doubted_, {})) workers_.ask_again(node);
+    lacking_ = workers_.lacking();
+  }
   for (const std::string& node : workers_.members_to_ask(component_.clock.steady()))
     if (asked_nodes_.insert(node).second) calling.spawn(ask_for_component(node));
   for (const std::string& node : std::set(owners_.unconfirmed()))
@@ -329,14 +351,8 @@ Task<> Sharing::ask_for_component(std::string node) {
   using enum Workers::Answer;
   if (taken) workers_.note_answer(node, runs_component);
   if (!taken && taken.error().kind() == ErrorKind::not_found) {
-    const auto twin = co_await calls_.send(node, twin_id_, "");
-    if (!twin) {
-      workers_.note_answer(node,
-                           twin.error().kind() == ErrorKind::not_found ? lacks_component : none);
-    } else if (const auto again = co_await calls_.send(node, component_.global_id(), ""); !again) {
-      // Otherwise, the component itself has started there between the first two questions.
-      workers_.note_answer(node, again.error().kind() == ErrorKind::not_found ? runs_twin : none);
-    }
+    const auto twin = co_await calls_.send(node, twin_id_, cluster_.view()->self);
+    workers_.note_answer(node, twin ? runs_twin : lacks_component);
   }
   asked_nodes_.erase(node);
 }

@@ -40,6 +40,7 @@ class Sharing {
   // Waits until each other node has its copy of the state, and so has shown that it hasn't taken
   // over. Returns false if the results that belong to this state must not be sent any more.
   Task<bool> deposit(std::string state, StopToken stop);
+  void drop_results(size_t samples);
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
@@ -61,6 +62,7 @@ class Sharing {
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
   Result<> take_copy(std::string_view message);
+  Result<> confirm_twin(std::string_view node);
   Deposit divide_state(std::string_view state);
   Task<> send_copy(std::string node, Deposit* deposit);
   void forget_totals();
@@ -111,6 +113,8 @@ class Sharing {
 
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // They lack this component.
+  std::set<std::string> doubted_ GUARDED_BY(mutex_);  // These workers have asked for a twin.
   Copies copies_ GUARDED_BY(mutex_);
   // This node takes these for workers, and has none of their totals.
   std::set<std::string, std::less<>> handed_over_ GUARDED_BY(mutex_);

@@ -19,9 +19,10 @@ std::string mark_path(const std::string& folder) { return folder + "/shared"; }
 
 Result<std::string> read_state(const std::string& folder) {
   // While the component was missing, one with another name may have sent the same results.
-  if (std::error_code ignored;
-      std::filesystem::exists(std::filesystem::path(folder) / unowned_mark, ignored))
-    TRY(totals_file(folder).write(""));
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::path(folder) / unowned_mark, ignored) &&
+      std::filesystem::remove(totals_file(folder).path, ignored))
+    return fail("the program has run without this component");
   TRY(std::string records, totals_file(folder).read());
   if (!read_records(records, [](const Record&, std::string_view) {}))
     return totals_file(folder).damaged();

@@ -67,12 +67,13 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) {
     return now_ms - time_s * 1000 >
            2 * std::max<int64_t>(group.step_ms, timing_.interval_ms) + timing_.delay_max_ms;
   };
+  const bool was_recalled = std::exchange(group.is_recalled, false);
   if (told == group.head.declared) {
     group.agreed_s = now_s;
     if (is_past(group.disputed_s)) group.disputed_s = 0;
     return;
   }
-  if (group.head.declared != Kind::unknown) {
+  if (group.head.declared != Kind::unknown && !was_recalled) {
     if (std::exchange(group.disputed_s, now_s) == 0) group.agreed_s = now_s;
     if (!is_past(group.agreed_s)) return;
   }
@@ -112,7 +113,7 @@ void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   owned_since_ms_ = placed_ms_ = now_ms;
   for (Group& group : groups_) {
     if (group.result) group.is_here = is_here_(group.head.owner_key);
-    if (group.is_here) group.progress.is_copy = false;
+    if (group.is_here) group.progress.is_copy = group.progress.is_replaced = false;
   }
 }
 
@@ -155,10 +156,12 @@ GroupNumber Table::find_or_add_group(std::span<const Label> result) {
   // All parts of a classic histogram have the same owner, so they are counted and sent together.
   group.head.owner_key = histogram_hash(result);
   group.guessed = guess_kind(result);
-  const Label name{metric_name_label, value_of(result, metric_name_label)};
-  if (misleading_names_.contains(stable_hash({&name, 1})))
-    group.guessed = guess_kind({&name, 1}) == Kind::gauge ? Kind::counter : Kind::gauge;
   group.head.declared = labelled_kind(result);
+  const Label name{metric_name_label, value_of(result, metric_name_label)};
+  group.is_recalled =
+      group.head.declared == Kind::unknown && misleading_names_.contains(stable_hash({&name, 1}));
+  if (group.is_recalled)
+    group.head.declared = guess_kind({&name, 1}) == Kind::gauge ? Kind::counter : Kind::gauge;
   group.is_part = is_histogram_part(result);
   group.is_here = is_here_(group.head.owner_key);
   return number;
@@ -224,6 +227,8 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   const GroupNumber number = find_or_add_group(record.labels);
   Group& group = groups_[number];
   offer_rule(group, record);
+  if (!group.has_state && std::exchange(group.is_recalled, false))
+    group.head.declared = Kind::unknown;
   if (group.head.declared == Kind::unknown) declare(group, record.head.declared, now_ms);
   const Progress& theirs = *record.progress;
   if (theirs.is_copy && !needs_copy(group, theirs)) return true;
@@ -231,7 +236,9 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
     group.progress = {};
   group.has_state = true;
   // The other total goes on from its own readings, also where ours are newer.
-  const bool is_ahead = theirs.sent_ms > group.progress.sent_ms;
+  const bool is_further_record = theirs.written_ms == group.progress.written_ms;
+  group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
+                                                 : theirs.sent_ms > group.progress.sent_ms;
   join_totals(group.progress, theirs, timing_);
   group.progress.is_copy = theirs.is_copy && !group.is_here;
   // A backend refuses points from long ago, and the rest of their request with them.
@@ -249,7 +256,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
       --room;
       add_input(input.id, number, 0);
     }
-    if (is_ahead) inputs_[find_input(input.id)].reading.time_ms = never;
+    if (group.progress.is_replaced) inputs_[find_input(input.id)].reading.time_ms = never;
     adopt_input(record, input, now_ms);
   }
   return has_all;

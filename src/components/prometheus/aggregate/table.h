@@ -21,8 +21,6 @@ namespace alloy::prometheus::aggregate {
 using InputNumber = uint32_t;
 using GroupNumber = uint32_t;
 
-// Samples that are dated further ahead of the clock are invalid.
-inline constexpr int64_t future_max_ms = 10 * 60'000;
 // The longest time between two samples that is taken for a series' usual step.
 inline constexpr int64_t learned_step_max_ms = 60 * 60'000;
 
@@ -77,6 +75,7 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
+  bool is_recalled = false;   // Its type was declared only for other results of its name.
   bool is_own_input = false;  // A matched series has the labels of the result.
   // While senders disagree about the type, these say when each side was last heard.
   // Otherwise the second is 0.

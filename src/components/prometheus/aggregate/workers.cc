@@ -81,6 +81,13 @@ bool Workers::has_answer(Answer answer) const {
                              [&](const auto& member) { return member.second.answer == answer; });
 }
 
+std::set<std::string, std::less<>> Workers::lacking() const {
+  std::set<std::string, std::less<>> names;
+  for (const auto& [name, member] : members_)
+    if (!member.is_worker && member.answer != Answer::none) names.insert(name);
+  return names;
+}
+
 bool Workers::has_peers() const {
   return std::ranges::any_of(members_, [](const auto& member) { return member.second.is_worker; });
 }

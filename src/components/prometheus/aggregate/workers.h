@@ -38,6 +38,8 @@ class Workers {
   // Tells whether that is only presumed, because it knows of no peers and has failed to join.
   bool is_stranded() const { return is_stranded_; }
   bool has_answer(Answer answer) const;
+  // Returns the members that have said that they don't run the component.
+  std::set<std::string, std::less<>> lacking() const;
 
  private:
   struct Member {
