@@ -67,7 +67,9 @@ Result<Usage> usage_in(std::string_view body) {
       document && document->root().is_object() && document->root()["files"]) {
     for (const JsonNode& file : document->root()["files"].elements()) {
       if (!file["text"].is_text()) return fail("each of files needs its content as text");
-      TRY(usage.add_file(file["name"].text(), file["text"].text()));
+      const Result<> added = usage.add_file(file["name"].text(), file["text"].text());
+      if (!has_time_for(1)) TRY(added);
+      if (!added) usage.unchecked.push_back(added.error().message());
     }
     TRY(document->check());
     return usage;

@@ -227,6 +227,32 @@ TEST_CASE_FIXTURE(CostFixture,
   CHECK(breaks(R"(match={"user.id"="1"}&action=drop)", "absent(target_info)"));
 }
 
+TEST_CASE_FIXTURE(CostFixture, "no saving adds up over what a writer reads, or within a request") {
+  SUBCASE("a label of a writer") {
+    meter->items(signal).note_read_labels(std::vector<std::string>{"pod"});
+  }
+  SUBCASE("OTLP") { family = otlp_family; }
+  scrape("a", "123");
+  const std::string body = ask("cost/savings", "", "expr: sum(a)");
+  CHECK(body.contains(R"("without":[])"));
+  CHECK_FALSE(body.contains(R"("without":["pod"])"));
+  CHECK(ask("cost/try", "match=a&without=pod")
+            .contains(family == otlp_family ? "sum jumps" : R"(Keep \"pod\")"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "no saving adds up the replicas of a sender") {
+  for (const char* pod : {"1", "2"})
+    for (const char* replica : {"a", "b"})
+      send({{"__name__", "a"}, {"pod", pod}, {"prometheus_replica", replica}});
+  CHECK(ask("cost/savings", "", "expr: sum(a)").contains(R"("without":["pod"])"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "one of several files that can't be read is listed as unchecked") {
+  CHECK(ask("cost/savings", "",
+            R"({"files":[{"name":"a","text":"b: c: d"},{"name":"b","text":"expr: up"}]})")
+            .contains(R"("queries":1,"unchecked":["a: )"));
+}
+
 TEST_CASE_FIXTURE(CostFixture, "a stage breaks the queries of its streams") {
   signal = Signal::logs;
   family = "loki";

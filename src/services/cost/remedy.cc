@@ -137,7 +137,7 @@ std::string ottl_condition(const Matcher& matcher, const OttlWords& words) {
                                                value.find_first_of("0123456789-[{") == 0);
   std::string test =
       matcher.expression || may_be_no_text
-          ? fmt::format("IsMatch({}, {})", path, quote("^(?:" + pattern_of(matcher) + ")$"))
+          ? fmt::format("IsMatch({}, {})", path, quote("^(?s:" + pattern_of(matcher) + ")$"))
           : fmt::format("{} == {}", path, quote(value));
   if (is_attribute && matcher.accepts("") != is_negative(matcher))
     test = fmt::format("({} == nil or {})", path, test);
@@ -194,6 +194,13 @@ Result<std::string> ottl_text(const Remedy& remedy, const Branch& branch) {
         words.block, literal(condition));
   TRY(const auto editors, ottl_editors(remedy, branch, words));
   std::string text = "// In an otelcol.processor.transform:";
+  if (remedy.signal == Signal::metrics) {
+    text.insert(
+        0,
+        "// This adds up only points of one request with the same times, and no summaries.\n"
+        "// A cumulative sum jumps whenever a point is missing: use prometheus.aggregate for "
+        "those.\n");
+  }
   for (const std::string& editor : editors) {
     const std::string_view context = remedy.signal == Signal::metrics            ? "metric"
                                      : editor.starts_with("delete_key(resource") ? "resource"

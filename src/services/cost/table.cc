@@ -82,6 +82,16 @@ void Table::add(std::span<const Label> labels, uint64_t hash, const Sent& sent, 
   counts->samples = !sent.time_ms ? 0 : counts->samples == 0 ? 1 : counts->samples + sent.items;
 }
 
+void Table::note_read_labels(std::span<const std::string> names) {
+  const MutexLock lock(mutex_);
+  read_labels_.insert(names.begin(), names.end());
+}
+
+std::set<std::string, std::less<>> Table::read_labels() const {
+  const MutexLock lock(mutex_);
+  return read_labels_;
+}
+
 Table::Counts* Table::find(uint64_t hash) {
   const auto entries = entries_.begin();
   const uint32_t number = entry_numbers_.find(
@@ -213,6 +223,7 @@ void Table::forget(uint32_t last_before) {
   std::erase_if(witnesses_, [&](const auto& each) { return each.second.last < last_before; });
   if (witnesses_.size() < witnesses_max / 4 && level_ > 0) --level_;
   if (witnesses_.empty()) level_ = 0;
+  if (last_before == UINT32_MAX) read_labels_.clear();
   const auto is_old = [&](const Entry& entry) { return entry.counts.last < last_before; };
   // Senders wait while the table is rebuilt, so that must be worth it.
   const auto old = static_cast<size_t>(std::ranges::count_if(entries_, is_old));

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -50,6 +51,11 @@ class Table {
   explicit Table(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void add(std::span<const Label> labels, uint64_t hash, const Sent& sent, uint32_t now);
+
+  // Writers read these labels, so a rule in front of them changes what they do if it removes one.
+  // Both may be called at any time.
+  void note_read_labels(std::span<const std::string> names);
+  std::set<std::string, std::less<>> read_labels() const;
 
   // The texts stay valid until forget(). Equal labels have the same address. False ends the visit.
   using Visit = std::function<bool(std::span<const Label>, const Amount&)>;
@@ -110,6 +116,7 @@ class Table {
   IdTable pair_numbers_ GUARDED_BY(mutex_);  // A number is an index plus one.
   IdTable entry_numbers_ GUARDED_BY(mutex_);
   std::unordered_map<uint64_t, Witness> witnesses_ GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> read_labels_ GUARDED_BY(mutex_);
   uint64_t level_ GUARDED_BY(mutex_) = 0;
 };
 

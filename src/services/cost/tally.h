@@ -42,6 +42,9 @@ class Tally {
     const uint64_t hash_;
   };
 
+  void note_read_labels(std::span<const std::string> names) {
+    meter_.items(signal_).note_read_labels(names);
+  }
   void count(const Sent& sent) { meter_.items(signal_).add(labels_, hash_, sent, now_); }
   // Says how many of the counted bytes belong to an attribute that is no label.
   void count_attribute(std::string_view key, size_t bytes);

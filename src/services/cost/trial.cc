@@ -139,7 +139,10 @@ Result<Saving> Trial::finish() {
   std::string head;
   for (const Matcher& matcher : remedy.matchers)
     if (is_about_sending(matcher.label) && matcher.label != family_label)
-      head += fmt::format("// Use this only where all data is for {}.\n", selector_text({matcher}));
+      head += fmt::format(
+          "// This takes all data that passes, not only that for {}.\n"
+          "// If a label decides where data goes, select by that label too.\n",
+          selector_text({matcher}));
   Names removed;
   if (remedy.grouping && remedy.grouping->without)
     removed.insert(remedy.grouping->without->begin(), remedy.grouping->without->end());
@@ -163,9 +166,12 @@ Result<Saving> Trial::finish() {
 
 std::vector<std::string> Trial::spare_labels() const {
   std::vector<std::string> spare;
+  // OTTL adds up within one request, which is only safe for deltas.
+  for (const auto& [key, branch] : branches_)
+    if (branch.family == otlp_family) return spare;
   for (const auto& [name, value] : values_) {
-    const bool must_stay = name == "job" || name == "le" || name.starts_with("__") ||
-                           name.starts_with(resource_prefix);
+    const bool must_stay = name == "job" || name == "le" || name.ends_with("replica") ||
+                           name.starts_with("__") || name.starts_with(resource_prefix);
     if (value.empty() && !must_stay && spare.size() < names_max && readers_.can_spare(name))
       spare.emplace_back(name);
   }
@@ -230,7 +236,15 @@ Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& us
   };
   show(counted.items, &Trial::add_item);
   show(counted.attributes, &Trial::add_attribute);
-  return trial.finish();
+  TRY(Saving saving, trial.finish());
+  for (const std::string& label : counted.items.read_labels()) {
+    if (!saving.remedy.grouping || saving.remedy.grouping->keeps(label) || label.starts_with("__"))
+      continue;
+    saving.text.insert(
+        0, fmt::format("// Keep {}: a writer reads it to choose the tenant or to relabel.\n",
+                       quote(label)));
+  }
+  return saving;
 }
 
 std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matchers,
@@ -239,12 +253,14 @@ std::vector<Saving> rank_savings(const Counted& counted, const Matchers& matcher
   const std::string_view label =
       is_metrics || counted.signal == Signal::traces ? metric_name_label : service_label;
   std::vector<Saving> savings;
+  const auto read_labels = counted.items.read_labels();
   Trials gentler =
       is_metrics ? Trials() : trials_of_largest(counted, matchers, attribute_label, usage);
   for (auto& [name, trial] : trials_of_largest(counted, matchers, label, usage)) {
     auto drop = trial.finish();
     if (!drop) continue;
-    const auto spare = drop->breaks.empty() ? std::vector<std::string>() : trial.spare_labels();
+    auto spare = drop->breaks.empty() ? std::vector<std::string>() : trial.spare_labels();
+    std::erase_if(spare, [&](const std::string& each) { return read_labels.contains(each); });
     if (!spare.empty())
       gentler.try_emplace(name, Remedy{counted.signal, drop->remedy.matchers, Grouping{{}, spare}},
                           usage);
