@@ -9,6 +9,8 @@ namespace alloy {
 class SingletonHost : public ComponentHost {
  public:
   virtual bool is_singleton() const = 0;
+  // Returns the group of singletons from which alone the component gets data, or null.
+  virtual std::shared_ptr<const std::vector<uint64_t>> followed_singletons() const = 0;
 };
 
 // It is also true inside a custom component or a `foreach` that is a singleton.

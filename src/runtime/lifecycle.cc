@@ -15,6 +15,20 @@ struct LifecycleHolder {
   }
 };
 
+// Returns an empty text if the value is computed.
+std::string_view singleton_literal(syntax::Body body) {
+  for (const syntax::Statement* statement : body) {
+    if (!is_lifecycle(statement)) continue;
+    for (const auto* inner : static_cast<const syntax::BlockStatement*>(statement)->body) {
+      const auto* attribute = syntax::as<syntax::AttributeStatement>(*inner);
+      if (attribute == nullptr || attribute->name.name != "singleton") continue;
+      const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
+      return literal != nullptr ? std::string_view(literal->text) : std::string_view();
+    }
+  }
+  return "false";
+}
+
 }  // namespace
 
 const Schema& lifecycle_holder_schema() { return schema_of<LifecycleHolder>; }
@@ -24,18 +38,8 @@ bool is_lifecycle(const syntax::Statement* statement) {
   return block != nullptr && block->name == "lifecycle";
 }
 
-bool may_be_singleton(syntax::Body body) {
-  for (const syntax::Statement* statement : body) {
-    if (!is_lifecycle(statement)) continue;
-    for (const auto* inner : static_cast<const syntax::BlockStatement*>(statement)->body) {
-      const auto* attribute = syntax::as<syntax::AttributeStatement>(*inner);
-      if (attribute == nullptr || attribute->name.name != "singleton") continue;
-      const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
-      return literal == nullptr || literal->text != "false";
-    }
-  }
-  return false;
-}
+bool may_be_singleton(syntax::Body body) { return singleton_literal(body) != "false"; }
+bool is_always_singleton(syntax::Body body) { return singleton_literal(body) == "true"; }
 
 std::string describe_use_of_singleton(std::string_view id) {
   return std::string(id) +

@@ -25,6 +25,7 @@ struct Lifecycle {
 bool is_lifecycle(const syntax::Statement* statement);
 // Tells from the text of a component's body whether it can be a singleton.
 bool may_be_singleton(syntax::Body body);
+bool is_always_singleton(syntax::Body body);
 // Returns the message for a block that refers to a singleton without being one.
 std::string describe_use_of_singleton(std::string_view id);
 // Returns the statements that are the component's own.

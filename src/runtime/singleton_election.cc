@@ -76,6 +76,24 @@ void SingletonElection::find_groups(const Structure& structure) {
     }
     std::ranges::sort(*group);
   }
+  // All singletons that lead to the same combining component are in one group.
+  followers_.assign(structure.members.size(), false);
+  std::vector<std::shared_ptr<const cluster::SingletonGroup>> sources(structure.members.size());
+  for (size_t left = structure.order.size(); left > 0 && !groups_.empty(); --left) {
+    const uint32_t index = structure.order[left - 1];
+    const Member& member = structure.members[index];
+    const auto& users = structure.graph.dependants(index);
+    if (const auto own = groups_.find(index); own != groups_.end()) {
+      if (is_always_singleton(member.binding->text.tree().block->body))
+        sources[index] = own->second;
+    } else if (!users.empty() && std::ranges::all_of(users, [&](uint32_t user) {
+                 return sources[user] != nullptr;
+               })) {
+      sources[index] = sources[users.front()];
+      followers_[index] = combines_its_input(member.node->name());
+      if (followers_[index]) groups_[index] = sources[index];
+    }
+  }
 }
 
 SingletonContext SingletonElection::context_of(const Structure& structure, uint32_t index) {
@@ -83,6 +101,7 @@ SingletonContext SingletonElection::context_of(const Structure& structure, uint3
   const MutexLock lock(mutex_);
   if (const auto own = groups_.find(index); !context.group && own != groups_.end())
     context.group = own->second;
+  context.is_follower = index < followers_.size() && followers_[index];
   return context;
 }
 

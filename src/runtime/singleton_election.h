@@ -48,6 +48,7 @@ class SingletonElection {
   Mutex mutex_;
   // The key is the index of a member. Those that are on their own are missing.
   std::map<uint32_t, std::shared_ptr<const cluster::SingletonGroup>> groups_ GUARDED_BY(mutex_);
+  std::vector<bool> followers_ GUARDED_BY(mutex_);  // See SingletonContext.
   // The key is the id of a singleton. Those of a group share their candidacy.
   std::map<std::string, std::shared_ptr<Candidacy>> candidacies_ GUARDED_BY(mutex_);
   Cluster::Subscription subscription_;

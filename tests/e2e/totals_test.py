@@ -348,6 +348,24 @@ class Restarts(Story):
     def test_a_singleton_that_returns_doesnt_bring_back_its_totals(self):
         self.check_restarts("lifecycle { singleton = true }")
 
+    def test_totals_follow_the_singletons_that_feed_them(self):
+        pods = "abcdefgh"
+        pages = self.enter(Pages(lambda _: f"c_total {self.value}\n"))
+        config = "".join(SCRAPE.replace('"pods"', f'"{pod}"') % (pages.targets(pod), f"prometheus.aggregate.{pod}", "lifecycle { singleton = true }") +
+                         AGGREGATE.replace('"a"', f'"{pod}"') % "" for pod in pods)
+        first = self.node("first", config)
+        self.wait_for_totals(len(pods))
+        self.value = LIFE
+        self.wait_for_totals(len(pods), lambda value: value == LIFE)
+        second = self.node("second", config, f"--cluster.join-addresses=127.0.0.1:{first.port}")
+        self.wait_for_totals(1, lambda value: value == 0)
+        second.stop()
+        self.wait_for_totals(len(pods))
+        for samples in self.totals():
+            values = [value for _, value in samples]
+            values = values[values.index(LIFE):]
+            self.assertEqual(values, sorted(values, reverse=True))
+
     def test_a_renamed_component_is_no_second_writer(self):
         pages = self.enter(Pages(lambda _: f"c_total {self.value}\n"))
         more = "clustering { enabled = true }"

@@ -78,6 +78,7 @@ Task<Outcome> ComponentNode::evaluate(BlockContext context) {
   Arguments running;
   {
     std::lock_guard lock(mutex_);
+    followed_ = context.singleton.is_follower ? context.singleton.group : nullptr;
     instance = instance_;
     running = arguments_;
     // A failed update may have left a partial state, which only another update can repair.

@@ -68,6 +68,10 @@ class ComponentNode final : public Node, private SingletonHost {
   void set_health(HealthState state, std::string message) override;
   void set_outage(std::string message) override;
   bool is_singleton() const override { return is_singleton_; }
+  std::shared_ptr<const std::vector<uint64_t>> followed_singletons() const override {
+    const std::lock_guard lock(mutex_);
+    return followed_;
+  }
 
   Environment& environment_;
   const ComponentType& type_;
@@ -80,6 +84,7 @@ class ComponentNode final : public Node, private SingletonHost {
   mutable std::mutex mutex_;  // Guards everything below.
   std::shared_ptr<Instance> instance_;
   Arguments arguments_;  // The last ones that were applied.
+  std::shared_ptr<const std::vector<uint64_t>> followed_;
   bool update_failed_ = false;
   std::shared_ptr<const void> exports_;
   mutable std::optional<Value> exports_value_;

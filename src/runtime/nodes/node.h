@@ -41,6 +41,7 @@ struct SingletonContext {
   bool is_inside = false;  // It is a singleton, or inside one.
   // The components that they must run together with (cluster/singletons.h), or null.
   std::shared_ptr<const std::vector<uint64_t>> group = nullptr;
+  bool is_follower = false;  // It runs on all nodes, but gets data only from that group.
 };
 
 // The context of an evaluation.

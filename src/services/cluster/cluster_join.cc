@@ -58,12 +58,13 @@ Task<> ClusterService::join_once(bool is_first, StopToken stop) {
   std::vector<std::string> texts;
   for (const Address& address : addresses) texts.push_back(cluster::format_address(address));
   const std::string peers = fmt::format("{}", fmt::join(texts, ","));
+  const std::string own =
+      cluster::format_address(node_->membership().find(options_.node_name)->address);
   if (is_first) {
     logger_.info("starting cluster node",
                  {{"peers_count", addresses.size()},
                   {"peers", peers},
-                  {"advertise_addr",
-                   cluster::format_address(node_->membership().find(options_.node_name)->address)},
+                  {"advertise_addr", own},
                   {"minimum_cluster_size", options_.minimum_size},
                   {"minimum_size_wait_timeout", options_.minimum_size_timeout}});
   } else {
@@ -71,7 +72,9 @@ Task<> ClusterService::join_once(bool is_first, StopToken stop) {
                                      {"min_cluster_size", options_.minimum_size},
                                      {"peers", peers}});
   }
-  if (found && addresses.empty() && !std::exchange(has_reached_all_, true)) update_view();
+  if (found && std::ranges::count(texts, own) == std::ssize(texts) &&
+      !std::exchange(has_reached_all_, true))
+    update_view();
   if (addresses.empty()) co_return;
   CallbackEvent done;
   const auto result = std::make_shared<Result<size_t>>();

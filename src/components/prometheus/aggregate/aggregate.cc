@@ -45,6 +45,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   }
 
  private:
+  Sharing::Mode mode() const;
   std::string find_doubts(std::span<const std::string> about_results);
   Task<> restore(Duration interval);
   Task<> send(Aggregator::Closed closed, StopToken stop);
@@ -52,7 +53,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
 
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
-  Sharing::Mode mode_ = Sharing::Mode::off;
+  bool is_clustered_ = false;
   bool is_restored_ = false;
   // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
   SteadyTime relies_on_disk_from_ = SteadyTime::max();
@@ -89,13 +90,19 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
                   {{"match", rule.match}});
   }
   aggregator_->configure(std::move(rules), arguments);
-  mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered
-          : is_singleton(options().host) ? Sharing::Mode::singleton
-                                         : Sharing::Mode::off;
+  is_clustered_ = arguments.clustering.enabled;
   if (!std::exchange(is_restored_, true)) co_await restore(arguments.interval);
-  if (sharing_) sharing_->configure(mode_, arguments, rules_key);
+  if (sharing_) sharing_->configure(arguments, rules_key);
+  if (sharing_) sharing_->set_mode(mode());
   set_exports({.receiver = aggregator_});
   co_return Result<>();
+}
+
+// It can change without an update, because it depends on other blocks.
+Sharing::Mode Aggregate::mode() const {
+  if (is_clustered_) return Sharing::Mode::clustered;
+  return is_singleton(options().host) || sharing_->follows_singletons() ? Sharing::Mode::singleton
+                                                                        : Sharing::Mode::off;
 }
 
 // Another node may have gone on with a result meanwhile. The backend would take a return to the
@@ -108,7 +115,7 @@ Task<> Aggregate::restore(Duration interval) {
   aggregator_->restore_misleading_names(saved_names_);
   if (was_shared) {
     logger().info("the totals come from the other nodes, or begin at zero again");
-    if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
+    if (sharing_ && mode() != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
     aggregator_->restore(*state);
     // Otherwise, a program that always runs briefly would never send anything.
@@ -122,22 +129,30 @@ Task<> Aggregate::restore(Duration interval) {
 Task<> Aggregate::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   if (sharing_) tasks.spawn(sharing_->run(stop));
+  bool is_away = false;
   while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
          Wake::elapsed) {
+    if (sharing_) sharing_->set_mode(mode());
     if (sharing_) sharing_->notice_pause();
+    const bool was_away = std::exchange(is_away, sharing_ && sharing_->has_lost_sources());
+    if (is_away && !was_away && sharing_->is_last_writer())
+      co_await send(aggregator_->close_at_stop(), stop);
+    if (is_away) sharing_->forget_totals();
     if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   aggregator_->stop_taking();
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
+  if (is_away) sharing_->forget_totals();
   if (!sharing_ || sharing_->is_last_writer()) {
     const auto* const program = options().services.find<LoadStop>();
     const bool is_removed = program != nullptr && !program->token.stop_requested();
-    const bool goes_on = !is_removed && clock().steady() >= relies_on_disk_from_;
+    const bool moves = sharing_ && sharing_->is_replaceable();
+    const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;
     auto closed =
         aggregator_->close_at_stop(goes_on ? Closings::Occasion::usual : Closings::Occasion::stop);
     // A component with another name may go on with the same results.
-    if (is_removed) closed.state.clear();
+    if (is_removed && !moves) closed.state.clear();
     co_await send(std::move(closed), stop);
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
@@ -188,7 +203,7 @@ std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
     if (!last_doubts_.contains(doubt)) logger().warn(doubt);
   };
   for (const std::string& doubt : about_results) warn(doubt);
-  if (sharing_ && mode_ == Sharing::Mode::off && sharing_->has_other_members() &&
+  if (sharing_ && mode() == Sharing::Mode::off && sharing_->has_other_members() &&
       aggregator_->has_shared_targets()) {
     warn(
         "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "component/singleton_host.h"
+
 namespace alloy::prometheus::aggregate {
 namespace {
 
@@ -71,10 +73,13 @@ Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls
       dropped_(dropped_counter(component.metrics, "owner_unreachable")),
       awake_(component.clock.wall()) {}
 
-void Sharing::configure(Mode mode, const Arguments& arguments, uint64_t rules_key) {
+void Sharing::configure(const Arguments& arguments, uint64_t rules_key) {
   stale_after_ = arguments.stale_after;
   copy_lifetime_ = arguments.interval + silence_time;
   twin_id_ = "prometheus.aggregate/" + std::to_string(rules_key);
+}
+
+void Sharing::set_mode(Mode mode) {
   if (std::exchange(mode_, mode) == mode) return;
   if (mode == Mode::off) workers_ = {};
   workers_.take_all_for_workers(mode == Mode::singleton);
@@ -193,12 +198,14 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     if (life_ != deposit.head.life || workers_.is_cut_off() != cut_off_since_.has_value())
       co_return false;
     const std::vector<std::string>& workers = workers_.ring().names();
+    const Duration waited = component_.clock.steady() - began;
+    // The others take no copies from a node that has said goodbye, but get its totals.
+    const bool has_left = mode_ == Mode::clustered && waited < pause_max &&
+                          !std::ranges::binary_search(workers, deposit.head.owner);
     std::erase_if(deposit.unsent, [&](const auto& entry) {
-      return !std::ranges::binary_search(workers, entry.first) ||
-             !std::ranges::binary_search(workers, deposit.head.owner) ||
+      return !std::ranges::binary_search(workers, entry.first) || has_left ||
              now_ms() >= unsure_until_ms_[entry.first];
     });
-    const Duration waited = component_.clock.steady() - began;
     // Of two equal halves, the one with the first name goes on.
     const bool lacks_first = !workers.empty() && deposit.unsent.contains(workers.front());
     may_be_replaced = mode_ == Mode::singleton && waited > pause_max &&
@@ -272,6 +279,25 @@ Task<> Sharing::leave() {
   co_await sending.join();
   set_owners({});
   distribute(sending);
+}
+
+std::shared_ptr<const std::vector<uint64_t>> Sharing::followed() const {
+  const auto* const host = dynamic_cast<const SingletonHost*>(&component_.host);
+  return host != nullptr ? host->followed_singletons() : nullptr;
+}
+
+bool Sharing::has_lost_sources() {
+  const auto group = mode_ == Mode::singleton ? followed() : nullptr;
+  if (!group || cluster_.view()->runs_singletons(*group)) return false;
+  follow_cluster();
+  return workers_.has_peers();
+}
+
+// When nodes join or leave, a singleton stops here at the moment at which it starts elsewhere.
+bool Sharing::is_last_writer() const {
+  const bool has_moved =
+      mode_ == Mode::singleton && component_.clock.steady() < workers_.last_change() + pause_max;
+  return !is_held_ && (has_moved || !is_replaceable());
 }
 
 bool Sharing::is_replaceable() const {

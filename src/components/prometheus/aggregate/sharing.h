@@ -33,7 +33,8 @@ class Sharing {
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Aggregator& aggregator);
 
   void remember(Workers::Past past) { workers_.remember(past); }
-  void configure(Mode mode, const Arguments& arguments, uint64_t rules_key);
+  void configure(const Arguments& arguments, uint64_t rules_key);
+  void set_mode(Mode mode);
   Task<> run(StopToken stop);
   // Gives up the totals if the program has been paused for so long that others may have taken over.
   void notice_pause();
@@ -45,12 +46,16 @@ class Sharing {
   // aggregator.
   Task<> leave();
 
+  // Tells whether the singletons that feed the component run on another node.
+  bool has_lost_sources();
+  void forget_totals();
+  bool follows_singletons() const { return followed() != nullptr; }
   // Tells whether another node may go on with the results while this one is away.
   bool is_replaceable() const;
   bool is_stranded() const { return workers_.is_stranded(); }
   // Tells whether this node may send what it has left when it stops. A successor may have begun at
   // zero, and a total after that zero would be a spike.
-  bool is_last_writer() const { return !is_held_ && !is_replaceable(); }
+  bool is_last_writer() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
@@ -65,7 +70,7 @@ class Sharing {
   Result<> confirm_twin(std::string_view node);
   Deposit divide_state(std::string_view state);
   Task<> send_copy(std::string node, Deposit* deposit);
-  void forget_totals();
+  std::shared_ptr<const std::vector<uint64_t>> followed() const;
   void return_from_absence();
   int64_t now_ms() const { return to_unix_milliseconds(component_.clock.wall()); }
   void follow_cluster();

@@ -40,6 +40,13 @@ TEST_CASE_FIXTURE(Fixture, "the totals are read as they were written, and damage
   }
 }
 
+TEST_CASE_FIXTURE(Fixture, "totals don't outlast a run of the program without their component") {
+  REQUIRE(write_state(top, "\x02\x20\x01").has_value());
+  REQUIRE(replace_private_file(top + "/unowned", "").has_value());
+  CHECK_FALSE(read_state(top).has_value());
+  CHECK_FALSE(std::filesystem::exists(top + "/totals"));
+}
+
 TEST_CASE_FIXTURE(Fixture, "totals that can't be written leave no older ones behind") {
   const std::string folder = top + "/component";
   REQUIRE(write_state(folder, "\x02\x20\x01").has_value());
