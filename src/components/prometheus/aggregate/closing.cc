@@ -12,6 +12,8 @@ struct InputSummary {
   uint32_t arrived_s = 0;  // When the last sample arrived.
   uint32_t step_ms = 0;    // The longest one.
   uint32_t awaited = 0;
+  uint64_t times_sum = 0;  // It is equal for the parts of a histogram that have come equally far.
+  bool is_torn = false;
   bool has_live = false;  // Some input hasn't ended.
   bool has_histogram = false;
   bool has_laggard = false;
@@ -44,6 +46,7 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
     if (is_awaited(reading, group, table.timing(), now_s)) {
       summary.complete_ms = std::min(summary.complete_ms, known_until(reading, group));
       ++summary.awaited;
+      summary.times_sum += static_cast<uint64_t>(reading.time_ms);
       if (table.is_lagging(reading)) summary.has_laggard = true;
     }
     if (reading.has_ended) continue;
@@ -71,6 +74,8 @@ void join_parts(Table& table, std::vector<InputSummary>& summaries, uint32_t now
     whole.newest_ms = std::max(whole.newest_ms, part.newest_ms);
     whole.arrived_s = std::max(whole.arrived_s, part.arrived_s);
     if (whole.awaited != 0 && whole.awaited != part.awaited) whole.is_uneven = true;
+    if (whole.awaited != 0 && whole.times_sum != part.times_sum) whole.is_torn = true;
+    whole.times_sum = part.times_sum;
     whole.awaited = part.awaited;
     parts.emplace_back(i, &whole);
   }
@@ -80,6 +85,7 @@ void join_parts(Table& table, std::vector<InputSummary>& summaries, uint32_t now
     part.complete_ms = whole->complete_ms;
     part.newest_ms = whole->newest_ms;
     part.arrived_s = whole->arrived_s;
+    part.is_torn = whole->is_torn;
     if (!whole->is_uneven) group.uneven_s = 0;
     if (whole->is_uneven && group.uneven_s == 0) group.uneven_s = now_s;
     if (whole->is_uneven && now_s - group.uneven_s < table.timing().delay_max_ms / 1000)
@@ -122,7 +128,8 @@ class Closer {
     const bool is_over = is_stop_ || !inputs.is_waiting();
     // If all inputs fell silent at the same moment, the total at that moment is known.
     const bool is_level =
-        !is_over && inputs.complete_ms >= inputs.newest_ms - timing_.interval_ms / 10 &&
+        !is_over && !inputs.is_torn &&
+        inputs.complete_ms >= inputs.newest_ms - timing_.interval_ms / 10 &&
         now_ms_ - int64_t{inputs.arrived_s} * 1000 > timing_.interval_ms * 3 / 2 + 1000;
     if ((is_over || is_level) && inputs.newest_ms <= now_ms_)
       closing.until_ms = closing.last_ms = inputs.newest_ms;
@@ -177,14 +184,15 @@ Closings::Closings(Table& table, int64_t now_ms, Occasion occasion)
     : groups(table.groups().size()) {
   auto summaries = summarize_inputs(table, static_cast<uint32_t>(now_ms / 1000));
   join_parts(table, summaries, static_cast<uint32_t>(now_ms / 1000));
-  const Closer closer(table.timing(), now_ms, occasion);
   for (size_t i = 1; i < groups.size(); ++i) {
     Group& group = table.groups()[i];
     if (!group.result || !group.is_here || !group.has_state) continue;
     const InputSummary& inputs = summaries[i];
     group.step_ms = inputs.step_ms;
     if (inputs.has_live && !inputs.has_histogram) group.form = Group::Form::number;
-    groups[i] = closer.close(group, inputs);
+    // Not even a stop sends half of a scrape.
+    groups[i] = Closer(table.timing(), now_ms, inputs.is_torn ? Occasion::usual : occasion)
+                    .close(group, inputs);
     ready += groups[i].is_ready ? 1U : 0U;
     ++here;
     groups[i].is_held_back = inputs.has_laggard;

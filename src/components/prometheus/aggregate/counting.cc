@@ -111,6 +111,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     add_last_value(number, 0, marker.time_ms);
     group.ended_ms = std::max(group.ended_ms, marker.time_ms);
     last.has_ended = true;
+    // A sample that the marker has overtaken would count into the same intervals again.
+    if (!group.is_total()) last.time_ms = marker.time_ms - 1;
   }
   if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;

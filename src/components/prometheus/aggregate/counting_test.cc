@@ -249,6 +249,47 @@ TEST_CASE("a stored total keeps its type, whatever others have declared for its 
   check_each_rate(bench.backend->histories.at("x_count,job=untyped"), 1);
 }
 
+TEST_CASE("a gauge counts once if a marker overtakes its samples") {
+  Bench bench(1s);
+  bench.pass(20, [&](int second) {
+    if (second == 10) {
+      bench.push({{"g,pod=a", stale_marker()}});
+      bench.push_at(bench.now_ms() - 4000, {{"g,pod=a", 5}});
+    }
+    if (second < 5 || second > 10) bench.push({{"g,pod=a", 5}});
+    if (second < 5 || second > 12) bench.push({{"g,pod=b", 1}});
+  });
+  CHECK(std::ranges::max(bench.backend->histories.at("g"), {}, &TimedValue::value).value == 6);
+}
+
+TEST_CASE("a stop doesn't send the buckets that are ahead of the others") {
+  Bench bench(1s);
+  bench.pass(30, [&](int second) {
+    bench.push({{"h_bucket,le=1,pod=a", second}});
+    if (second == 10) bench.send(bench.aggregator->close_at_stop());
+    if (second == 10) bench.start();
+    bench.push({{"h_bucket,le=2,pod=a", second}});
+  });
+  for (const auto& [name, history] : bench.backend->histories) check_each_rate(history, 1);
+}
+
+TEST_CASE("the buckets of a histogram follow the same replica, whichever came first") {
+  Bench bench(1s);
+  bench.arguments().replica_label = "r";
+  bench.configure();
+  bench.pass(40, [&](int second) {
+    for (const int bound : {1, 2}) {
+      if (second >= bound)
+        bench.push(
+            {{fmt::format("h_bucket,le={},pod=a,r={}", bound, second % 2), second * second}});
+    }
+  });
+  const auto last_rate = [&](const char* name) {
+    return rates_of(bench.backend->histories.at(name)).back();
+  };
+  CHECK(last_rate("h_bucket,le=1") == last_rate("h_bucket,le=2"));
+}
+
 TEST_CASE("a slow scrape is divided evenly, also if each bucket has one observation") {
   Bench bench(2s);
   bench.pass(60, [&](int second) {

@@ -20,9 +20,12 @@ ReplicaChoice::Verdict ReplicaChoice::judge(Replica sender, const Reading& sampl
   }
   const bool is_vacant = !is_made() || has_resigned_ || last.time_ms == never || last.has_ended ||
                          (!is_marker && sample.time_ms - last.time_ms > due_ms);
-  if (!is_vacant) return Verdict::duplicate;
+  // All series prefer the same sender, so that the buckets of a histogram fit together.
+  const bool is_preferred = !is_marker && sender < chosen_;
+  if (!is_vacant && !is_preferred) return Verdict::duplicate;
   *this = {};
   chosen_ = sender;
+  if (!is_vacant) other_ms_ = last.time_ms;
   if (is_marker) ended_ms_ = sample.time_ms;
   return Verdict::takes_over;
 }

@@ -145,6 +145,7 @@ void Sharing::return_from_absence() {
 void Sharing::follow_cluster() {
   const auto view = cluster_.view();
   if (mode_ != Mode::off) workers_.follow(*view, component_.clock);
+  if (workers_.has_peers()) peers_seen_ = component_.clock.steady();
   aggregator_.set_mixed_cluster(workers_.has_answer(Workers::Answer::lacks_component));
   const bool was_held = std::exchange(is_held_, follow_isolation(*view));
   const bool has_changed = mode_ == Mode::clustered &&
@@ -274,6 +275,8 @@ Task<> Sharing::leave() {
   TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
   notice_pause();
   follow_cluster();
+  // Of nodes that stop together, each may seem to be the last one.
+  has_left_peers_ = component_.clock.steady() < peers_seen_ + pause_max;
   set_owners(owners_.without_self());
   distribute(sending);
   co_await sending.join();
@@ -301,7 +304,7 @@ bool Sharing::is_last_writer() const {
 }
 
 bool Sharing::is_replaceable() const {
-  return mode_ != Mode::off && (workers_.has_peers() || workers_.is_cut_off());
+  return mode_ != Mode::off && (has_left_peers_ || workers_.has_peers() || workers_.is_cut_off());
 }
 
 std::string Sharing::take_problem() {

@@ -104,6 +104,8 @@ class Sharing {
   WallTime awake_;               // When the program was last seen to run.
   SteadyTime held_until_{};      // A singleton waits this long after a pause.
   std::optional<SteadyTime> cut_off_since_;
+  SteadyTime peers_seen_ = SteadyTime::min();
+  bool has_left_peers_ = false;
   bool is_held_ = false;  // No result is counted or sent here.
   std::string node_label_;
   std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.

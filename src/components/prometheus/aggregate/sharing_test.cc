@@ -344,6 +344,18 @@ TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no secon
   check_totals();
 }
 
+TEST_CASE_FIXTURE(Fixture, "of nodes that stop together, none takes itself for the last writer") {
+  const auto sent = [this] {
+    const std::lock_guard lock(network.mutex);
+    network.rings.clear();
+    return std::pair(network.backend, network.refused);
+  };
+  for (size_t pod = 0; pod < 2 * jobs; ++pod) scrape(nodes.front(), pod);
+  const auto before = sent();
+  nodes.clear();
+  CHECK((sent() == before));
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {
   AggregateNode& sleeper = nodes.back();
   sleeper.is_paused = true;
