@@ -88,6 +88,9 @@ void join_parts(Table& table, std::vector<InputSummary>& summaries, uint32_t now
     part.is_torn = whole->is_torn;
     if (!whole->is_uneven) group.uneven_s = 0;
     if (whole->is_uneven && group.uneven_s == 0) group.uneven_s = now_s;
+    // Series with different buckets stay uneven for ever.
+    if (whole->is_uneven)
+      part.is_torn = now_s - group.uneven_s < table.timing().delay_max_ms / 1000;
     if (whole->is_uneven && now_s - group.uneven_s < table.timing().delay_max_ms / 1000)
       part.complete_ms =
           std::min(part.complete_ms,

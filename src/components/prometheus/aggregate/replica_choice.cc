@@ -21,7 +21,7 @@ ReplicaChoice::Verdict ReplicaChoice::judge(Replica sender, const Reading& sampl
   const bool is_vacant = !is_made() || has_resigned_ || last.time_ms == never || last.has_ended ||
                          (!is_marker && sample.time_ms - last.time_ms > due_ms);
   // All series prefer the same sender, so that the buckets of a histogram fit together.
-  const bool is_preferred = !is_marker && sender < chosen_;
+  const bool is_preferred = !is_marker && sender < chosen_ && last.step_ms != 0;
   if (!is_vacant && !is_preferred) return Verdict::duplicate;
   *this = {};
   chosen_ = sender;
