@@ -1,21 +1,14 @@
 #include "runtime/singleton_election.h"
 
 #include <algorithm>
-#include <array>
 #include <numeric>
 
+#include "component/combining.h"
 #include "runtime/lifecycle.h"
 #include "runtime/nodes/component_node.h"
 
 namespace alloy::runtime {
 namespace {
-
-// These make one result of all that they get, so two nodes would each have a part of it.
-constexpr auto combining_components = std::to_array<std::string_view>(
-    {"otelcol.connector.count", "otelcol.connector.servicegraph",
-     "otelcol.connector.signaltometrics", "otelcol.connector.spanmetrics",
-     "otelcol.processor.deltatocumulative", "otelcol.processor.tail_sampling",
-     "prometheus.aggregate", "prometheus.budget"});
 
 // A custom component or a foreach may contain anything.
 bool may_hold_singleton(const Member& member) {
@@ -33,8 +26,7 @@ std::map<uint32_t, std::vector<uint32_t>> find_bound_members(const Structure& st
   for (const uint32_t index : structure.order) {
     const Member& member = structure.members[index];
     holds[index] = may_hold_singleton(member);
-    binds[index] =
-        holds[index] || std::ranges::count(combining_components, member.node->name()) > 0;
+    binds[index] = holds[index] || combines_its_input(member.node->name());
     for (const uint32_t used : structure.graph.dependencies(index))
       if (binds[used]) binds[index] = true;
   }
@@ -84,6 +76,24 @@ void SingletonElection::find_groups(const Structure& structure) {
     }
     std::ranges::sort(*group);
   }
+  // All singletons that lead to the same combining component are in one group.
+  followers_.assign(structure.members.size(), false);
+  std::vector<std::shared_ptr<const cluster::SingletonGroup>> sources(structure.members.size());
+  for (size_t left = structure.order.size(); left > 0 && !groups_.empty(); --left) {
+    const uint32_t index = structure.order[left - 1];
+    const Member& member = structure.members[index];
+    const auto& users = structure.graph.dependants(index);
+    if (const auto own = groups_.find(index); own != groups_.end()) {
+      if (is_always_singleton(member.binding->text.tree().block->body))
+        sources[index] = own->second;
+    } else if (!users.empty() && std::ranges::all_of(users, [&](uint32_t user) {
+                 return sources[user] != nullptr;
+               })) {
+      sources[index] = sources[users.front()];
+      followers_[index] = combines_its_input(member.node->name());
+      if (followers_[index]) groups_[index] = sources[index];
+    }
+  }
 }
 
 SingletonContext SingletonElection::context_of(const Structure& structure, uint32_t index) {
@@ -91,6 +101,7 @@ SingletonContext SingletonElection::context_of(const Structure& structure, uint3
   const MutexLock lock(mutex_);
   if (const auto own = groups_.find(index); !context.group && own != groups_.end())
     context.group = own->second;
+  context.is_follower = index < followers_.size() && followers_[index];
   return context;
 }
 

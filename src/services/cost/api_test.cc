@@ -206,8 +206,15 @@ TEST_CASE_FIXTURE(CostFixture,
         "sum(1 / rate(a_total[5m]))", "sum(rate(a_total[1m]))",
         "sum(rate(a_total[5m]) * on (pod) b)", "sum by ($x) (rate(a_total[5m]))",
         "sum(rate(a_total{$filter}[5m]))", "count({__name__=~'a_.*'})", "{pod='1'}", "a_${kind}",
-        "a_total{code='unseen'} > 0", "label_values(a_total, pod)"})
+        "sum(rate(a_total[60]))", "sum(rate(a_total[1m:10s]))", "a_total{code='unseen'} > 0",
+        "label_values(a_total, pod)"})
     CHECK_MESSAGE(breaks(rule, query), query);
+  scrape("g", "123");
+  for (const char* query : {"sum(delta(g[5m]))", "sum(deriv(g[5m]))", "sum(rate(g[5m]))"})
+    CHECK_MESSAGE(breaks("match=g&without=pod", query), query);
+  CHECK_FALSE(breaks("match=g&without=pod", "histogram_count(sum(rate(g[5m])))"));
+  CHECK(ask("cost/try", rule, "alert: A\nexpr: b\nnote: '{{ query \"g\" }}'")
+            .contains("is a template with a query"));
 }
 
 TEST_CASE_FIXTURE(CostFixture,
@@ -217,6 +224,33 @@ TEST_CASE_FIXTURE(CostFixture,
   const char* query = "sum by (http_route) (rate(http_duration_seconds_count[5m]))";
   CHECK(breaks("match=http.duration&without=http.route", query));
   CHECK_FALSE(breaks("match=http.duration&without=user.id", query));
+  CHECK(breaks(R"(match={"user.id"="1"}&action=drop)", "absent(target_info)"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "no saving adds up over what a writer reads, or within a request") {
+  SUBCASE("a label of a writer") {
+    meter->items(signal).note_read_labels(std::vector<std::string>{"pod"});
+  }
+  SUBCASE("OTLP") { family = otlp_family; }
+  scrape("a", "123");
+  const std::string body = ask("cost/savings", "", "expr: sum(a)");
+  CHECK(body.contains(R"("without":[])"));
+  CHECK_FALSE(body.contains(R"("without":["pod"])"));
+  CHECK(ask("cost/try", "match=a&without=pod")
+            .contains(family == otlp_family ? "sum jumps" : R"(Keep \"pod\")"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "no saving adds up the replicas of a sender") {
+  for (const char* pod : {"1", "2"})
+    for (const char* replica : {"a", "b"})
+      send({{"__name__", "a"}, {"pod", pod}, {"prometheus_replica", replica}});
+  CHECK(ask("cost/savings", "", "expr: sum(a)").contains(R"("without":["pod"])"));
+}
+
+TEST_CASE_FIXTURE(CostFixture, "one of several files that can't be read is listed as unchecked") {
+  CHECK(ask("cost/savings", "",
+            R"({"files":[{"name":"a","text":"b: c: d"},{"name":"b","text":"expr: up"}]})")
+            .contains(R"("queries":1,"unchecked":["a: )"));
 }
 
 TEST_CASE_FIXTURE(CostFixture, "a stage breaks the queries of its streams") {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "component/component.h"
+#include "component/load_stop.h"
 #include "component/singleton_host.h"
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/sharing.h"
@@ -44,17 +45,21 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   }
 
  private:
-  std::string find_doubts();
-  Task<> restore();
-  Task<> send(Aggregator::Closed closed);
+  Sharing::Mode mode() const;
+  std::string find_doubts(std::span<const std::string> about_results);
+  Task<> restore(Duration interval);
+  Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
 
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
-  Sharing::Mode mode_ = Sharing::Mode::off;
+  bool is_clustered_ = false;
   bool is_restored_ = false;
+  // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
+  SteadyTime relies_on_disk_from_ = SteadyTime::max();
   std::string hidden_rule_;  // The match of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
+  std::set<uint64_t> saved_names_;
   std::string last_doubts_;
   std::string last_problem_;
 };
@@ -70,8 +75,10 @@ Aggregate::Aggregate(Options options)
 
 Task<Result<>> Aggregate::update(Arguments arguments) {
   std::vector<RulePointer> rules;
+  uint64_t rules_key = 0;
   for (const RuleArguments& written : arguments.rules) {
     CO_TRY(Rule rule, Rule::create(written));
+    rules_key += rule.key;
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
   hidden_rule_.clear();
@@ -83,26 +90,37 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
                   {{"match", rule.match}});
   }
   aggregator_->configure(std::move(rules), arguments);
-  mode_ = arguments.clustering.enabled   ? Sharing::Mode::clustered
-          : is_singleton(options().host) ? Sharing::Mode::singleton
-                                         : Sharing::Mode::off;
-  if (!std::exchange(is_restored_, true)) co_await restore();
-  if (sharing_) sharing_->configure(mode_, arguments.stale_after);
+  is_clustered_ = arguments.clustering.enabled;
+  if (!std::exchange(is_restored_, true)) co_await restore(arguments.interval);
+  if (sharing_) sharing_->configure(arguments, rules_key);
+  if (sharing_) sharing_->set_mode(mode());
   set_exports({.receiver = aggregator_});
   co_return Result<>();
 }
 
+// It can change without an update, because it depends on other blocks.
+Sharing::Mode Aggregate::mode() const {
+  if (is_clustered_) return Sharing::Mode::clustered;
+  return is_singleton(options().host) || sharing_->follows_singletons() ? Sharing::Mode::singleton
+                                                                        : Sharing::Mode::off;
+}
+
 // Another node may have gone on with a result meanwhile. The backend would take a return to the
 // stored total for an increase of that size, whereas a zero is only a reset.
-Task<> Aggregate::restore() {
+Task<> Aggregate::restore(Duration interval) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [this] {
+    saved_names_ = read_misleading_names(options().data_path);
     return std::pair(is_state_shared(options().data_path), read_state(options().data_path));
   });
+  aggregator_->restore_misleading_names(saved_names_);
   if (was_shared) {
     logger().info("the totals come from the other nodes, or begin at zero again");
-    if (sharing_ && mode_ != Sharing::Mode::off) sharing_->remember_peers();
+    if (sharing_ && mode() != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
     aggregator_->restore(*state);
+    // Otherwise, a program that always runs briefly would never send anything.
+    if (!state->empty()) relies_on_disk_from_ = clock().steady() + interval;
+    if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);
   } else {
     logger().warn("the totals begin at zero again", {{"err", state.error().message()}});
   }
@@ -111,16 +129,31 @@ Task<> Aggregate::restore() {
 Task<> Aggregate::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   if (sharing_) tasks.spawn(sharing_->run(stop));
+  bool is_away = false;
   while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
          Wake::elapsed) {
+    if (sharing_) sharing_->set_mode(mode());
     if (sharing_) sharing_->notice_pause();
-    if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed));
+    const bool was_away = std::exchange(is_away, sharing_ && sharing_->has_lost_sources());
+    if (is_away && !was_away && sharing_->is_last_writer())
+      co_await send(aggregator_->close_at_stop(), stop);
+    if (is_away) sharing_->forget_totals();
+    if (auto closed = aggregator_->close_intervals()) co_await send(*std::move(closed), stop);
   }
   aggregator_->stop_taking();
   co_await tasks.join();
   if (sharing_) co_await sharing_->leave();
+  if (is_away) sharing_->forget_totals();
   if (!sharing_ || sharing_->is_last_writer()) {
-    co_await send(aggregator_->close_at_stop());
+    const auto* const program = options().services.find<LoadStop>();
+    const bool is_removed = program != nullptr && !program->token.stop_requested();
+    const bool moves = sharing_ && sharing_->is_replaceable();
+    const bool goes_on = !is_removed && !moves && clock().steady() >= relies_on_disk_from_;
+    auto closed =
+        aggregator_->close_at_stop(goes_on ? Closings::Occasion::usual : Closings::Occasion::stop);
+    // A component with another name may go on with the same results.
+    if (is_removed && !moves) closed.state.clear();
+    co_await send(std::move(closed), stop);
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
@@ -129,10 +162,17 @@ Task<> Aggregate::run(StopToken stop) {
 
 // The totals are saved before they are sent. After a crash, they therefore never go on from less
 // than the backend has seen.
-Task<> Aggregate::send(Aggregator::Closed closed) {
+Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
+  if (sharing_ && sharing_->is_replaceable() && !closed.state.empty()) {
+    const bool may_send =
+        co_await sharing_->deposit(std::exchange(closed.state, {}), std::move(stop));
+    if (!may_send)
+      sharing_->drop_results(closed.results.remove([](const Series&) { return true; }));
+    if (!sharing_->is_replaceable()) closed.state = aggregator_->state();
+  }
   const Result<> saved = co_await save(std::move(closed.state));
   const Result<> sent = aggregator_->send(closed.results);
-  const std::string doubts = find_doubts();
+  const std::string doubts = find_doubts(closed.doubts);
 
   std::string problem = sharing_ ? sharing_->take_problem() : "";
   if (!closed.problem.empty()) problem = std::move(closed.problem);
@@ -145,7 +185,7 @@ Task<> Aggregate::send(Aggregator::Closed closed) {
 
 // Returns what is probably a mistake, as the end of a sentence. It may be meant, so the component
 // stays healthy.
-std::string Aggregate::find_doubts() {
+std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
   constexpr size_t logged_guesses_max = 1000;
   const std::vector<GuessedType> guesses = aggregator_->guessed_types();
   for (const GuessedType& guess : guesses) {
@@ -162,7 +202,8 @@ std::string Aggregate::find_doubts() {
     doubts += "; " + doubt;
     if (!last_doubts_.contains(doubt)) logger().warn(doubt);
   };
-  if (sharing_ && mode_ == Sharing::Mode::off && sharing_->has_other_members() &&
+  for (const std::string& doubt : about_results) warn(doubt);
+  if (sharing_ && mode() == Sharing::Mode::off && sharing_->has_other_members() &&
       aggregator_->has_shared_targets()) {
     warn(
         "the targets are shared with other nodes, but clustering isn't enabled here: the nodes "
@@ -181,10 +222,17 @@ std::string Aggregate::find_doubts() {
 }
 
 Task<Result<>> Aggregate::save(std::string records) {
+  // A node that has failed to join has learnt neither that it has peers nor that it is alone.
+  if (sharing_ && sharing_->is_stranded()) co_return Result<>();
   const bool is_shared = sharing_ && sharing_->is_replaceable();
-  co_return co_await run_blocking(options().executor.blocking(), [&] {
+  co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
-    return is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records));
+    TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records)));
+    if (auto names = aggregator_->misleading_names(); names != saved_names_) {
+      TRY(write_misleading_names(folder, names));
+      saved_names_ = std::move(names);
+    }
+    return {};
   });
 }
 

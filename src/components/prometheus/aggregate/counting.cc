@@ -16,6 +16,18 @@ bool looks_like_start(const Reading& last, const Buckets* histogram, const Readi
          sample.time_ms - last.time_ms > waited_ms + tolerance_ms;
 }
 
+// A sender's clock may always be ahead, but after a leap there, the right samples would be late.
+// The leap is believed if no right sample follows in time.
+bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timing) {
+  const auto lead_ms = [](const Reading& one) {
+    return one.time_ms - (one.arrived_s + 1LL) * 1000;
+  };
+  const int64_t waited_ms = (int64_t{sample.arrived_s} - last.arrived_s) * 1000;
+  return last.time_ms != never && !last.is_start &&
+         waited_ms < last.step_ms + timing.delay_max_ms &&
+         lead_ms(sample) - std::max(lead_ms(last), 0LL) > timing.delay_max_ms + 1000;
+}
+
 // A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
 uint32_t step_after(const Reading& last, const Reading& sample) {
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
@@ -33,6 +45,7 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   Reading& last = inputs_[number].reading;
   // What a series has counted while it was sent in another way mustn't count again.
   if (last.has_ended && last.arrived_s == 0 && sample.time_ms > last.time_ms) last = {};
+  if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
   if (replica == 0) return count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
@@ -98,6 +111,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     add_last_value(number, 0, marker.time_ms);
     group.ended_ms = std::max(group.ended_ms, marker.time_ms);
     last.has_ended = true;
+    // A sample that the marker has overtaken would count into the same intervals again.
+    if (!group.is_total()) last.time_ms = marker.time_ms - 1;
   }
   if (marker.is_start && group_of(number).is_total()) last.arrived_s = 0;
   return Counted::yes;
@@ -105,12 +120,20 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
 
 Counted Table::count_increase(InputNumber number, const Reading& sample, const Buckets* histogram) {
   const Reading& last = inputs_[number].reading;
-  Progress::Span span{.from_ms = last.time_ms, .to_ms = sample.time_ms, .step_ms = sample.step_ms};
+  Progress::Span span{.from_ms = last.time_ms,
+                      .to_ms = sample.time_ms,
+                      .step_ms = sample.step_ms,
+                      .arrived_ms = int64_t{sample.arrived_s} * 1000};
   if (last.is_start) {
     // The life of an old series isn't news, and the former process may have counted it.
     if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
         last.time_ms < owned_since_ms_ - timing_.delay_max_ms)
       return Counted::yes;
+    // A counter that was only hidden for a while looks new to its scrape.
+    if (const uint64_t id = inputs_[number].id; sample.step_ms != 0 && !forgotten_.empty()) {
+      const Forgotten& known = forgotten_[id % forgotten_.size()];
+      if (known.id == id && known.value <= sample.value) return Counted::yes;
+    }
     span.closed_ms = owned_since_ms_;
   }
   const Buckets* before = histogram_of(number);
@@ -128,6 +151,11 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     if (is_reset) ++group_of(number).resets;
     increase.value = std::max(is_reset ? sample.value : sample.value - last.value, 0.0);
     if (std::isinf(increase.value)) return Counted::invalid;
+    // The `_sum` of negative observations falls, which a total can't show.
+    if (is_reset && sample.value < 0) {
+      group_of(number).progress.spread({}, span, timing_);
+      return Counted::invalid;
+    }
   }
   return group_of(number).progress.spread(std::move(increase), span, timing_);
 }
@@ -139,9 +167,10 @@ void Table::count_value(InputNumber number, const Reading& sample) {
   group.falls += sample.value < last.value ? 1 : 0;
   // After a long silence of all inputs, the first sum must wait until each of them is back.
   const int64_t reach_ms = timing_.reach_ms(sample.step_ms);
-  if (!group.is_total() && sample.time_ms - last.time_ms > reach_ms &&
-      group.progress.sent_ms < sample.time_ms - reach_ms / 2)
-    group.progress.skip_until(sample.time_ms);
+  const int64_t time_ms = std::min(sample.time_ms, (int64_t{sample.arrived_s} + 1) * 1000);
+  if (!group.is_total() && time_ms - last.time_ms > reach_ms &&
+      group.progress.sent_ms < time_ms - reach_ms / 2)
+    group.progress.skip_until(time_ms);
   last.step_ms = sample.step_ms;
   add_last_value(number, 0, sample.time_ms);
 }

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "components/prometheus/aggregate/aggregator.h"
+#include "components/prometheus/aggregate/copies.h"
 #include "components/prometheus/aggregate/owners.h"
 #include "components/prometheus/aggregate/workers.h"
 #include "services/cluster/cluster_calls.h"
@@ -31,30 +32,47 @@ class Sharing {
   // All arguments outlive it.
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Aggregator& aggregator);
 
-  // Notes that this node had peers before it was restarted.
-  void remember_peers() { workers_.remember_peers(); }
-  void configure(Mode mode, Duration stale_after);
+  void remember(Workers::Past past) { workers_.remember(past); }
+  void configure(const Arguments& arguments, uint64_t rules_key);
+  void set_mode(Mode mode);
   Task<> run(StopToken stop);
   // Gives up the totals if the program has been paused for so long that others may have taken over.
   void notice_pause();
+  // Waits until each other node has its copy of the state, and so has shown that it hasn't taken
+  // over. Returns false if the results that belong to this state must not be sent any more.
+  Task<bool> deposit(std::string state, StopToken stop);
+  void drop_results(size_t samples);
   // After run(), hands all totals to the other nodes. What they don't take returns to the
   // aggregator.
   Task<> leave();
 
+  // Tells whether the singletons that feed the component run on another node.
+  bool has_lost_sources();
+  void forget_totals();
+  bool follows_singletons() const { return followed() != nullptr; }
   // Tells whether another node may go on with the results while this one is away.
   bool is_replaceable() const;
+  bool is_stranded() const { return workers_.is_stranded(); }
   // Tells whether this node may send what it has left when it stops. A successor may have begun at
   // zero, and a total after that zero would be a spike.
-  bool is_last_writer() const { return !is_held_ && !is_replaceable(); }
+  bool is_last_writer() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
 
  private:
   struct Round;
+  struct Deposit;
 
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
+  Result<> take_copy(std::string_view message);
+  Result<> confirm_twin(std::string_view node);
+  Deposit divide_state(std::string_view state);
+  Task<> send_copy(std::string node, Deposit* deposit);
+  std::shared_ptr<const std::vector<uint64_t>> followed() const;
+  void return_from_absence();
+  int64_t now_ms() const { return to_unix_milliseconds(component_.clock.wall()); }
   void follow_cluster();
   bool follow_isolation(const ClusterView& view);
   void set_owners(Owners owners);
@@ -74,11 +92,20 @@ class Sharing {
 
   Mode mode_ = Mode::off;
   Duration stale_after_{};
+  Duration copy_lifetime_{};
+  std::string twin_id_;  // All components with the same rules answer to this id.
+  int64_t life_ = now_ms();
+  uint64_t adoptions_ = 0;
+  // For each node that hasn't taken its last copy, this says when those that it may have expire.
+  std::map<std::string, int64_t> unsure_until_ms_;
   Workers workers_;
   Owners owners_;
-  WallTime awake_;           // When the program was last seen to run.
-  SteadyTime held_until_{};  // A singleton waits this long after a pause.
+  std::optional<Owners> heirs_;  // The owners without this node.
+  WallTime awake_;               // When the program was last seen to run.
+  SteadyTime held_until_{};      // A singleton waits this long after a pause.
   std::optional<SteadyTime> cut_off_since_;
+  SteadyTime peers_seen_ = SteadyTime::min();
+  bool has_left_peers_ = false;
   bool is_held_ = false;  // No result is counted or sent here.
   std::string node_label_;
   std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.
@@ -89,9 +116,13 @@ class Sharing {
   std::string last_error_;
   std::string problem_;
   std::atomic<size_t> waiting_bytes_ = 0;
+  std::atomic<bool> is_silent_ = false;  // It is cut off, and has no label of its own yet.
 
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // They lack this component.
+  std::set<std::string> doubted_ GUARDED_BY(mutex_);  // These workers have asked for a twin.
+  Copies copies_ GUARDED_BY(mutex_);
   // This node takes these for workers, and has none of their totals.
   std::set<std::string, std::less<>> handed_over_ GUARDED_BY(mutex_);
 };
