@@ -14,7 +14,7 @@
 #include "runtime/graph/graph.h"
 #include "runtime/lifecycle.h"
 #include "runtime/testing/test_files.h"
-#include "runtime/validation/mistake_budget.h"
+#include "runtime/validation/diagnostics_budget.h"
 #include "runtime/validation/validate_strict.h"
 #include "runtime/validation/validated_module.h"
 #include "schema/check.h"
@@ -115,7 +115,7 @@ class Validator {
     syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
                                   .message = std::move(message)};
     if (!note.empty()) diagnostic.notes.push_back(std::move(note));
-    if (mistakes_.has_room()) found_.add(std::move(diagnostic));
+    if (found_budget_.has_room()) found_.add(std::move(diagnostic));
   }
   void warning(const ValidatedNode& node, syntax::Span span, std::string message) {
     found_.add_warning({node.block.file->name(), span.start, span.end}, std::move(message));
@@ -125,7 +125,7 @@ class Validator {
   EvaluationBudget& budget_;
   VariableNames variables_ = {"module_path"};
   Diagnostics found_;
-  MistakeBudget mistakes_{found_, budget_};
+  DiagnosticsBudget found_budget_{found_, budget_};
   size_t comparisons_ = 0;
 };
 
@@ -133,7 +133,7 @@ void Validator::check(ValidatedModule& module) {
   Graph graph(module.nodes.size());
   for (size_t i = 0; i < module.nodes.size(); ++i) {
     ValidatedNode& node = module.nodes[i];
-    if (!budget_.take_steps(steps_per_block) || !mistakes_.has_room()) return;
+    if (!budget_.take_steps(steps_per_block) || !found_budget_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
     if (node.is_component) {
       check_component_block(module, node);

@@ -6,7 +6,7 @@
 
 #include "base/formats/closest_name.h"
 #include "runtime/lifecycle.h"
-#include "runtime/validation/mistake_budget.h"
+#include "runtime/validation/diagnostics_budget.h"
 #include "schema/check_strictly.h"
 #include "schema/warnings.h"
 #include "values/references.h"
@@ -58,7 +58,7 @@ class StrictValidator {
   const VariableNames& variables_;
   EvaluationBudget& budget_;
   syntax::Diagnostics& found_;
-  MistakeBudget mistakes_{found_, budget_};
+  DiagnosticsBudget found_budget_{found_, budget_};
   std::set<const ValidatedNode*> used_;
 };
 
@@ -120,7 +120,7 @@ void StrictValidator::check_node(const ValidatedModule& module, const ValidatedN
 
 void StrictValidator::check(const ValidatedModule& module) {
   for (const ValidatedNode& node : module.nodes) {
-    if (!mistakes_.has_room()) return;
+    if (!found_budget_.has_room()) return;
     const uint64_t bytes_before = budget_.bytes();
     check_node(module, node);
     budget_.release_down_to(bytes_before);
@@ -133,7 +133,7 @@ void StrictValidator::add_error(const ValidatedNode& node, syntax::Span span, st
   syntax::Diagnostic diagnostic{.range = {node.block.file->name(), span.start, span.end},
                                 .message = std::move(message)};
   if (!note.empty()) diagnostic.notes.push_back(std::move(note));
-  if (mistakes_.has_room()) found_.add(std::move(diagnostic));
+  if (found_budget_.has_room()) found_.add(std::move(diagnostic));
 }
 
 // Checks whether the target exports the name that follows its id.

@@ -7,9 +7,9 @@
 
 namespace alloy::runtime {
 
-class MistakeBudget {
+class DiagnosticsBudget {
  public:
-  MistakeBudget(const syntax::Diagnostics& found, EvaluationBudget& budget)
+  DiagnosticsBudget(const syntax::Diagnostics& found, EvaluationBudget& budget)
       : found_(found), budget_(budget) {}
 
   // Counts those that are new. Returns false if the check has to end.
