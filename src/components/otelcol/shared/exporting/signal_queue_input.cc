@@ -39,6 +39,9 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   follow_destinations();
   const MutexLock lock(mutex_);
   if (has_ended_) return fail(context_.component_id + " has exited", ErrorKind::stopped);
+  // The queue in front has chosen this output just before a load gave it another destination.
+  if (batch.is_stored && settings_.sender && queue_.has_undecided_backlog())
+    return fail(context_.component_id + " is changing its destination");
   const bool is_shared = batch.delivery && batch.delivery->is_shared();
   // Such a source passes on the next points before these have an answer.
   const bool needs_order = batch.signal == otlp::Signal::metrics && is_from_store(batch);
