@@ -44,7 +44,7 @@ class KeptMemory(Story):
                 alloy, push = self.start(source, "128MiB")
                 for number in range(150):
                     eventually(lambda: push(number, 70, 14_000) == 204, 30)
-                self.assertGreater(alloy.metric_sum("alloy_memory_given_back_total"), 0)
+                self.assertLess(peak_bytes(alloy.child.pid), 160 * MIB)
 
     def test_very_long_labels_are_not_cached(self):
         for source in CHAINS:

@@ -100,7 +100,7 @@ class Format {
     }
     for (const std::string_view foreign : {"SSS", "yyyy", "YYYY", "HH", "ISO8601"})
       if (layout_->text().contains(foreign))
-        return fmt::format("{} means nothing in a layout", quote(foreign));
+        return fmt::format("the layout has {}, which means nothing there", quote(foreign));
     return std::nullopt;
   }
 

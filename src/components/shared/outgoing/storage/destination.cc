@@ -100,6 +100,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
 bool has_same_owner(const KnownDestination& former, const KnownDestination& next) {
   if (former.is_released) return true;
   if (former.tenant != next.tenant || former.account != next.account) return false;
+  if (!former.tenant.empty()) return true;
   // A name that only comes or only goes is a prefix or a typing error.
   const auto before = names_in_path(former.address);
   const auto after = names_in_path(next.address);
