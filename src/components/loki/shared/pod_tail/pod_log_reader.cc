@@ -32,7 +32,8 @@ size_t size_before_error(std::string_view line) {
 }  // namespace
 
 std::string format_exact_position(const PodLogPosition& position) {
-  return fmt::format("{}+{}", position.last_ns, position.lines_at_last);
+  const std::string open = position.open_bytes > 0 ? fmt::format("/{}", position.open_bytes) : "";
+  return fmt::format("{}+{}{}", position.last_ns, position.lines_at_last, open);
 }
 
 std::optional<PodLogPosition> parse_exact_position(std::string_view text) {
@@ -40,7 +41,9 @@ std::optional<PodLogPosition> parse_exact_position(std::string_view text) {
   const char* end = text.data() + text.size();
   const auto time = std::from_chars(text.data(), end, position.last_ns);
   if (time.ec != std::errc() || time.ptr == end || *time.ptr != '+') return std::nullopt;
-  const auto count = std::from_chars(time.ptr + 1, end, position.lines_at_last);
+  auto count = std::from_chars(time.ptr + 1, end, position.lines_at_last);
+  if (count.ec == std::errc() && count.ptr != end && *count.ptr == '/')
+    count = std::from_chars(count.ptr + 1, end, position.open_bytes);
   if (count.ec != std::errc() || count.ptr != end) return std::nullopt;
   return position;
 }

@@ -15,7 +15,7 @@ namespace alloy::loki {
 struct PodLogPosition {
   int64_t last_ns = 0;
   uint64_t lines_at_last = 0;
-  size_t open_bytes = 0;  // The last line had only so many, and no newline. This isn't stored.
+  size_t open_bytes = 0;  // The last line had only so many, and no newline.
 
   bool operator==(const PodLogPosition&) const = default;
 };
