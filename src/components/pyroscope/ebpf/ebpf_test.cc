@@ -268,7 +268,8 @@ function outer_of_a_script(end) {
 outer_of_a_script(Date.now() + 60000);
 )"};
   SUBCASE("interpreted") { command.insert(command.end(), {"--no-opt", "--no-sparkplug"}); }
-  SUBCASE("compiled") { command.emplace_back("--always-sparkplug"); }
+  // Optimised code has no lines, and a busy machine may take no sample before it runs.
+  SUBCASE("compiled") { command.insert(command.end(), {"--no-opt", "--always-sparkplug"}); }
   check_functions_of(Script(command), "v8",
                      "inner_of_a_script [eval]:3 < outer_of_a_script [eval]:6");
 }
