@@ -36,7 +36,7 @@ void Processor::configure(std::unique_ptr<Pipeline> pipeline,
     if (pipeline != nullptr) {
       if (installed_ != nullptr) {
         pipeline->take_over(*installed_->pipeline);
-        // What nobody takes now is offered again.
+        // The processor keeps the lines that are refused now, and offers them again.
         if (auto refused = flush_all(*installed_)) remember(std::move(refused));
       }
       installed_ = std::make_shared<Installed>();

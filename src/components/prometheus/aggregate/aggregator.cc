@@ -184,7 +184,7 @@ void Aggregator::count_known_starts(const MetricBatch& batch) {
 void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) {
   if (start.created_ms <= 0 || start.created_ms >= start.sample_timestamp_ms) return;
   const Place place = find(*start.series);
-  // What it counted before its rule was added has been sent in another way.
+  // A series that is older than its rule has sent its earlier count in another way.
   if (place.input == 0 || (start.created_ms < rules_changed_ms_ &&
                            added_rules_.contains(table_.group_of(place.input).head.rule_key)))
     return;

@@ -207,7 +207,7 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
       return !std::ranges::binary_search(workers, entry.first) || has_left ||
              now_ms() >= unsure_until_ms_[entry.first];
     });
-    // Of two equal halves, the one with the first name goes on.
+    // If a split leaves equal halves, only the half with the first name sends.
     const bool lacks_first = !workers.empty() && deposit.unsent.contains(workers.front());
     may_be_replaced = mode_ == Mode::singleton && waited > pause_max &&
                       2 * deposit.unsent.size() + (lacks_first ? 1U : 0U) > workers.size();
@@ -275,7 +275,7 @@ Task<> Sharing::leave() {
   TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
   notice_pause();
   follow_cluster();
-  // Of nodes that stop together, each may seem to be the last one.
+  // A node that stops together with its peers may wrongly take itself for the last one.
   has_left_peers_ = component_.clock.steady() < peers_seen_ + pause_max;
   set_owners(owners_.without_self());
   distribute(sending);

@@ -26,7 +26,7 @@ class Workers {
   std::vector<std::string> members_to_ask(SteadyTime now);
   const cluster::Ring& ring();
 
-  // What the disk says about the time before the restart.
+  // The disk says whether this node had peers before the restart.
   enum class Past : uint8_t { unknown, alone, with_peers };
   void remember(Past past) { past_ = past; }
   bool has_peers() const;

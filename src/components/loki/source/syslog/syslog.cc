@@ -103,7 +103,7 @@ Result<> Syslog::update(Arguments arguments) {
   TRY(check_stability(arguments, options().stability_min));
   const bool has_other_receivers = arguments.forward_to != arguments_.forward_to;
   arguments_ = std::move(arguments);
-  // What comes to a port that has to move isn't meant for the new receivers.
+  // A port that has to move closes first, since its messages aren't for the new receivers.
   awaits_closing_ |= has_other_receivers && std::ranges::any_of(ports_, [this](const auto& port) {
                        return port && has_to_move(*port);
                      });
