@@ -11,8 +11,8 @@
 #include <fmt/format.h>
 
 #include "net/grpc/server_connection.h"
+#include "net/socket/dry_run_ports.h"
 #include "net/socket/listen.h"
-#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 #include "net/tls/fresh_tls.h"
 
@@ -67,10 +67,10 @@ Result<> Server::State::listen() {
   stream_protocol::endpoint endpoint;
   if (address.size() >= sizeof(sockaddr_un::sun_path))
     return fail(fmt::format("listen unix {}: bind: invalid argument", address));
-  if (PortRehearsal* const rehearsal = PortRehearsal::of(executor)) {
+  if (DryRunPorts* const dry_run = DryRunPorts::of(executor)) {
     const auto in_use = fail(fmt::format("listen unix {}: bind: address already in use", address));
     if (::access(address.c_str(), F_OK) == 0)
-      rehearsal->note({"unix " + address, "", in_use.error()});
+      dry_run->note({"unix " + address, "", in_use.error()});
     return {};
   }
   endpoint.path(address);

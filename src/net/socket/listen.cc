@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "net/address.h"
+#include "net/socket/dry_run_ports.h"
 #include "net/socket/kept_ports.h"
-#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 
 namespace alloy::net {
@@ -111,7 +111,7 @@ BoundPort bound_port_of(const typename Protocol::endpoint& endpoint) {
 template <class Protocol, class Socket>
 Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   TRY(const auto endpoints, endpoints_of<Protocol>(executor, address));
-  const bool is_meant = PortRehearsal::of(executor) == nullptr;
+  const bool is_meant = DryRunPorts::of(executor) == nullptr;
   if (const int kept = is_meant ? KeptPorts::take(bound_port_of<Protocol>(endpoints.front())) : -1;
       kept >= 0) {
     Socket socket(executor);
@@ -132,29 +132,29 @@ Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
 }
 
 template <class Protocol, class Socket>
-Result<Socket> open_or_rehearse(const AnyExecutor& executor, const std::string& address) {
+Result<Socket> open_or_note(const AnyExecutor& executor, const std::string& address) {
   Result<Socket> opened = open<Protocol, Socket>(executor, address);
-  PortRehearsal* const rehearsal = opened ? nullptr : PortRehearsal::of(executor);
-  if (rehearsal == nullptr) return opened;
-  PortRehearsal::RefusedBind refused{.port = {}, .host = {}, .error = opened.error()};
+  DryRunPorts* const dry_run = opened ? nullptr : DryRunPorts::of(executor);
+  if (dry_run == nullptr) return opened;
+  DryRunPorts::RefusedBind refused{.port = {}, .host = {}, .error = opened.error()};
   const auto endpoints = endpoints_of<Protocol>(executor, address);
   if (endpoints && is_address_in_use(opened.error())) {
     const BoundPort wanted = bound_port_of<Protocol>(endpoints->front());
     refused.port = wanted.port;
     refused.host = wanted.host;
   }
-  rehearsal->note(std::move(refused));
-  return open<Protocol, Socket>(executor, PortRehearsal::stand_in_address);
+  dry_run->note(std::move(refused));
+  return open<Protocol, Socket>(executor, DryRunPorts::stand_in_address);
 }
 
 }  // namespace
 
 Result<tcp::acceptor> listen_tcp(const AnyExecutor& executor, const std::string& address) {
-  return open_or_rehearse<tcp, tcp::acceptor>(executor, address);
+  return open_or_note<tcp, tcp::acceptor>(executor, address);
 }
 
 Result<udp::socket> bind_udp(const AnyExecutor& executor, const std::string& address) {
-  return open_or_rehearse<udp, udp::socket>(executor, address);
+  return open_or_note<udp, udp::socket>(executor, address);
 }
 
 // These are the times of Go's dialers and listeners.

@@ -11,8 +11,8 @@
 #include "base/system/may_create.h"
 #include "net/http/server/http_server.h"
 #include "net/socket/accept_loop.h"
+#include "net/socket/dry_run_ports.h"
 #include "net/socket/listen.h"
-#include "net/socket/port_rehearsal.h"
 #include "net/socket/system_error.h"
 #include "net/tls/fresh_tls.h"
 
@@ -51,12 +51,12 @@ Result<tcp::acceptor> listen_unix(const AnyExecutor& executor, const std::string
   sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return refuse(EINVAL);
   path.copy(address.sun_path, path.size());
-  if (PortRehearsal* const rehearsal = PortRehearsal::of(executor)) {
+  if (DryRunPorts* const dry_run = DryRunPorts::of(executor)) {
     if (::access(path.c_str(), F_OK) == 0 && !is_abandoned(address))
-      rehearsal->note({"unix " + path, "", refuse(EADDRINUSE).error()});
+      dry_run->note({"unix " + path, "", refuse(EADDRINUSE).error()});
     else if (const std::error_code problem = why_no_file(path))
-      rehearsal->note({"", "", refuse(problem.value()).error()});
-    return listen_tcp(executor, PortRehearsal::stand_in_address);
+      dry_run->note({"", "", refuse(problem.value()).error()});
+    return listen_tcp(executor, DryRunPorts::stand_in_address);
   }
   const int socket = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return refuse(errno);

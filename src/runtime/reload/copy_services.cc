@@ -35,9 +35,9 @@ class HttpForCopies final : public ComponentHttp {
 }  // namespace
 
 CopyServices::CopyServices(const Services& of_program, std::string storage_path, StopToken stop)
-    : rehearsal_(std::move(storage_path)), stop_{std::move(stop)} {
+    : dry_run_(std::move(storage_path)), stop_{std::move(stop)} {
   services_.add(stop_);
-  services_.add(rehearsal_);
+  services_.add(dry_run_);
   if (auto* store = of_program.find<SeriesStore>()) services_.add(*store);
   if (auto* identity = of_program.find<Identity>()) services_.add(*identity);
   if (auto* metrics = of_program.find<SelfMetrics>()) services_.add(*metrics);

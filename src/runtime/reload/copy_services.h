@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "component/dry_run.h"
 #include "component/load_stop.h"
-#include "component/rehearsal.h"
 #include "services/cluster/cluster.h"
 #include "services/http/component_http.h"
 
@@ -17,10 +17,10 @@ class CopyServices {
   CopyServices(const Services& of_program, std::string storage_path, StopToken stop);
 
   const Services& services() const { return services_; }
-  Rehearsal& rehearsal() { return rehearsal_; }
+  DryRun& dry_run() { return dry_run_; }
 
  private:
-  Rehearsal rehearsal_;
+  DryRun dry_run_;
   LoadStop stop_;
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<ComponentHttp> http_;

@@ -53,7 +53,7 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 }
 
 // A running component has those ports that a copy with its arguments finds in use.
-Task<std::vector<net::PortRehearsal::RefusedBind>> ports_of(Environment* copies, std::string id) {
+Task<std::vector<net::DryRunPorts::RefusedBind>> ports_of(Environment* copies, std::string id) {
   Preparation& preparation = *copies->preparation;
   const auto* component = preparation.find_running<ComponentNode>(id);
   if (component != nullptr && !preparation.keeps(id) && listens(component->type()))
@@ -164,7 +164,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
       new Preparation{.running = nodes_of(root),
                       .services = std::make_unique<CopyServices>(
                           options.services, options.storage_path, next.stop.value_or(options.stop)),
-                      .ports = net::PortRehearsal::add_to(executor_->any()),
+                      .ports = net::DryRunPorts::add_to(executor_->any()),
                       .has_new_lock = next.new_lock != nullptr,
                       .refused_modules = refused_modules,
                       .excuses_old_failures = options.keeps_on_failure});

@@ -102,8 +102,8 @@ bool Preparation::keeps(const std::string& global_id) const {
 }
 
 Result<> Preparation::review_copy(const std::string& global_id) {
-  Result<> built = services->rehearsal().take_failure();
-  for (net::PortRehearsal::RefusedBind& bind : ports.take()) {
+  Result<> built = services->dry_run().take_failure();
+  for (net::DryRunPorts::RefusedBind& bind : ports.take()) {
     if (!bind.port.empty()) {
       port_wishes.push_back({global_id, std::move(bind)});
     } else if (built) {

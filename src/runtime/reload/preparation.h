@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "net/socket/port_rehearsal.h"
+#include "net/socket/dry_run_ports.h"
 #include "runtime/graph/structure.h"
 #include "runtime/reload/copy_services.h"
 #include "runtime/reload/reload_effects.h"
@@ -37,12 +37,12 @@ enum class RefusedModules : unsigned char { tried_again, left_out };
 struct Preparation {
   struct PortWish {
     std::string component;  // Its global id.
-    net::PortRehearsal::RefusedBind bind;
+    net::DryRunPorts::RefusedBind bind;
   };
 
   const RunningNodes running;
   const std::unique_ptr<CopyServices> services;
-  net::PortRehearsal& ports;
+  net::DryRunPorts& ports;
   const bool has_new_lock = false;  // Modules that were fetched may no longer be allowed.
   const RefusedModules refused_modules = RefusedModules::tried_again;
   const bool excuses_old_failures = true;
@@ -52,7 +52,7 @@ struct Preparation {
   ModuleContents modules = {};
   std::vector<PortWish> port_wishes = {};
   std::set<std::string> yielding = {};  // These running components have ports that others need.
-  std::vector<net::PortRehearsal::RefusedBind> handed_over = {};  // These are those ports.
+  std::vector<net::DryRunPorts::RefusedBind> handed_over = {};  // These are those ports.
   // The key is the name of the service's block.
   std::map<std::string, std::shared_ptr<const void>, std::less<>> service_arguments = {};
 

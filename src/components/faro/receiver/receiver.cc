@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/faro/receiver/service.h"
 #include "components/shared/own_http_server.h"
 #include "services/identity.h"
@@ -39,7 +39,7 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     service_->configure(arguments, source_maps_);
     arguments_ = std::move(arguments);
     if (const auto listening = co_await listen(); !listening)
-      Rehearsal::note_failure(options(), listening.error());
+      DryRun::note_failure(options(), listening.error());
     co_return Result<>();
   }
 

@@ -3,8 +3,8 @@
 #include <mutex>
 #include <random>
 
+#include "component/dry_run.h"
 #include "component/load_stop.h"
-#include "component/rehearsal.h"
 #include "components/remote/vault/lease.h"
 #include "components/remote/vault/login.h"
 
@@ -78,7 +78,7 @@ Task<Result<>> Vault::update(Arguments arguments) {
   CO_TRY(setup->client, Client::create(arguments, options().executor, clock()));
   CO_TRY(setup->path, Client::secret_path(arguments));
   if (const auto& auth = arguments.auth.front();
-      Rehearsal::includes(options()) && (auth.approle || auth.aws))
+      DryRun::includes(options()) && (auth.approle || auth.aws))
     co_return fail("this login may work only once", ErrorKind::stopped);
   setup->arguments = std::move(arguments);
   const bool is_first = setup_ == nullptr;

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/shared/cache_sweeps.h"
 #include "components/shared/outgoing/endpoint_identity.h"
 #include "components/shared/outgoing/writer_input.h"
@@ -103,7 +103,7 @@ class EndpointSet {
 
   // These are the endpoints from now on.
   Result<> update(std::vector<Plan> plans) {
-    TRY(Rehearsal::check_folder_of_original(component_, place_.inner));
+    TRY(DryRun::check_folder_of_original(component_, place_.inner));
     const MutexLock lock(changing_);
     const bool is_first = store() == nullptr;
     TRY(queue_.open(place_));

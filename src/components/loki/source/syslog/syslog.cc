@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "component/component.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/loki/source/syslog/arguments.h"
 #include "components/loki/source/syslog/listener.h"
 #include "components/shared/listener.h"
@@ -108,7 +108,7 @@ Result<> Syslog::update(Arguments arguments) {
                        return port && has_to_move(*port);
                      });
   if (!awaits_closing_) forwarder_->set_receivers(arguments_.forward_to);
-  if (Rehearsal::includes(options())) try_ports();
+  if (DryRun::includes(options())) try_ports();
   changed_.notify();
   return {};
 }
@@ -123,7 +123,7 @@ bool Syslog::has_to_move(const Port& port) const {
 void Syslog::try_ports() {
   for (const ListenerArguments& listener : arguments_.listeners) {
     auto opened = open({listener.address, listener, arguments_.relabel_rules});
-    if (!opened) return Rehearsal::note_failure(options(), opened.error());
+    if (!opened) return DryRun::note_failure(options(), opened.error());
     tried_.push_back(*std::move(opened));
   }
 }

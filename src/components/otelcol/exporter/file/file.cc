@@ -1,6 +1,6 @@
 // otelcol.exporter.file writes telemetry to files.
 #include "base/system/may_create.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/otelcol/exporter/file/telemetry_files.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
 
@@ -75,7 +75,7 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
   Result<> update(Arguments arguments) override {
     // As in Grafana Alloy, a file that can't be opened isn't a configuration error. run() reports
     // it and ends.
-    if (Rehearsal::includes(options())) {
+    if (DryRun::includes(options())) {
       TRY(check_path(arguments));
     } else if (auto opened = input_->files().configure(arguments); !opened && is_running_) {
       return opened;

@@ -1,6 +1,6 @@
 // otelcol.extension.jaeger_remote_sampling tells Jaeger's clients how to sample.
 #include "base/protobuf.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/otelcol/extension/jaeger_remote_sampling/source.h"
 #include "components/otelcol/shared/receiving/grpc_gate.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
@@ -75,7 +75,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
     if (listening || is_running_) co_return listening;
     // As in Grafana Alloy, a server that can't start isn't a configuration error. run() reports it
     // and ends.
-    Rehearsal::note_failure(options(), listening.error());
+    DryRun::note_failure(options(), listening.error());
     problem_ = listening.error().message();
     unheard_ = std::move(arguments);
     co_return Result<>();

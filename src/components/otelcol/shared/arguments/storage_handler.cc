@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "queue/record.h"
 
@@ -13,7 +13,7 @@ namespace alloy::otelcol {
 std::string StorageHandler::claim_folder(std::string_view name, const Options& user) const {
   // Neither a copy nor `alloy tools storage send` may open the files of the component that runs.
   const auto* const stored = user.services.find<outgoing::StoredData>();
-  if (Rehearsal::includes(user) || (stored != nullptr && stored->sends_by_command()))
+  if (DryRun::includes(user) || (stored != nullptr && stored->sends_by_command()))
     return fmt::format("{}/{}.d", user.data_path, name);
   const std::string former = fmt::format("{}/{}", folder_, name);
   // Components of two modules can have the same name.

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/bounded_sender.h"
 #include "components/otelcol/shared/exporting/exporter_metrics.h"
@@ -73,7 +73,7 @@ class ExporterComponent : public ComponentWith<Arguments, ConsumerExports> {
       if (is_running_) return std::unexpected(std::move(sender).error());
       // As in Grafana Alloy, an exporter that can't be created isn't a configuration error. run()
       // reports it and ends, until a reload changes the arguments.
-      Rehearsal::note_failure(this->options(), sender.error());
+      DryRun::note_failure(this->options(), sender.error());
       problem_ = sender.error().message();
     } else {
       problem_.clear();

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/otelcol/shared/receiving/forwarder.h"
 #include "components/otelcol/shared/receiving/port_retries.h"
 #include "components/otelcol/shared/receiving/receiver_servers.h"
@@ -43,7 +43,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
     if (listening || is_running_) co_return listening;
     // As in Grafana Alloy, a receiver that can't listen isn't a configuration error. run() reports
     // it and ends.
-    Rehearsal::note_failure(this->options(), listening.error());
+    DryRun::note_failure(this->options(), listening.error());
     problem_ = listening.error().message();
     unheard_ = std::move(arguments);
     co_return Result<>();

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/system/may_create.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/shared/outgoing/storage/queue_store.h"
@@ -143,8 +143,8 @@ class File final : public ComponentWith<Arguments, Exports> {
     const std::string folder =
         arguments.directory.empty() ? options().data_path : arguments.directory;
     std::error_code error;
-    if (Rehearsal::includes(options())) {
-      if (arguments.directory.empty()) TRY(Rehearsal::check_folder_of_original(options(), "."));
+    if (DryRun::includes(options())) {
+      if (arguments.directory.empty()) TRY(DryRun::check_folder_of_original(options(), "."));
       error = why_no_folder(folder);
     } else if (std::filesystem::create_directories(folder, error)) {
       const auto mode = std::strtoul(arguments.directory_permissions.c_str(), nullptr, 8);

@@ -1,6 +1,6 @@
 // prometheus.exporter.statsd takes StatsD lines and exposes what they add up to as metrics.
 #include "base/system/may_create.h"
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 #include "components/prometheus/exporter/statsd/listeners.h"
 #include "components/shared/exporter/exporter.h"
 #include "net/tls/tls_material.h"
@@ -136,7 +136,7 @@ Result<> Statsd::update(Arguments arguments) {
       arguments, std::move(mappings), clock(),
       PageRoom(options().services.find<MemoryBudget>(), statsd_room_bytes));
   // The ports are opened by run(), which is too late for a reload that wants to know of failures.
-  if (Rehearsal::includes(options())) {
+  if (DryRun::includes(options())) {
     const std::string path = std::exchange(arguments.listen_unixgram, {});
     if (const auto problem = path.empty() ? std::error_code() : why_no_file(path))
       return fail("listen unixgram " + path + ": bind: " + problem.message());

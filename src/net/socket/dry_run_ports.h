@@ -15,7 +15,7 @@
 namespace alloy::net {
 
 // From any thread.
-class PortRehearsal final : public boost::asio::execution_context::service {
+class DryRunPorts final : public boost::asio::execution_context::service {
  public:
   struct RefusedBind {
     std::string port;  // "tcp 4317" or "unix /a". It is empty if the address is wrong or forbidden.
@@ -26,18 +26,18 @@ class PortRehearsal final : public boost::asio::execution_context::service {
       return port == other.port && (host == other.host || host.empty() || other.host.empty());
     }
   };
-  using key_type = PortRehearsal;
+  using key_type = DryRunPorts;
   static inline boost::asio::execution_context::id id;
   static constexpr const char* stand_in_address = "127.0.0.1:0";
 
-  explicit PortRehearsal(boost::asio::execution_context& context) : service(context) {}
-  static PortRehearsal& add_to(const AnyExecutor& executor) {
-    return boost::asio::use_service<PortRehearsal>(context_of(executor));
+  explicit DryRunPorts(boost::asio::execution_context& context) : service(context) {}
+  static DryRunPorts& add_to(const AnyExecutor& executor) {
+    return boost::asio::use_service<DryRunPorts>(context_of(executor));
   }
   // Returns null for an executor whose binds are meant.
-  static PortRehearsal* of(const AnyExecutor& executor) {
-    return boost::asio::has_service<PortRehearsal>(context_of(executor)) ? &add_to(executor)
-                                                                         : nullptr;
+  static DryRunPorts* of(const AnyExecutor& executor) {
+    return boost::asio::has_service<DryRunPorts>(context_of(executor)) ? &add_to(executor)
+                                                                       : nullptr;
   }
 
   void note(RefusedBind refused) {

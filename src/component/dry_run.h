@@ -15,13 +15,13 @@
 namespace alloy {
 
 // From any thread.
-class Rehearsal {
+class DryRun {
  public:
   // The running components have their folders below this path.
-  explicit Rehearsal(std::string storage_path) : storage_path_(std::move(storage_path)) {}
+  explicit DryRun(std::string storage_path) : storage_path_(std::move(storage_path)) {}
 
   static bool includes(const Options& component) {
-    return component.services.find<Rehearsal>() != nullptr;
+    return component.services.find<DryRun>() != nullptr;
   }
   // Refuses the reload for a failure that update() doesn't return, because Grafana Alloy doesn't.
   // It does nothing for a component that is no copy.

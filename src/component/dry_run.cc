@@ -1,4 +1,4 @@
-#include "component/rehearsal.h"
+#include "component/dry_run.h"
 
 #include <cerrno>
 #include <cstdlib>
@@ -8,15 +8,15 @@
 
 namespace alloy {
 
-void Rehearsal::note_failure(const Options& component, Error why) {
-  auto* const self = component.services.find<Rehearsal>();
+void DryRun::note_failure(const Options& component, Error why) {
+  auto* const self = component.services.find<DryRun>();
   if (self == nullptr) return;
   const MutexLock lock(self->mutex_);
   if (!self->failure_) self->failure_ = std::move(why);
 }
 
-Result<> Rehearsal::check_folder_of_original(const Options& component, std::string_view name) {
-  const auto* const self = component.services.find<Rehearsal>();
+Result<> DryRun::check_folder_of_original(const Options& component, std::string_view name) {
+  const auto* const self = component.services.find<DryRun>();
   if (self == nullptr) return {};
   const std::string folder =
       fmt::format("{}/{}/{}", self->storage_path_, component.global_id(), name);
@@ -31,7 +31,7 @@ Result<> Rehearsal::check_folder_of_original(const Options& component, std::stri
   return std::unexpected(Error::from_errno("making a folder in " + folder));
 }
 
-Result<> Rehearsal::take_failure() {
+Result<> DryRun::take_failure() {
   const MutexLock lock(mutex_);
   if (!failure_) return {};
   return std::unexpected(*std::exchange(failure_, std::nullopt));
